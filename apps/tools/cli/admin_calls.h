@@ -5,11 +5,14 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <protocol/admin_requests.h>
 #include <protocol/messages/api_versions_request.h>
 #include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/delete_topics_request.h>
 #include <protocol/messages/delete_topics_response.h>
+#include <protocol/messages/list_config_resources_request.h>
+#include <protocol/messages/list_config_resources_response.h>
 
 #include "cli/tool.h"
 
@@ -49,6 +52,13 @@ template <typename Response>
     }
   };
   return admin.call_coordinator(client::CoordinatorType::kGroup, group, std::move(request), error_of);
+}
+
+// The names of the resources of one type that have settings.
+[[nodiscard]] inline Task<Answer<Names>> list_config_resources(client::Admin& admin, ConfigScope type) {
+  protocol::ListConfigResourcesRequest request{.resource_types = {std::to_underlying(type)}};
+  DOHLE_CO_ASSIGN(const auto reply, check_reply(co_await admin.call(std::move(request))));
+  co_return to_vector(reply->config_resources, [](const auto& resource) { return resource.resource_name.str(); });
 }
 
 // Fails with the first resource that was rejected.

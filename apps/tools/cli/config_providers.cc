@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
-#include <memory>
 #include <string_view>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <runtime/live/system.h>
@@ -27,73 +27,48 @@ struct Variable {
 };
 
 // The value, or one sentence why there is none.
-class Provider {
- public:
-  virtual ~Provider() = default;
-  [[nodiscard]] virtual Result<std::string> find(const Variable& variable) = 0;
-};
+using Provider = std::function<Result<std::string>(const Variable&)>;
 
-class EnvironmentProvider final : public Provider {
- public:
-  EnvironmentProvider(const ConfigSources& sources, NameMatcher allowed)
-      : sources_(sources), allowed_(std::move(allowed)) {}
-  Result<std::string> find(const Variable& variable) override {
-    if (!variable.path.empty()) {
-      return fail(Errc::kInvalidConfig, fmt::format("the environment provider does not support a path such as '{}'",
-                                                    variable.path));
-    }
-    if (!allowed_(variable.key)) return fail(Errc::kInvalidConfig, "allowlist.pattern does not match its name");
-    auto value = sources_.environment(variable.key);
-    if (!value) return fail(Errc::kNotFound, "the environment has no such variable");
-    return std::move(*value);
+Result<std::string> find_in_environment(const ConfigSources& sources, const NameMatcher& allowed,
+                                        const Variable& variable) {
+  if (!variable.path.empty()) {
+    return fail(Errc::kInvalidConfig,
+                fmt::format("the environment provider does not support a path such as '{}'", variable.path));
   }
+  if (!allowed(variable.key)) return fail(Errc::kInvalidConfig, "allowlist.pattern does not match its name");
+  if (auto value = sources.environment(variable.key)) return std::move(*value);
+  return fail(Errc::kNotFound, "the environment has no such variable");
+}
 
- private:
-  const ConfigSources& sources_;
-  NameMatcher allowed_;
-};
+Result<std::string> allowed_path(const ConfigSources& sources, const Names& allowed, const std::string& path) {
+  if (path.empty()) return fail(Errc::kInvalidConfig, "it names no path, as in ${provider:path:key}");
+  if (allowed.empty()) return path;
+  const auto real = sources.real_path(path);
+  const auto holds = [&real](const std::string& parent) {
+    return *real == parent || real->starts_with(parent.ends_with('/') ? parent : parent + "/");
+  };
+  if (real && std::ranges::any_of(allowed, holds)) return *real;
+  return fail(Errc::kInvalidConfig, fmt::format("{} does not exist, or is not within allowed.paths", path));
+}
 
-// Both kinds of files, within allowed.paths.
-class FileProvider final : public Provider {
- public:
-  FileProvider(const ConfigSources& sources, std::vector<std::string> allowed, bool is_directory)
-      : sources_(sources), allowed_(std::move(allowed)), is_directory_(is_directory) {}
-
-  Result<std::string> find(const Variable& variable) override {
-    if (variable.path.empty()) return fail(Errc::kInvalidConfig, "it names no path, as in ${provider:path:key}");
-    DOHLE_ASSIGN(const std::string path, allowed_path(variable.path));
-    if (is_directory_) {
-      if (variable.key.find('/') != std::string::npos || variable.key.starts_with("..")) {
-        return fail(Errc::kInvalidConfig, "the key must be the name of a file in the directory");
-      }
-      return runtime::read_file(sources_.files, runtime::join_path(path, variable.key));
-    }
-    if (!read_.contains(path)) {
-      DOHLE_ASSIGN(const std::string text, runtime::read_file(sources_.files, path));
-      DOHLE_ASSIGN(read_[path], parse_java_properties(text, PropertiesEncoding::kUtf8));
-    }
-    const PropertyMap& values = read_.at(path);
-    const auto found = values.find(variable.key);
-    if (found == values.end()) return fail(Errc::kNotFound, fmt::format("{} has no such key", path));
-    return found->second;
+Result<std::string> find_in_directory(const ConfigSources& sources, const Names& allowed, const Variable& variable) {
+  DOHLE_ASSIGN(const std::string path, allowed_path(sources, allowed, variable.path));
+  if (variable.key.contains('/') || variable.key.starts_with("..")) {
+    return fail(Errc::kInvalidConfig, "the key must be the name of a file in the directory");
   }
+  return runtime::read_file(sources.files, runtime::join_path(path, variable.key));
+}
 
- private:
-  Result<std::string> allowed_path(const std::string& path) const {
-    if (allowed_.empty()) return path;
-    const auto real = sources_.real_path(path);
-    const auto holds = [&real](const std::string& parent) {
-      return *real == parent || real->starts_with(parent.ends_with('/') ? parent : parent + "/");
-    };
-    if (real && std::ranges::any_of(allowed_, holds)) return *real;
-    return fail(Errc::kInvalidConfig, fmt::format("{} does not exist, or is not within allowed.paths", path));
+Result<std::string> find_in_file(const ConfigSources& sources, const Names& allowed,
+                                 std::map<std::string, PropertyMap>& cache, const Variable& variable) {
+  DOHLE_ASSIGN(const std::string path, allowed_path(sources, allowed, variable.path));
+  if (!cache.contains(path)) {
+    DOHLE_ASSIGN(const std::string text, runtime::read_file(sources.files, path));
+    DOHLE_ASSIGN(cache[path], parse_java_properties(text, PropertiesEncoding::kUtf8));
   }
-
-  const ConfigSources& sources_;
-  std::vector<std::string> allowed_;
-  bool is_directory_;
-  std::map<std::string, PropertyMap> read_;
-};
+  if (const std::string* value = find_or_null(cache.at(path), variable.key)) return *value;
+  return fail(Errc::kNotFound, fmt::format("{} has no such key", path));
+}
 
 Result<std::vector<std::string>> real_paths(const std::string& key, std::string_view text,
                                             const ConfigSources& sources) {
@@ -109,27 +84,24 @@ Result<std::vector<std::string>> real_paths(const std::string& key, std::string_
   return out;
 }
 
-Result<std::unique_ptr<Provider>> make_provider(const std::string& name, const PropertyMap& properties,
-                                                const ConfigSources& sources) {
+Result<Provider> make_provider(const std::string& name, const PropertyMap& properties, const ConfigSources& sources) {
   const std::string prefix = fmt::format("{}.{}.", kProviders, name);
-  const auto value = [&](const std::string& key) {
-    const auto found = properties.find(prefix + key);
-    return found == properties.end() ? std::string_view() : std::string_view(found->second);
-  };
-  const std::string_view type = value("class");
-  const std::string_view known = type.starts_with(kPackage) ? type.substr(kPackage.size()) : std::string_view();
+  const auto value = [&](const std::string& key) { return find_or(properties, prefix + key); };
+  const std::string type = value("class");
+  const std::string known = type.starts_with(kPackage) ? type.substr(kPackage.size()) : "";
   if (known == "EnvVarConfigProvider") {
-    const std::string_view pattern = value("param.allowlist.pattern");
-    auto allowed = name_matcher(pattern.empty() ? ".*" : std::string(pattern));
+    const std::string pattern = value("param.allowlist.pattern");
+    auto allowed = name_matcher(pattern.empty() ? ".*" : pattern);
     if (!allowed) {
       return fail(Errc::kInvalidConfig,
                   fmt::format("'{}' for {}param.allowlist.pattern is not a valid regular expression", pattern, prefix));
     }
-    return std::make_unique<EnvironmentProvider>(sources, std::move(*allowed));
+    return std::bind_front(find_in_environment, sources, std::move(*allowed));
   }
   if (known == "FileConfigProvider" || known == "DirectoryConfigProvider") {
     DOHLE_ASSIGN(auto allowed, real_paths(prefix + "param.allowed.paths", value("param.allowed.paths"), sources));
-    return std::make_unique<FileProvider>(sources, std::move(allowed), known == "DirectoryConfigProvider");
+    if (known == "DirectoryConfigProvider") return std::bind_front(find_in_directory, sources, allowed);
+    return std::bind_front(find_in_file, sources, allowed, std::map<std::string, PropertyMap>());
   }
   return fail(Errc::kInvalidConfig,
               fmt::format("'{}' for {}class is not allowed; valid values are {}EnvVarConfigProvider, "
@@ -137,7 +109,7 @@ Result<std::unique_ptr<Provider>> make_provider(const std::string& name, const P
                           type, prefix, kPackage));
 }
 
-using Providers = std::map<std::string, std::unique_ptr<Provider>, std::less<>>;
+using Providers = std::map<std::string, Provider, std::less<>>;
 
 // The variable that begins at `at`, and where it ends; nothing when the text there is none. A path ends at the first
 // colon, and the rest is the key.
@@ -166,7 +138,7 @@ Result<std::string> replace_all(const std::string& key, std::string_view text, c
       out += text[at++];
       continue;
     }
-    auto value = provider->second->find(found->first);
+    auto value = provider->second(found->first);
     if (!value) {
       return fail(value.error().code, fmt::format("there is no value for {} in {}: {}",
                                                   text.substr(at, found->second - at), key, value.error().message));
@@ -180,12 +152,9 @@ Result<std::string> replace_all(const std::string& key, std::string_view text, c
 }  // namespace
 
 Result<PropertyMap> resolve_variables(PropertyMap properties, const ConfigSources& sources) {
-  const auto named = properties.find(kProviders);
-  if (named == properties.end()) return properties;
   Providers providers;
-  for (const std::string& name : split(named->second, ',')) {
-    const std::string trimmed(trimmed_setting(name));
-    DOHLE_ASSIGN(providers[trimmed], make_provider(trimmed, properties, sources));
+  for (const std::string& name : trimmed_items(find_or(properties, kProviders))) {
+    DOHLE_ASSIGN(providers[name], make_provider(name, properties, sources));
   }
   for (auto& [key, value] : properties) {
     if (key.starts_with(kProviders)) continue;

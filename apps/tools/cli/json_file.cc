@@ -82,25 +82,15 @@ Checked<std::int32_t> JsonPlace::number() const {
   return static_cast<std::int32_t>(value_->as_integer());
 }
 
-namespace {
-
-// What `read` makes of each element.
-template <typename T>
-Checked<std::vector<T>> each(const JsonPlace& list, Checked<T> (JsonPlace::*read)() const) {
-  DOHLE_ASSIGN(const auto elements, list.elements());
-  std::vector<T> out;
-  out.reserve(elements.size());
-  for (const JsonPlace& element : elements) {
-    DOHLE_ASSIGN(auto value, (element.*read)());
-    out.push_back(std::move(value));
-  }
-  return out;
+Checked<std::vector<std::int32_t>> JsonPlace::numbers() const {
+  DOHLE_ASSIGN(const auto items, elements());
+  return parse_each(items, &JsonPlace::number);
 }
 
-}  // namespace
-
-Checked<std::vector<std::int32_t>> JsonPlace::numbers() const { return each(*this, &JsonPlace::number); }
-Checked<std::vector<std::string>> JsonPlace::texts() const { return each(*this, &JsonPlace::text); }
+Checked<Names> JsonPlace::texts() const {
+  DOHLE_ASSIGN(const auto items, elements());
+  return parse_each(items, &JsonPlace::text);
+}
 
 Checked<TopicPartition> partition_of(const JsonPlace& object) {
   DOHLE_ASSIGN(const auto topic, object.member("topic"));

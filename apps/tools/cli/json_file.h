@@ -22,7 +22,6 @@ class JsonPlace {
  public:
   explicit JsonPlace(const Json& value) : JsonPlace(value, {}) {}
 
-  [[nodiscard]] const std::string& path() const { return path_; }
   // A member of an object; nothing when it is not there.
   [[nodiscard]] Checked<std::optional<JsonPlace>> find(std::string_view name) const;
   [[nodiscard]] Checked<JsonPlace> member(std::string_view name) const;

@@ -1,7 +1,5 @@
 #include "cli/line_reader.h"
 
-#include <array>
-
 #include <base/check.h>
 #include <base/config_keys.h>
 #include <fmt/core.h>
@@ -15,14 +13,8 @@ std::optional<std::string> LineSplitter::next() {
   // A \r at the very end may be half of a \r\n.
   const bool undecided = end != std::string::npos && pending_[end] == '\r' && end + 1 == pending_.size();
   if (end == std::string::npos || (undecided && !finished_)) {
-    if (finished_ && at_ < pending_.size()) {
-      std::string last = pending_.substr(at_);
-      pending_.clear();
-      at_ = 0;
-      return last;
-    }
-    pending_.erase(0, at_);
-    at_ = 0;
+    pending_.erase(0, std::exchange(at_, 0));
+    if (finished_ && !pending_.empty()) return std::exchange(pending_, {});
     return std::nullopt;
   }
   std::string line = pending_.substr(at_, end - at_);
@@ -42,22 +34,15 @@ std::expected<LineReader, std::string> LineReader::from(const client::Properties
   DOHLE_CHECK(read_keys(properties, keys, kUntrimmed | kLenient));
   if (const auto marker = properties.find("null.marker"); marker != properties.end()) out.null_marker_ = marker->second;
 
-  struct Named {
-    std::string_view name;
-    const std::string* value;
-  };
-  const std::array<Named, 3> headers = {{{"headers.delimiter", &out.headers_delimiter_},
-                                         {"headers.separator", &out.headers_separator_},
-                                         {"headers.key.separator", &out.headers_key_separator_}}};
-  for (std::size_t i = 0; i < headers.size(); ++i) {
-    for (std::size_t j = i + 1; j < headers.size(); ++j) {
-      if (*headers[i].value != *headers[j].value) continue;
-      return std::unexpected(fmt::format("{} and {} may not be equal", headers[i].name, headers[j].name));
-    }
-  }
-  for (const Named& one : {Named{"key.separator", &out.key_separator_}, headers[1], headers[0], headers[2]}) {
-    if (!out.is_null(*one.value)) continue;
-    return std::unexpected(fmt::format("null.marker and {} may not be equal", one.name));
+  using Setting = std::pair<std::string_view, std::optional<std::string>>;
+  const Setting delimiter{"headers.delimiter", out.headers_delimiter_};
+  const Setting separator{"headers.separator", out.headers_separator_};
+  const Setting header_key{"headers.key.separator", out.headers_key_separator_};
+  const Setting key{"key.separator", out.key_separator_};
+  const Setting null{"null.marker", out.null_marker_};
+  for (const auto& [a, b] : {std::pair{delimiter, separator}, {delimiter, header_key}, {separator, header_key},
+                             {null, key}, {null, separator}, {null, delimiter}, {null, header_key}}) {
+    if (a.second == b.second) return std::unexpected(fmt::format("{} and {} may not be equal", a.first, b.first));
   }
   return out;
 }

@@ -17,9 +17,7 @@ Checked<NameMatcher> topic_matcher(std::string_view pattern) {
   for (const char c : trimmed_setting(pattern)) {
     if (c != ' ') text += c == ',' ? '|' : c;
   }
-  const auto unquoted = text.find_first_not_of("\"'");
-  text = unquoted == std::string::npos ? "" : text.substr(unquoted, text.find_last_not_of("\"'") - unquoted + 1);
-  return name_matcher(text);
+  return name_matcher(std::string(trimmed(text, "\"'")));
 }
 
 }  // namespace dohle::app

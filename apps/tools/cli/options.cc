@@ -5,6 +5,8 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
+#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
@@ -33,25 +35,13 @@ std::vector<std::string> wrap(std::string_view text, std::size_t width) {
 }
 
 std::string title(const Option& option) {
-  const std::string name = fmt::format("--{}", option.name);
-  const auto described = [&](std::string_view kind) {
-    return option.argument.empty() ? std::string(kind) : fmt::format("{}: {}", kind, option.argument);
-  };
-  switch (option.takes) {
-    case Takes::kNothing:
-      return name;
-    case Takes::kText:
-      return fmt::format("{} <{}>", name, described("String"));
-    case Takes::kOptionalText:
-      return fmt::format("{} [{}]", name, described("String"));
-    case Takes::kTexts:
-      return fmt::format("{} <{}>...", name, described("String"));
-    case Takes::kInt:
-      return fmt::format("{} <{}>", name, described("Integer"));
-    case Takes::kLong:
-      return fmt::format("{} <{}>", name, described("Long"));
-  }
-  return name;
+  if (option.takes == Takes::kNothing) return fmt::format("--{}", option.name);
+  std::string argument = "String";
+  if (option.takes == Takes::kInt) argument = "Integer";
+  if (option.takes == Takes::kLong) argument = "Long";
+  if (!option.argument.empty()) argument += fmt::format(": {}", option.argument);
+  if (option.takes == Takes::kOptionalText) return fmt::format("--{} [{}]", option.name, argument);
+  return fmt::format("--{} <{}>{}", option.name, argument, option.takes == Takes::kTexts ? "..." : "");
 }
 
 void add_row(std::string& out, std::string_view left, std::string_view right) {
@@ -102,10 +92,8 @@ std::string what_to_write(std::string_view message, const std::vector<Option>& o
     at = std::min(message.find_first_not_of(kLetters, begin), message.size());
     std::string_view word = message.substr(begin, at - begin);
     while (word.starts_with('-')) word.remove_prefix(1);
-    const auto option = std::ranges::find(options, word, &Option::name);
-    if (option == options.end()) continue;
-    if (const std::string shown = title(*option); std::ranges::find(titles, shown) == titles.end())
-      titles.push_back(shown);
+    const Option* option = find_by(options, &Option::name, word);
+    if (option != nullptr && std::ranges::count(titles, title(*option)) == 0) titles.push_back(title(*option));
   }
   return titles.empty() ? "" : fmt::format("; write {}", join(titles, " or "));
 }
@@ -120,6 +108,10 @@ std::vector<std::string> split(std::string_view text, char separator) {
     text = end == std::string_view::npos ? std::string_view{} : text.substr(end + 1);
   }
   return out;
+}
+
+Names trimmed_items(std::string_view text) {
+  return to_vector(split(text, ','), [](const std::string& item) { return std::string(trimmed_setting(item)); });
 }
 
 std::string join(const std::vector<std::string>& parts, std::string_view separator) {
@@ -156,31 +148,16 @@ std::int64_t ParsedOptions::number(std::string_view name, std::int64_t otherwise
   return number(name).value_or(otherwise);
 }
 
-std::vector<std::string> ParsedOptions::all(std::string_view name) const {
-  const auto found = values_.find(name);
-  return found == values_.end() ? std::vector<std::string>{} : found->second;
-}
-
-std::vector<std::string> ParsedOptions::names() const {
-  std::vector<std::string> out;
-  for (const auto& [name, values] : values_) out.push_back(name);
-  return out;
-}
-
 std::size_t ParsedOptions::count(const std::vector<std::string_view>& names) const {
   return static_cast<std::size_t>(std::ranges::count_if(names, [&](auto name) { return has(name); }));
 }
 
-OptionParser::OptionParser(std::string about, std::vector<Option> options)
+OptionParser::OptionParser(std::string about, std::vector<Option> options, const std::vector<Option>& more)
     : about_(std::move(about)), options_(std::move(options)) {
+  options_.insert(options_.end(), more.begin(), more.end());
   options_.push_back({.name = "help", .argument = "", .help = "Print usage information."});
   options_.push_back({.name = "version", .argument = "", .help = "Display Kafka version."});
   std::ranges::sort(options_, {}, &Option::name);
-}
-
-const Option* OptionParser::find(std::string_view name) const {
-  const auto found = std::ranges::find(options_, name, &Option::name);
-  return found == options_.end() ? nullptr : &*found;
 }
 
 // What does not look like an option and belongs to none is passed over, as Kafka's tools do.
@@ -194,15 +171,13 @@ std::expected<ParsedOptions, std::string> OptionParser::parse(const Arguments& a
     const auto equals = token.find('=');
     const std::string_view name = token.substr(0, equals);
     std::string value(equals == std::string_view::npos ? std::string_view{} : token.substr(equals + 1));
-    const Option* option = find(name);
+    const Option* option = find_by(options_, &Option::name, name);
     if (option == nullptr) return std::unexpected(not_an_option(name));
     auto& values = out.values_[std::string(name)];
     if (option->takes == Takes::kNothing) continue;
     const bool more = i + 1 < arguments.size();
-    if (value.empty() && option->takes == Takes::kOptionalText) {
-      if (!more || looks_like_option(arguments[i + 1])) continue;
-      value = arguments[++i];
-    } else if (value.empty()) {
+    if (value.empty()) {
+      if (option->takes == Takes::kOptionalText && (!more || looks_like_option(arguments[i + 1]))) continue;
       if (!more) return std::unexpected(without_argument(name));
       value = arguments[++i];
     }

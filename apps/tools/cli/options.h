@@ -9,9 +9,13 @@
 #include <string_view>
 #include <vector>
 
+#include <base/collections.h>
+
 #include "cli/arguments.h"
 
 namespace dohle::app {
+
+using Names = std::vector<std::string>;
 
 // kTexts takes all arguments up to the next option.
 enum class Takes : std::uint8_t { kNothing, kText, kOptionalText, kTexts, kInt, kLong };
@@ -33,9 +37,11 @@ class ParsedOptions {
   [[nodiscard]] std::string text(std::string_view name, std::string_view otherwise) const;
   [[nodiscard]] std::optional<std::int64_t> number(std::string_view name) const;
   [[nodiscard]] std::int64_t number(std::string_view name, std::int64_t otherwise) const;
-  [[nodiscard]] std::vector<std::string> all(std::string_view name) const;
+  // Of an option that takes kInt.
+  [[nodiscard]] std::optional<std::int32_t> int32(std::string_view name) const { return number(name); }
+  [[nodiscard]] Names all(std::string_view name) const { return find_or(values_, name); }
   // Of all that are given.
-  [[nodiscard]] std::vector<std::string> names() const;
+  [[nodiscard]] Names names() const { return map_keys(values_); }
   // How many of these are given.
   [[nodiscard]] std::size_t count(const std::vector<std::string_view>& names) const;
 
@@ -48,7 +54,7 @@ class ParsedOptions {
 class OptionParser {
  public:
   // `about` is the sentence above the usage. --help and --version are there already.
-  OptionParser(std::string about, std::vector<Option> options);
+  OptionParser(std::string about, std::vector<Option> options, const std::vector<Option>& more = {});
 
   // Kafka's performance tools parse with argparse: other words for what is wrong, behind the name of the program.
   OptionParser& in_argparse_words(std::string_view program);
@@ -68,7 +74,6 @@ class OptionParser {
   [[nodiscard]] std::string not_an_option(std::string_view name) const;
   [[nodiscard]] std::string without_argument(std::string_view name) const;
   [[nodiscard]] std::string not_a_number(const Option& option, std::string_view value) const;
-  [[nodiscard]] const Option* find(std::string_view name) const;
 
   std::string about_;
   std::vector<Option> options_;
@@ -78,7 +83,13 @@ class OptionParser {
 
 // "a,b,,c" without the empty ones.
 [[nodiscard]] std::vector<std::string> split(std::string_view text, char separator);
+// The same for commas, with each item trimmed.
+[[nodiscard]] Names trimmed_items(std::string_view text);
 [[nodiscard]] std::string join(const std::vector<std::string>& parts, std::string_view separator);
+// Joins the string that `to_text` returns for each item.
+[[nodiscard]] std::string join(const auto& items, std::string_view separator, auto to_text) {
+  return join(to_vector(items, [&](const auto& item) { return std::string(std::invoke(to_text, item)); }), separator);
+}
 // The whole text as a decimal number.
 [[nodiscard]] std::optional<std::int64_t> parse_number(std::string_view text);
 // False if `kind` is an integer type and `text` is not in its range.

@@ -28,10 +28,7 @@ Checked<PartitionFilter::Rule> PartitionFilter::parse_rule(const std::string& te
 
 Checked<PartitionFilter> PartitionFilter::parse_rules(std::string_view text) {
   PartitionFilter out;
-  for (const std::string& one : split(text, ',')) {
-    DOHLE_ASSIGN(auto rule, parse_rule(one));
-    out.rules_.push_back(std::move(rule));
-  }
+  DOHLE_ASSIGN(out.rules_, parse_each(split(text, ','), parse_rule));
   return out;
 }
 

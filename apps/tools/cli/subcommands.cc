@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <optional>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 
 namespace dohle::app {
@@ -16,8 +17,7 @@ std::string spelling(const Argument& argument) {
 }
 
 const Argument* find_exactly(const Subcommand& command, std::string_view name) {
-  const auto found = std::ranges::find(command.arguments, name, &Argument::name);
-  return found == command.arguments.end() ? nullptr : &*found;
+  return find_by(command.arguments, &Argument::name, name);
 }
 
 // "--name VALUE", in brackets where it may be left out.
@@ -48,7 +48,7 @@ class SubcommandParser::Reader {
     const auto equals = is_long ? token.find('=') : std::string_view::npos;
     const Argument* found = is_long ? find_long(token.substr(2, equals - 2)) : find_letter(token);
     if (found == nullptr) return std::unexpected(fmt::format("unrecognized arguments: '{}'", token));
-    if (auto alone = check_alone(*found); !alone) return alone;
+    DOHLE_TRY(check_alone(*found));
     auto& values = out_.values_[std::string(found->name)];
     if (found->takes == Takes::kNothing) return {};
     std::string value;
@@ -79,9 +79,8 @@ class SubcommandParser::Reader {
     }
     for (const OneOf& group : place_.groups) {
       if (!group.required || out_.count(group.names) > 0) continue;
-      std::vector<std::string> names;
-      for (const auto name : group.names) names.push_back(spelling(*find_exactly(place_, name)));
-      return std::unexpected(fmt::format("one of the arguments {} is required", join(names, " ")));
+      const auto spell = [this](std::string_view name) { return spelling(*find_exactly(place_, name)); };
+      return std::unexpected(fmt::format("one of the arguments {} is required", join(group.names, " ", spell)));
     }
     return {};
   }
@@ -99,9 +98,7 @@ class SubcommandParser::Reader {
     return found;
   }
   [[nodiscard]] const Argument* find_letter(std::string_view token) const {
-    if (token.size() < 2) return nullptr;
-    const auto found = std::ranges::find(place_.arguments, token[1], &Argument::letter);
-    return found == place_.arguments.end() ? nullptr : &*found;
+    return token.size() < 2 ? nullptr : find_by(place_.arguments, &Argument::letter, token[1]);
   }
   [[nodiscard]] std::expected<void, std::string> check_alone(const Argument& argument) const {
     for (const OneOf& group : place_.groups) {
@@ -130,8 +127,7 @@ SubcommandParser& SubcommandParser::with_short_errors() {
 }
 
 const Subcommand* SubcommandParser::find(std::string_view command) const {
-  const auto found = std::ranges::find(commands_, command, &Subcommand::name);
-  return found == commands_.end() ? nullptr : &*found;
+  return find_by(commands_, &Subcommand::name, command);
 }
 
 std::expected<SubcommandParser::Asked, SubcommandParser::Instead> SubcommandParser::parse(
@@ -147,9 +143,8 @@ std::expected<SubcommandParser::Asked, SubcommandParser::Instead> SubcommandPars
     if (command == nullptr && is_value(token)) {
       command = find(token);
       if (command == nullptr) {
-        std::vector<std::string> choices;
-        for (const Subcommand& one : commands_) choices.push_back(fmt::format("'{}'", one.name));
-        return wrong(fmt::format("invalid choice: '{}' (choose from {})", token, join(choices, ", ")));
+        const std::string choices = join(commands_, "', '", &Subcommand::name);
+        return wrong(fmt::format("invalid choice: '{}' (choose from '{}')", token, choices));
       }
       out.command = command->name;
       behind.emplace(*command, arguments, out.options);
@@ -172,9 +167,7 @@ std::string SubcommandParser::usage(const Subcommand* command) const {
     for (const Argument& argument : command->arguments) out += " " + shown(argument);
     return out + "\n";
   }
-  std::vector<std::string> names;
-  for (const Subcommand& one : commands_) names.emplace_back(one.name);
-  return out + fmt::format(" [-h] {{{}}} ...\n", join(names, ","));
+  return out + fmt::format(" [-h] {{{}}} ...\n", join(commands_, ",", &Subcommand::name));
 }
 
 std::string SubcommandParser::help(const Subcommand* command) const {
@@ -205,10 +198,8 @@ int run_subcommand(const SubcommandParser& parser, const Arguments& arguments,
   const auto code = body(asked->command, asked->options);
   if (std::fflush(stdout) != 0) return 1;
   if (code) return *code;
-  const Complaint& complaint = code.error();
-  const std::string text = complaint.with_usage ? parser.error(parser.find(asked->command), complaint.message)
-                                                : fmt::format("{}\n", complaint.message);
-  std::fputs(text.c_str(), stderr);
+  if (!code.error().with_usage) return exit_with(code.error().message);
+  std::fputs(parser.error(parser.find(asked->command), code.error().message).c_str(), stderr);
   return 1;
 }
 

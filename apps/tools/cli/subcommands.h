@@ -29,6 +29,7 @@ struct OneOf {
   bool required = false;
 };
 
+// The arguments before the command are one without a name.
 struct Subcommand {
   std::string_view name;
   std::string_view help;

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 namespace dohle::app {
@@ -33,10 +34,8 @@ class TextTable {
 
   // Growing columns, each followed by a tab.
   [[nodiscard]] static TextTable tabbed(std::initializer_list<std::string_view> headings) {
-    std::vector<TextColumn> columns;
-    columns.reserve(headings.size());
-    for (const std::string_view heading : headings) columns.push_back(growing(heading, heading.size()));
-    return TextTable(std::move(columns), "\t", "\t\n");
+    const auto column = [](std::string_view heading) { return growing(heading, heading.size()); };
+    return TextTable(to_vector(headings, column), "\t", "\t\n");
   }
 
   // Takes a string or a number for each column, hidden ones included.

@@ -6,9 +6,11 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include <base/ascii.h>
 #include <base/log.h>
 #include <base/properties.h>
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 #include <runtime/live/host_addresses.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
@@ -18,25 +20,15 @@
 
 namespace dohle::app {
 
-using runtime::Task;
-
 namespace {
 
-void print_complaint(const Complaint& complaint, const OptionParser& parser) {
-  const std::string text =
-      complaint.with_usage ? parser.usage_error(complaint.message) : fmt::format("{}\n", complaint.message);
-  std::fputs(text.c_str(), stderr);
+int exit_with_usage(const OptionParser& parser, std::string_view message) {
+  std::fputs(parser.usage_error(message).c_str(), stderr);
+  return 1;
 }
 
-// What was taken away with ZooKeeper and the old clients, and what took its place.
-std::optional<std::string> replacement(const Arguments& arguments) {
-  for (const std::string& argument : arguments) {
-    const std::string_view name = std::string_view(argument).substr(0, argument.find('='));
-    if (name == "--zookeeper") {
-      return "there is no ZooKeeper any more, use --bootstrap-server with the address of a broker";
-    }
-  }
-  return std::nullopt;
+bool is_option_named(std::string_view name, std::string_view argument) {
+  return argument.substr(0, argument.find('=')) == name;
 }
 
 // Many instructions still have the older name.
@@ -48,7 +40,7 @@ Arguments with_new_names(const OptionParser& parser, Arguments arguments) {
   };
   if (takes(kOld) || !takes(kNew)) return arguments;
   for (std::string& argument : arguments) {
-    if (argument != kOld && !argument.starts_with(std::string(kOld) + "=")) continue;
+    if (!is_option_named(kOld, argument)) continue;
     argument.replace(0, kOld.size(), kNew);
     fmt::print(stderr, "{} is called {} now.\n", kOld, kNew);
   }
@@ -110,11 +102,11 @@ int run_tool(const OptionParser& parser, const Arguments& given,
   const auto parsed = parser.parse(arguments);
   if (!parsed) {
     std::string message = parsed.error();
-    if (const auto hint = replacement(arguments); hint && message.ends_with("is not a recognized option")) {
-      message += ": " + *hint;
+    const bool names_zookeeper = std::ranges::any_of(arguments, std::bind_front(is_option_named, "--zookeeper"));
+    if (names_zookeeper && message.ends_with("is not a recognized option")) {
+      message += ": there is no ZooKeeper any more, use --bootstrap-server with the address of a broker";
     }
-    print_complaint(Complaint(message, true), parser);
-    return 1;
+    return exit_with_usage(parser, message);
   }
   if (arguments.empty() || parsed->has("help")) {
     // Somebody who asks for argparse's help gets it as the answer, not as a complaint.
@@ -128,8 +120,7 @@ int run_tool(const OptionParser& parser, const Arguments& given,
   const auto code = body(*parsed);
   if (std::fflush(stdout) != 0) return 1;
   if (code) return *code;
-  print_complaint(code.error(), parser);
-  return 1;
+  return code.error().with_usage ? exit_with_usage(parser, code.error().message) : exit_with(code.error().message);
 }
 
 int run_dohle_tool(const OptionParser& parser, const Arguments& arguments,
@@ -155,17 +146,21 @@ Checked<> require_arguments(const ParsedOptions& options, const std::vector<std:
 
 Checked<> require_one(const ParsedOptions& options, const std::vector<std::string_view>& names) {
   if (options.count(names) == 1) return {};
-  std::vector<std::string> shown;
-  for (const auto name : names) shown.push_back(fmt::format("[{}]", name));
-  return complain_with_usage("Exactly one of the following arguments is required: " + join(shown, ", "));
+  return complain_with_usage(
+      fmt::format("Exactly one of the following arguments is required: [{}]", fmt::join(names, "], [")));
 }
 
 Checked<> forbid(const ParsedOptions& options, std::string_view name, const std::vector<std::string_view>& others) {
   if (!options.has(name)) return {};
   for (const auto other : others) {
-    if (!options.has(other)) continue;
+    if (other == name || !options.has(other)) continue;
     return complain_with_usage(fmt::format("Option \"[{}]\" can't be used with option \"[{}]\"", name, other));
   }
+  return {};
+}
+
+Checked<> at_most_one(const ParsedOptions& options, const std::vector<std::string_view>& names) {
+  for (const auto name : names) DOHLE_TRY(forbid(options, name, names));
   return {};
 }
 
@@ -194,9 +189,7 @@ Checked<std::string> load_text(const std::string& path) {
 
 Checked<client::Properties> load_properties(const std::string& path) {
   DOHLE_ASSIGN(const auto text, load_text(path));
-  auto properties = parse_java_properties(text);
-  if (!properties) return complain(path + ": " + properties.error().message);
-  return std::move(*properties);
+  return with_context(parse_java_properties(text), path);
 }
 
 Checked<client::Properties> file_properties(const ParsedOptions& options, std::string_view file_option) {
@@ -233,14 +226,15 @@ void end_within(runtime::Duration limit, int exit_code) {
 }
 
 Checked<int> with_cluster(const client::Properties& properties, const std::function<Task<int>(Session)>& work,
-                          std::function<void(int)> on_signal) {
+                          StopSignal* stop) {
   DOHLE_ASSIGN(auto config, client::ClientConfig::from(properties));
   DOHLE_TRY(check_servers(config));
-  if (on_signal) {
-    on_signal = [on_signal, asked = false](int signal) mutable {
-      if (std::exchange(asked, true)) leave(kSignalExit + signal);
-      end_within(kLongestClosing, kSignalExit + signal);
-      on_signal(signal);
+  std::function<void(int)> on_signal;
+  if (stop != nullptr) {
+    on_signal = [stop](int signal) {
+      if (std::exchange(stop->number, signal) != 0) leave(stop->exit_code());
+      end_within(kLongestClosing, stop->exit_code());
+      if (stop->handler) stop->handler();
     };
   }
   runtime::LiveShards shards({.shards = 1, .on_signal = std::move(on_signal)});
@@ -272,12 +266,6 @@ std::string name_of(const TopicPartition& partition) {
   return fmt::format("{}-{}", partition.topic, partition.partition);
 }
 
-client::KafkaError item_error(std::int16_t code, const std::optional<Text>& message) {
-  const auto known = protocol::error_code_from(code);
-  if (message && !message->empty()) return {known, message->str()};
-  return {known, std::string(protocol::message(known))};
-}
-
 std::string exception_text(const client::KafkaError& error) {
   using enum protocol::ErrorCode;
   static constexpr std::array<std::pair<protocol::ErrorCode, std::string_view>, 7> kOwnNames = {
@@ -297,8 +285,7 @@ std::string exception_text(const client::KafkaError& error) {
     name = own->second;
   } else {
     for (const std::string& word : split(protocol::name(error.code), '_')) {
-      name += word[0];
-      for (const char c : word.substr(1)) name += static_cast<char>(c - 'A' + 'a');
+      name += word[0] + ascii_lower(word.substr(1));
     }
   }
   return fmt::format("org.apache.kafka.common.errors.{}Exception: {}", name, error.message);

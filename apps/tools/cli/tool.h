@@ -21,6 +21,11 @@
 
 namespace dohle::app {
 
+using client::Admin;
+using client::Answer;
+using protocol::ErrorCode;
+using runtime::Task;
+
 // The release of Apache Kafka that the tools report as their version.
 inline constexpr const char* kKafkaVersion = "4.4.0";
 // A tool that a signal has stopped exits with this plus the signal's number.
@@ -43,6 +48,23 @@ using Checked = std::expected<T, Complaint>;
 [[nodiscard]] std::unexpected<Complaint> complain_with_usage(std::string message);
 [[nodiscard]] std::unexpected<Complaint> complain(const Error& error);
 
+// Fails with "context: message" if `result` has failed.
+template <typename T, typename E>
+[[nodiscard]] Checked<T> with_context(std::expected<T, E> result, const std::string& context) {
+  if (!result) return complain(context + ": " + result.error().message);
+  return result;
+}
+
+// The value of parse(item) for each item, or the first failure.
+template <typename Item, typename Parse, typename T = typename std::invoke_result_t<Parse, const Item&>::value_type>
+[[nodiscard]] Checked<std::vector<T>> parse_each(const std::vector<Item>& items, Parse parse) {
+  std::vector<T> out;
+  for (const Item& item : items) {
+    DOHLE_ASSIGN(out.emplace_back(), std::invoke(parse, item));
+  }
+  return out;
+}
+
 // Parses, answers --help, --version and what ZooKeeper's time left behind, else runs `body`. Gives the exit code.
 int run_tool(const OptionParser& parser, const Arguments& arguments,
              const std::function<Checked<int>(const ParsedOptions&)>& body);
@@ -55,9 +77,10 @@ int run_dohle_tool(const OptionParser& parser, const Arguments& arguments,
 // In the words of argparse.
 [[nodiscard]] Checked<> require_arguments(const ParsedOptions& options, const std::vector<std::string_view>& names);
 [[nodiscard]] Checked<> require_one(const ParsedOptions& options, const std::vector<std::string_view>& names);
-// None of `others` together with `name`.
+// None of `others` together with `name`, which may itself be among them.
 [[nodiscard]] Checked<> forbid(const ParsedOptions& options, std::string_view name,
                                const std::vector<std::string_view>& others);
+[[nodiscard]] Checked<> at_most_one(const ParsedOptions& options, const std::vector<std::string_view>& names);
 
 // Returns `old_name` if that option was used, and prints `warning`, formatted with the old and the new name. Otherwise
 // returns `name`. Fails if both were used.
@@ -78,15 +101,22 @@ int run_dohle_tool(const OptionParser& parser, const Arguments& arguments,
 [[nodiscard]] Checked<client::Properties> admin_properties(const ParsedOptions& options,
                                                            std::string_view file_option = "command-config");
 
-// Runs `work` on the only shard of a runtime of its own, with a cluster that is closed afterwards. `on_signal` runs on
-// that shard for SIGINT and SIGTERM; without it they end the process.
+// The first SIGINT or SIGTERM, for a tool that shuts down by itself.
+struct StopSignal {
+  int number = 0;                 // 0 until it arrives
+  std::function<void()> handler;  // optional; runs on the shard
+  [[nodiscard]] int exit_code() const { return number == 0 ? 0 : kSignalExit + number; }
+};
+
+// Runs `work` on the only shard of a runtime of its own, with a cluster that is closed afterwards. Without `stop`,
+// signals end the process.
 struct Session {
   runtime::Shards& shards;
   client::Cluster& cluster;
 };
 [[nodiscard]] Checked<int> with_cluster(const client::Properties& properties,
                                         const std::function<runtime::Task<int>(Session)>& work,
-                                        std::function<void(int)> on_signal = {});
+                                        StopSignal* stop = nullptr);
 [[nodiscard]] Checked<int> with_admin(const client::Properties& properties,
                                       const std::function<runtime::Task<int>(client::Admin&)>& work);
 // Exits with 0 if `work` succeeds. Otherwise `report` prints the failure and returns the exit code; by default as
@@ -98,8 +128,6 @@ struct Session {
 // "topic-0"
 [[nodiscard]] std::string name_of(const TopicPartition& partition);
 
-// The error of an answer's item; the broker's own sentence when it gave one.
-[[nodiscard]] client::KafkaError item_error(std::int16_t code, const std::optional<Text>& message);
 // "org.apache.kafka.common.errors.GroupIdNotFoundException: ...": how Kafka's tools show the failure of a call.
 [[nodiscard]] std::string exception_text(const client::KafkaError& error);
 // Prints the message, or the error's exception_text(), on standard error and returns the exit code 1.

@@ -3,15 +3,13 @@
 #include <algorithm>
 #include <map>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 #include <protocol/api_table.h>
 
 #include "cli/admin_calls.h"
 
 namespace dohle::app {
-
-using client::Admin;
-using runtime::Task;
 
 namespace {
 
@@ -31,9 +29,7 @@ std::string describe(const protocol::ApiVersionsResponse& response) {
   for (const auto& api : protocol::api_table()) {
     if (api.on_broker) lines.try_emplace(api.key, fmt::format("{}({}): UNSUPPORTED", api.name, api.key));
   }
-  std::vector<std::string> texts;
-  for (const auto& [key, line] : lines) texts.push_back(line);
-  return "(\n\t" + join(texts, ",\n\t") + "\n)";
+  return "(\n\t" + join(map_values(lines), ",\n\t") + "\n)";
 }
 
 }  // namespace

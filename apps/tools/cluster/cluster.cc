@@ -1,6 +1,7 @@
 // kafka-cluster: the cluster's id, its nodes, and how those that are gone for good are forgotten.
 #include <algorithm>
 
+#include <base/ascii.h>
 #include <base/log.h>
 #include <fmt/core.h>
 #include <protocol/messages/unregister_broker_request.h>
@@ -10,14 +11,11 @@
 
 #include "cli/admin_calls.h"
 #include "cli/subcommands.h"
+#include "cli/table.h"
 #include "cluster/api_versions_report.h"
 #include "tools.h"
 
 namespace dohle::app {
-
-using client::Admin;
-using protocol::ErrorCode;
-using runtime::Task;
 
 namespace {
 
@@ -53,12 +51,12 @@ Task<int> show_id(Admin& admin) {
   co_return 0;
 }
 
-// `kind` is broker or controller, `title` the same with a capital letter.
+// `title` is "Broker" or "Controller".
 template <typename Request>
-Task<int> unregister(Admin& admin, Request request, std::int32_t id, std::string_view kind, std::string_view title) {
-  const auto answer = co_await admin.call(std::move(request));
+Task<int> unregister(Admin& admin, std::int32_t id, std::string_view title) {
+  const auto answer = co_await admin.call(Request{id});
   if (!answer && answer.error().code == ErrorCode::kUnsupportedVersion) {
-    fmt::print("The target cluster does not support the {} unregistration API.\n", kind);
+    fmt::print("The target cluster does not support the {} unregistration API.\n", ascii_lower(title));
     co_return 0;
   }
   if (const auto done = check_reply(answer); !done) co_return exit_with(done.error());
@@ -86,18 +84,13 @@ Task<int> list_endpoints(Admin& admin, bool include_fenced) {
   if (host_width == 0) host_width = kHostsOfNobody;
   if (rack_width == 0) rack_width = kRacksOfNobody;
   const bool controllers = admin.cluster().config().bootstrap_controllers;
-  const auto print = [&](std::string_view id, std::string_view host, std::string_view port, std::string_view rack,
-                         std::string_view state, std::string_view type) {
-    fmt::print("{:<10} {:<{}} {:<10} {:<{}} ", id, host, host_width, port, rack, rack_width);
-    if (!controllers) fmt::print("{:<10} ", state);
-    fmt::print("{:<15}\n", type);
-  };
-  print("ID", "HOST", "PORT", "RACK", "STATE", "ENDPOINT_TYPE");
+  TextTable table({{"ID", 10}, {"HOST", host_width}, {"PORT", 10}, {"RACK", rack_width}, {"STATE", 10, !controllers},
+                   {"ENDPOINT_TYPE", 15}});
   for (const auto& node : nodes) {
-    print(std::to_string(node.broker_id), node.host.get(), std::to_string(node.port),
-          node.rack ? node.rack->get() : "null", node.is_fenced ? "fenced" : "unfenced",
-          controllers ? "controller" : "broker");
+    table.add(node.broker_id, node.host.get(), node.port, node.rack ? node.rack->get() : "null",
+              node.is_fenced ? "fenced" : "unfenced", controllers ? "controller" : "broker");
   }
+  fmt::print("{}", table.text());
   co_return 0;
 }
 
@@ -106,14 +99,8 @@ Task<int> act(Admin& admin, std::string_view command, const ParsedOptions& optio
   if (command == "cluster-id") return show_id(admin);
   if (command == "api-versions") return show_api_versions(admin);
   if (command == "list-endpoints") return list_endpoints(admin, options.has("include-fenced-brokers"));
-  if (command == "unregister") {
-    protocol::UnregisterBrokerRequest request;
-    request.broker_id = id;
-    return unregister(admin, std::move(request), id, "broker", "Broker");
-  }
-  protocol::UnregisterControllerRequest request;
-  request.controller_id = id;
-  return unregister(admin, std::move(request), id, "controller", "Controller");
+  if (command == "unregister") return unregister<protocol::UnregisterBrokerRequest>(admin, id, "Broker");
+  return unregister<protocol::UnregisterControllerRequest>(admin, id, "Controller");
 }
 
 Checked<int> run(std::string_view command, const ParsedOptions& options) {

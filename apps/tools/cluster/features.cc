@@ -17,9 +17,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using runtime::Task;
-
 namespace {
 
 // FeatureUpdate.UpgradeType.
@@ -71,37 +68,28 @@ Task<Checked<>> describe(Admin& admin, std::optional<std::int64_t> node) {
   for (const auto& feature : answer->finalized_features) {
     in_force[feature.name.str()] = feature.max_version_level;
   }
-  std::map<std::string, std::pair<std::int16_t, std::int16_t>> supported;
-  for (const auto& feature : answer->supported_features) {
-    supported[feature.name.str()] = {feature.min_version, feature.max_version};
-  }
+  auto supported = answer->supported_features;
+  std::ranges::sort(supported, {}, [](const auto& feature) { return feature.name.get(); });
   const std::int64_t epoch = answer->finalized_features_epoch;
-  for (const auto& [name, range] : supported) {
+  for (const auto& range : supported) {
+    const std::string name = range.name.str();
     fmt::print(
         "Feature: {:<40}  SupportedMinVersion: {:<15}  SupportedMaxVersion: {:<15}  FinalizedVersionLevel: {:<15}  "
         "Epoch: {}\n",
-        name, level_text(name, range.first), level_text(name, range.second), level_text(name, in_force[name]),
-        epoch < 0 ? "-" : std::to_string(epoch));
+        name, level_text(name, range.min_version), level_text(name, range.max_version),
+        level_text(name, in_force[name]), epoch < 0 ? "-" : std::to_string(epoch));
   }
   co_return Checked<>{};
 }
 
-struct Change {
-  std::string_view command;
-  FeatureUpdates updates;
-  std::int8_t type = kUpgrade;
-  bool dry_run = false;
-};
-
-Task<Checked<>> update(Admin& admin, Change change) {
+Task<Checked<>> update(Admin& admin, std::string_view command, const ParsedOptions& options, FeatureUpdates updates) {
+  const std::int8_t downgrade = options.has("unsafe") ? kUnsafeDowngrade : kSafeDowngrade;
+  const std::int8_t type = command == "upgrade" ? kUpgrade : downgrade;
   protocol::UpdateFeaturesRequest request;
   request.timeout_ms = static_cast<std::int32_t>(admin.cluster().config().request_timeout_ms);
-  request.validate_only = change.dry_run;
-  for (const auto& [feature, level] : change.updates) {
-    auto& one = request.feature_updates.emplace_back();
-    one.feature = Text(feature);
-    one.max_version_level = level;
-    one.upgrade_type = change.type;
+  request.validate_only = options.has("dry-run");
+  for (const auto& [feature, level] : updates) {
+    request.feature_updates.push_back({.feature = feature, .max_version_level = level, .upgrade_type = type});
   }
   const auto answer = check_reply(co_await admin.call(std::move(request), {.min_version = 1}));
   std::map<std::string, std::string> errors;
@@ -111,13 +99,13 @@ Task<Checked<>> update(Admin& admin, Change change) {
     }
   }
   std::size_t failures = 0;
-  for (const auto& [feature, level] : change.updates) {
+  for (const auto& [feature, level] : updates) {
     const std::string& error = answer ? errors[feature] : answer.error().message;
-    fmt::print("{}\n", feature_result(change.command, change.dry_run, feature, level, error));
+    fmt::print("{}\n", feature_result(command, options.has("dry-run"), feature, level, error));
     if (!error.empty()) ++failures;
   }
   if (failures == 0) co_return Checked<>{};
-  co_return complain(fmt::format("{} out of {} operation(s) failed.", failures, change.updates.size()));
+  co_return complain(fmt::format("{} out of {} operation(s) failed.", failures, updates.size()));
 }
 
 // What needs no cluster; kafka-storage has it too.
@@ -150,10 +138,8 @@ Checked<int> run(std::string_view command, const ParsedOptions& options) {
     if (node && *node < 0) return complain(fmt::format("Invalid node id {}: must be non-negative.", *node));
     return run_admin(properties, [&](Admin& admin) { return describe(admin, node); });
   }
-  DOHLE_ASSIGN(auto updates, feature_updates(command, options));
-  const std::int8_t downgrade = options.has("unsafe") ? kUnsafeDowngrade : kSafeDowngrade;
-  const Change change{command, std::move(updates), command == "upgrade" ? kUpgrade : downgrade, options.has("dry-run")};
-  return run_admin(properties, [&](Admin& admin) { return update(admin, change); });
+  DOHLE_ASSIGN(const auto updates, feature_updates(command, options));
+  return run_admin(properties, [&](Admin& admin) { return update(admin, command, options, updates); });
 }
 
 }  // namespace

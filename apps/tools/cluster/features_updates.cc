@@ -50,11 +50,8 @@ Checked<FeatureUpdates> feature_updates(std::string_view command, const ParsedOp
     out.emplace(metadata::kMetadataVersionFeature, version.level());
   }
   for (const std::string& text : options.all("feature")) {
-    const Checked<std::pair<std::string, std::int16_t>> update =
-        command == "disable" ? std::pair(text, std::int16_t{0}) : feature_and_level(text);
-    if (!update) return std::unexpected(update.error());
-    if (!out.insert(*update).second)
-      return complain(fmt::format("Feature {} was specified more than once.", update->first));
+    DOHLE_ASSIGN(const auto update, command == "disable" ? std::pair(text, std::int16_t{0}) : feature_and_level(text));
+    if (!out.insert(update).second) return complain("Feature " + update.first + " was specified more than once.");
   }
   if (out.empty()) return complain(fmt::format("You must specify at least one feature to {}", command));
   return out;

@@ -12,10 +12,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using protocol::ErrorCode;
-using runtime::Task;
-
 namespace {
 
 constexpr std::int8_t kPreferred = 0;
@@ -40,12 +36,6 @@ OptionParser parser() {
         "without a leader, which may lose records."}}};
 }
 
-struct Election {
-  std::int8_t type = kPreferred;
-  std::optional<std::set<TopicPartition>> partitions;  // nothing: all
-  [[nodiscard]] std::string_view type_name() const { return type == kPreferred ? "PREFERRED" : "UNCLEAN"; }
-};
-
 Checked<std::int8_t> type_of(const ParsedOptions& options) {
   const std::string text = ascii_lower(options.text("election-type", ""));
   if (text == "preferred") return kPreferred;
@@ -59,7 +49,7 @@ Checked<> check(const ParsedOptions& options) {
     if (!options.has(name)) missing.emplace_back(name);
   }
   if (!missing.empty()) return complain("Missing required option(s): " + join(missing, ", "));
-  if (auto checked = forbid(options, "admin.config", {"command-config"}); !checked) return checked;
+  DOHLE_TRY(forbid(options, "admin.config", {"command-config"}));
   if (options.count({"topic", "all-topic-partitions", "path-to-json-file"}) != 1) {
     return complain(
         "One and only one of the following options is required: topic, all-topic-partitions, path-to-json-file");
@@ -88,26 +78,14 @@ Checked<std::set<TopicPartition>> read_partitions(const std::string& path) {
                               join({twice.begin(), twice.end()}, ", ")));
 }
 
-Checked<Election> election_of(const ParsedOptions& options) {
-  Election out;
-  DOHLE_ASSIGN(out.type, type_of(options));
-  if (options.has("topic")) {
-    out.partitions = {{options.text("topic", ""), static_cast<std::int32_t>(options.number("partition", 0))}};
-  } else if (const auto path = options.text("path-to-json-file")) {
-    DOHLE_ASSIGN(out.partitions, read_partitions(*path));
-  }
-  return out;
-}
-
-protocol::ElectLeadersRequest request_of(const Election& election, std::int64_t timeout_ms) {
-  auto request = protocol::election_request(election.partitions.value_or(std::set<TopicPartition>()), timeout_ms);
-  request.election_type = election.type;
-  if (!election.partitions) request.topic_partitions.reset();
-  return request;
+Checked<std::set<TopicPartition>> chosen_partitions(const ParsedOptions& options) {
+  if (const auto path = options.text("path-to-json-file")) return read_partitions(*path);
+  if (const auto topic = options.text("topic")) return std::set{TopicPartition{*topic, *options.int32("partition")}};
+  return {};
 }
 
 // What became of each partition; the exit code.
-int report(const Election& election, const protocol::ElectLeadersResponse& answer) {
+int report(std::string_view type, const protocol::ElectLeadersResponse& answer) {
   std::vector<std::string> elected;
   std::vector<std::string> unchanged;
   std::vector<std::string> errors;
@@ -120,28 +98,27 @@ int report(const Election& election, const protocol::ElectLeadersResponse& answe
       } else if (code == ErrorCode::kElectionNotNeeded) {
         unchanged.push_back(name);
       } else {
-        errors.push_back(fmt::format("Error completing leader election ({}) for partition: {}: {}",
-                                     election.type_name(), name,
-                                     exception_text(item_error(result.error_code, result.error_message))));
+        errors.push_back(fmt::format("Error completing leader election ({}) for partition: {}: {}", type, name,
+                                     exception_text(check_item(result).error())));
       }
     }
   }
   if (!elected.empty()) {
-    fmt::print("Successfully completed leader election ({}) for partitions {}\n", election.type_name(),
-               join(elected, ", "));
+    fmt::print("Successfully completed leader election ({}) for partitions {}\n", type, join(elected, ", "));
   }
   if (!unchanged.empty()) fmt::print("Valid replica already elected for partitions {}\n", join(unchanged, ", "));
   for (const std::string& error : errors) fmt::print("{}\n", error);
-  if (errors.empty()) return 0;
-  fmt::print(stderr, "{} replica(s) could not be elected\n", errors.size());
-  return 1;
+  return errors.empty() ? 0 : exit_with(fmt::format("{} replica(s) could not be elected", errors.size()));
 }
 
-Task<int> elect(Admin& admin, Election election) {
-  const client::CallOptions options{.min_version = static_cast<std::int16_t>(election.type == kPreferred ? 0 : 1)};
-  const auto answer = co_await admin.call(request_of(election, admin.cluster().config().request_timeout_ms), options);
-  if (answer && answer->body.error_code == 0) co_return report(election, answer->body);
-  const auto error = answer ? item_error(answer->body.error_code, std::nullopt) : answer.error();
+Task<int> elect(Admin& admin, std::int8_t type, const std::set<TopicPartition>& partitions, bool all_partitions) {
+  auto request = protocol::election_request(partitions, admin.cluster().config().request_timeout_ms);
+  request.election_type = type;
+  if (all_partitions) request.topic_partitions.reset();
+  const client::CallOptions options{.min_version = static_cast<std::int16_t>(type == kPreferred ? 0 : 1)};
+  const auto answer = check_reply(co_await admin.call(std::move(request), options));
+  if (answer) co_return report(type == kPreferred ? "PREFERRED" : "UNCLEAN", answer->body);
+  const auto& error = answer.error();
   const bool is_timeout = error.code == ErrorCode::kRequestTimedOut;
   if (!is_timeout && error.code != ErrorCode::kClusterAuthorizationFailed) co_return exit_with(error);
   const char* text = is_timeout ? "Timeout waiting for election results" : "Not authorized to perform leader election";
@@ -151,14 +128,16 @@ Task<int> elect(Admin& admin, Election election) {
 
 Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
-  DOHLE_ASSIGN(const auto election, election_of(options));
+  DOHLE_ASSIGN(const auto type, type_of(options));
+  DOHLE_ASSIGN(const auto partitions, chosen_partitions(options));
+  const bool all_partitions = options.has("all-topic-partitions");
   DOHLE_ASSIGN(const auto config, spelling(options, "command-config", "admin.config"));
   DOHLE_ASSIGN(auto properties, file_properties(options, config));
   properties.erase("bootstrap.controllers");
   properties["bootstrap.servers"] = options.text("bootstrap-server", "");
   properties.try_emplace("default.api.timeout.ms", kTimeoutMs);
   properties.try_emplace("request.timeout.ms", kRequestTimeoutMs);
-  return with_admin(properties, [&](Admin& admin) { return elect(admin, election); });
+  return with_admin(properties, [&](Admin& admin) { return elect(admin, type, partitions, all_partitions); });
 }
 
 }  // namespace

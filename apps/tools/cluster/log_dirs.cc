@@ -11,9 +11,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using runtime::Task;
-
 namespace {
 
 OptionParser parser() {
@@ -40,8 +37,8 @@ Json directory_json(const protocol::DescribeLogDirsResponse::DescribeLogDirsResu
     }
   }
   Json error;
-  if (directory.error_code != 0) {
-    const std::string text = exception_text(item_error(directory.error_code, std::nullopt));
+  if (const auto checked = check_item(directory); !checked) {
+    const std::string text = exception_text(checked.error());
     error = Json(text.substr(0, text.find(':')));
   }
   return Json::object({{"partitions", std::move(partitions)}, {"error", error}, {"logDir", directory.log_dir.str()}});
@@ -51,9 +48,7 @@ Task<Checked<>> show(Admin& admin, std::set<std::string> topics, std::vector<std
   const auto there = co_await admin.brokers();
   if (!there) co_return complain(there.error().message);
   std::vector<std::int32_t> missing;
-  for (const std::int32_t id : wanted) {
-    if (std::ranges::find(*there, id) == there->end()) missing.push_back(id);
-  }
+  std::ranges::set_difference(wanted, *there, std::back_inserter(missing));  // both are ascending
   if (!missing.empty()) {
     co_return complain(
         fmt::format("ERROR: The given brokers do not exist from --broker-list: {}. Current existent brokers: {}",
@@ -61,10 +56,8 @@ Task<Checked<>> show(Admin& admin, std::set<std::string> topics, std::vector<std
   }
   if (wanted.empty()) wanted = *there;
   fmt::print("Querying brokers for log directories information\n");
-  protocol::DescribeLogDirsRequest request;
-  request.topics.reset();
   Json brokers = Json::array();
-  for (const auto& [id, answer] : co_await admin.describe_log_dirs(wanted, std::move(request))) {
+  for (const auto& [id, answer] : co_await admin.describe_log_dirs(wanted, {.topics = std::nullopt})) {
     DOHLE_CO_TRY(check_reply(answer));
     Json directories = Json::array();
     for (const auto& directory : answer->body.results) directories.add(directory_json(directory, topics));

@@ -17,10 +17,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using protocol::ErrorCode;
-using runtime::Task;
-
 namespace {
 
 SubcommandParser parser() {
@@ -109,52 +105,39 @@ Checked<int> run_add(const client::Properties& properties, const ParsedOptions& 
     const auto code = run_admin(properties, [&](Admin& admin) { return add(admin, controller, *meta->directory_id); });
     if (!code || *code != 0) return code;
   }
-  std::vector<std::string> listeners;
-  for (const auto& listener : controller.listeners) listeners.push_back(listener.text());
+  const std::string listeners = join(controller.listeners, ", ", &NewController::Listener::text);
   fmt::print("{} controller {} with directory id {} and endpoints: {}\n", dry_run ? "DRY RUN of adding" : "Added",
-             controller.id, meta->directory_id->to_string(), join(listeners, ", "));
+             controller.id, meta->directory_id->to_string(), listeners);
   return 0;
 }
 
 // ---- remove-controller
 
-struct Removal {
-  std::int32_t id = -1;
-  Uuid directory;
-  bool dry_run = false;
-  bool unregister = false;
-};
-
-Task<Checked<>> remove(Admin& admin, Removal removal) {
+Task<Checked<>> remove(Admin& admin, const ParsedOptions& options, std::int32_t id, Uuid directory) {
+  const bool dry_run = options.has("dry-run");
   const std::string instead = fmt::format(
-      ". To unregister the controller from the cluster, run `kafka-cluster.sh unregister-controller --id {}`.",
-      removal.id);
-  if (!removal.dry_run) {
-    protocol::RemoveRaftVoterRequest request;
+      ". To unregister the controller from the cluster, run `kafka-cluster.sh unregister-controller --id {}`.", id);
+  if (!dry_run) {
+    protocol::RemoveRaftVoterRequest request{.voter_id = id, .voter_directory_id = directory};
     request.cluster_id.reset();
-    request.voter_id = removal.id;
-    request.voter_directory_id = removal.directory;
     const auto done = check_reply(co_await admin.call(std::move(request)));
     const ErrorCode code = done ? ErrorCode::kNone : done.error().code;
     const bool is_no_voter = code == ErrorCode::kUnsupportedVersion || code == ErrorCode::kVoterNotFound;
-    if (removal.unregister && is_no_voter) {
-      co_return complain(
-          fmt::format("Failed to remove KRaft voter {}: {}{}", removal.id, done.error().message, instead));
+    if (options.has("unregister") && is_no_voter) {
+      co_return complain(fmt::format("Failed to remove KRaft voter {}: {}{}", id, done.error().message, instead));
     }
     DOHLE_CO_TRY(done);
   }
-  fmt::print("{}KRaft controller {} with directory id {}\n", removal.dry_run ? "DRY RUN of removing " : "Removed ",
-             removal.id, removal.directory.to_string());
-  if (!removal.unregister) co_return Checked<>{};
-  if (!removal.dry_run) {
-    protocol::UnregisterControllerRequest request;
-    request.controller_id = removal.id;
+  fmt::print("{}KRaft controller {} with directory id {}\n", dry_run ? "DRY RUN of removing " : "Removed ",
+             id, directory.to_string());
+  if (!options.has("unregister")) co_return Checked<>{};
+  if (!dry_run) {
+    protocol::UnregisterControllerRequest request{.controller_id = id};
     if (const auto done = check_reply(co_await admin.call(std::move(request))); !done) {
-      co_return complain(
-          fmt::format("Failed to unregister controller {}: {}{}", removal.id, done.error().message, instead));
+      co_return complain(fmt::format("Failed to unregister controller {}: {}{}", id, done.error().message, instead));
     }
   }
-  fmt::print("{}KRaft controller {}\n", removal.dry_run ? "DRY RUN of unregistering " : "Unregistered ", removal.id);
+  fmt::print("{}KRaft controller {}\n", dry_run ? "DRY RUN of unregistering " : "Unregistered ", id);
   co_return Checked<>{};
 }
 
@@ -163,8 +146,7 @@ Checked<int> run_remove(const client::Properties& properties, const ParsedOption
   if (id < 0) return complain(fmt::format("Invalid negative --controller-id: {}", id));
   const auto directory = Uuid::parse(options.text("controller-directory-id", ""));
   if (!directory) return complain("Failed to parse --controller-directory-id: " + directory.error().message);
-  const Removal removal{id, *directory, options.has("dry-run"), options.has("unregister")};
-  return run_admin(properties, [&](Admin& admin) { return remove(admin, removal); });
+  return run_admin(properties, [&](Admin& admin) { return remove(admin, options, id, *directory); });
 }
 
 Checked<int> run(std::string_view command, const ParsedOptions& options) {

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <broker/config/listeners.h>
 #include <fmt/core.h>
@@ -24,8 +25,7 @@ const DescribeQuorumResponse::PartitionData& partition_of(const DescribeQuorumRe
 
 Checked<const ReplicaState*> leader_of(const DescribeQuorumResponse& answer) {
   const auto& partition = partition_of(answer);
-  const auto found = std::ranges::find(partition.current_voters, partition.leader_id, &ReplicaState::replica_id);
-  if (found != partition.current_voters.end()) return &*found;
+  if (auto* leader = find_by(partition.current_voters, &ReplicaState::replica_id, partition.leader_id)) return leader;
   return complain(fmt::format("The quorum has no leader among its voters: the leader is {}", partition.leader_id));
 }
 
@@ -46,8 +46,7 @@ std::string replicas_text(const DescribeQuorumResponse& answer, const std::vecto
     for (const auto& node : answer.nodes) {
       if (node.node_id != replica.replica_id) continue;
       for (const auto& listener : node.listeners) {
-        endpoints.push_back(
-            fmt::format("\"{}\"", listener_text(listener.name.get(), listener.host.get(), listener.port)));
+        endpoints.push_back('"' + listener_text(listener.name, listener.host, listener.port) + '"');
       }
     }
     if (!endpoints.empty()) text += fmt::format(", \"endpoints\": [{}]", join(endpoints, ", "));
@@ -117,19 +116,11 @@ namespace {
 
 constexpr std::string_view kAsk = "Is this a valid controller configuration file?";
 
-std::vector<std::string> list_of(const client::Properties& properties, std::string_view key) {
-  std::vector<std::string> out;
-  const auto text = properties.find(key);
-  if (text == properties.end()) return out;
-  for (const std::string& item : split(text->second, ',')) out.emplace_back(trimmed_setting(item));
-  return out;
-}
-
 // Listeners as they are advertised, by name. What protocol they speak does not matter here.
 Checked<std::map<std::string, NewController::Listener>> advertised(const client::Properties& properties) {
   std::map<std::string, NewController::Listener> out;
   for (const std::string_view key : {"listeners", "advertised.listeners"}) {
-    const auto items = list_of(properties, key);
+    const auto items = trimmed_items(find_or(properties, key));
     broker::config::ProtocolMap protocols;
     for (const std::string& item : items) {
       protocols[ascii_upper(item.substr(0, item.find("://")))] = broker::config::SecurityProtocol::kPlaintext;
@@ -146,7 +137,7 @@ Checked<std::map<std::string, NewController::Listener>> advertised(const client:
 
 Checked<std::string> metadata_directory(const client::Properties& properties) {
   if (properties.contains("metadata.log.dir")) return properties.at("metadata.log.dir");
-  const auto directories = list_of(properties, "log.dirs");
+  const auto directories = trimmed_items(find_or(properties, "log.dirs"));
   if (!directories.empty()) return directories.front();
   return complain(fmt::format("Neither metadata.log.dir nor log.dirs were found. {}", kAsk));
 }
@@ -172,13 +163,9 @@ Checked<NewController> new_controller(const client::Properties& properties) {
     return complain(fmt::format("controller.listener.names was not found. {}", kAsk));
   }
   NewController out{static_cast<std::int32_t>(*number), std::move(directory), {}};
-  for (const std::string& name : list_of(properties, "controller.listener.names")) {
-    const auto found = listeners.find(ascii_upper(name));
-    if (found == listeners.end()) {
-      return complain(
-          fmt::format("Cannot find information about controller listener name: {}", ascii_upper(name)));
-    }
-    out.listeners.push_back(found->second);
+  for (const std::string& name : trimmed_items(ascii_upper(properties.at("controller.listener.names")))) {
+    if (!listeners.contains(name)) return complain("Cannot find information about controller listener name: " + name);
+    out.listeners.push_back(listeners.at(name));
   }
   return out;
 }

@@ -22,8 +22,6 @@
 namespace dohle::app {
 namespace {
 
-using runtime::Task;
-
 constexpr int kExitNotSafe = 2;
 // With --wait, a request may take as long as the wait, within these bounds.
 constexpr std::chrono::seconds kMinRequestTimeout{5};
@@ -103,8 +101,7 @@ Task<std::optional<std::string>> find_full_directory(client::Cluster* cluster, s
 // Metadata omits topics that the user may not describe, but a broker's log directories list them.
 Task<bool> has_unlisted_topic(client::Cluster* cluster, std::int32_t id,
                               const std::map<std::string, std::int32_t>* listed) {
-  protocol::DescribeLogDirsRequest request;
-  request.topics.reset();
+  protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
   const auto reply = co_await cluster->send(id, std::move(request), kProbeOptions);
   if (!reply) co_return false;  // it is down already
   for (const auto& directory : reply->body.results) {
@@ -165,35 +162,22 @@ Task<Checked<metadata::StopVerdict>> check_stop(client::Admin& admin, StopQuesti
 }
 
 // A failed check counts as unsafe, so that --wait outlasts a failover. Prints each new reason to standard error.
-class StopWatcher {
- public:
-  StopWatcher(client::Admin& admin, const StopQuestion& question) : admin_(admin), question_(question) {}
-
-  Task<metadata::StopVerdict> check() {
-    const auto checked = co_await check_stop(admin_, question_);
-    has_failed_ = !checked;
-    metadata::StopVerdict verdict = checked ? *checked : metadata::StopVerdict{false, checked.error().message};
-    if (!verdict.is_safe && question_.wait.count() > 0 && verdict.text != last_text_) {
-      fmt::print(stderr, "Waiting. {}\n", verdict.text);
-    }
-    last_text_ = verdict.text;
-    co_return verdict;
+Task<metadata::StopVerdict> recheck_stop(Admin& admin, StopQuestion question, Checked<metadata::StopVerdict>& last) {
+  const std::string last_text = last ? last->text : last.error().message;
+  last = co_await check_stop(admin, question);
+  metadata::StopVerdict verdict = last ? *last : metadata::StopVerdict{false, last.error().message};
+  if (!verdict.is_safe && question.wait.count() > 0 && verdict.text != last_text) {
+    fmt::print(stderr, "Waiting. {}\n", verdict.text);
   }
-  [[nodiscard]] bool has_failed() const { return has_failed_; }
+  co_return verdict;
+}
 
- private:
-  client::Admin& admin_;
-  StopQuestion question_;
-  bool has_failed_ = false;
-  std::string last_text_;
-};
-
-Task<int> report_stop_safety(client::Admin& admin, StopQuestion question) {
-  StopWatcher watcher(admin, question);
+Task<int> report_stop_safety(Admin& admin, StopQuestion question) {
+  Checked<metadata::StopVerdict> last;
   const metadata::StopVerdict verdict = co_await metadata::wait_until_safe_to_stop(
-      [&watcher] { return watcher.check(); }, admin.cluster().shard().clock(), question.wait, nullptr);
-  fmt::print(watcher.has_failed() ? stderr : stdout, "{}\n", verdict.text);
-  if (watcher.has_failed()) co_return 1;
+      [&] { return recheck_stop(admin, question, last); }, admin.cluster().shard().clock(), question.wait, nullptr);
+  if (!last) co_return exit_with(verdict.text);
+  fmt::print("{}\n", verdict.text);
   co_return verdict.is_safe ? 0 : kExitNotSafe;
 }
 

@@ -4,7 +4,9 @@
 #include <map>
 #include <set>
 
+#include <base/collections.h>
 #include <base/log.h>
+#include <client/requests.h>
 #include <fmt/core.h>
 #include <protocol/messages/describe_producers_request.h>
 #include <protocol/messages/describe_transactions_request.h>
@@ -23,16 +25,9 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using client::Answer;
-using client::KafkaError;
-using protocol::ErrorCode;
-using runtime::Task;
-
 namespace {
 
 using ProducerState = protocol::DescribeProducersResponse::ProducerState;
-using Description = protocol::DescribeTransactionsResponse::TransactionState;
 
 constexpr std::size_t kPartitionsAtOnce = 500;
 
@@ -85,10 +80,6 @@ SubcommandParser parser() {
             {}}}};
 }
 
-int fail_with(std::string_view message, const KafkaError& error) {
-  return exit_with(fmt::format("{}: {}", message, error.message));
-}
-
 std::string offset_or_none(std::int64_t offset) { return offset < 0 ? "None" : std::to_string(offset); }
 
 std::int64_t now_ms(Admin& admin) { return admin.cluster().shard().clock().wall_ms(); }
@@ -103,68 +94,47 @@ Task<Answer<std::int32_t>> leader_of(Admin& admin, TopicPartition partition) {
   co_return info->leader;
 }
 
-using Producers = std::map<TopicPartition, std::vector<ProducerState>>;
+struct ActiveProducer {
+  TopicPartition partition;
+  ProducerState producer;
+};
+using Producers = std::vector<ActiveProducer>;
 
-// Of partitions that the node has; nobody else is asked when it says that it has not.
-Task<Answer<Producers>> producers_on(Admin& admin, std::int32_t node, std::vector<TopicPartition> partitions) {
-  protocol::DescribeProducersRequest request;
-  for (const auto& each : partitions) {
-    if (request.topics.empty() || request.topics.back().name.get() != each.topic) {
-      request.topics.emplace_back().name = Text(each.topic);
-    }
-    request.topics.back().partition_indexes.push_back(each.partition);
-  }
-  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call_node(node, std::move(request)));
-  Producers out;
-  for (const auto& topic : answer.body.topics) {
-    for (const auto& partition : topic.partitions) {
-      DOHLE_CO_TRY(check_item(partition));
-      out[{topic.name.str(), partition.partition_index}] = partition.active_producers;
-    }
-  }
-  co_return out;
-}
-
-// Of their leaders, or of one broker's replicas.
+// Of their leaders, or of one broker's replicas. Sorted by partition.
 Task<Answer<Producers>> producers_of(Admin& admin, std::optional<std::int32_t> broker,
                                      std::vector<TopicPartition> partitions) {
-  std::map<std::int32_t, std::vector<TopicPartition>> by_node;
-  for (auto& each : partitions) {
+  std::map<std::int32_t, std::size_t> counts;
+  std::map<std::pair<std::int32_t, std::size_t>, protocol::DescribeProducersRequest> requests;  // by node and number
+  for (const auto& each : partitions) {
     DOHLE_CO_ASSIGN(const auto node, broker ? Answer<std::int32_t>(*broker) : co_await leader_of(admin, each));
-    by_node[node].push_back(std::move(each));
+    auto& request = requests[{node, counts[node]++ / kPartitionsAtOnce}];
+    client::topic_entry(request.topics, each.topic).partition_indexes.push_back(each.partition);
   }
-  Producers all;
-  for (const auto& [node, asked] : by_node) {
-    for (std::size_t from = 0; from < asked.size(); from += kPartitionsAtOnce) {
-      const auto until = std::min(asked.size(), from + kPartitionsAtOnce);
-      auto some = co_await producers_on(
-          admin, node,
-          {asked.begin() + static_cast<std::ptrdiff_t>(from), asked.begin() + static_cast<std::ptrdiff_t>(until)});
-      if (!some) co_return some;
-      all.merge(*some);
+  std::multimap<TopicPartition, ActiveProducer> sorted;
+  for (const auto& [key, request] : requests) {
+    DOHLE_CO_ASSIGN(const auto answer, co_await admin.call_node(key.first, request));
+    for (const auto& topic : answer->topics) {
+      for (const auto& row : topic.partitions) {
+        DOHLE_CO_TRY(check_item(row));
+        const TopicPartition partition{topic.name.str(), row.partition_index};
+        for (const auto& state : row.active_producers) sorted.emplace(partition, ActiveProducer{partition, state});
+      }
     }
   }
-  co_return all;
+  co_return map_values(sorted);
 }
 
-struct Described {
-  std::int32_t coordinator = client::kNoNode;
-  Description state;
-  Slice frame;  // which the state views
-};
-
-Task<Answer<Described>> describe_transaction(Admin& admin, std::string id) {
-  protocol::DescribeTransactionsRequest request;
-  request.transactional_ids.emplace_back(id);
+// The response has exactly one state.
+Task<Answer<client::Reply<protocol::DescribeTransactionsResponse>>> describe_transaction(Admin& admin, std::string id) {
+  protocol::DescribeTransactionsRequest request{.transactional_ids = {id}};
   auto answer = co_await admin.call_coordinator(
       client::CoordinatorType::kTransaction, id, std::move(request), [](const auto& body) {
         return body.transaction_states.empty() ? std::int16_t{0} : body.transaction_states.front().error_code;
       });
   if (!answer) co_return std::unexpected(answer.error());
   if (answer->body.transaction_states.size() != 1) co_return client::failure(ErrorCode::kUnknownServerError);
-  auto& state = answer->body.transaction_states.front();
-  if (state.error_code != 0) co_return client::failure(state.error_code);
-  co_return Described{client::Cluster::node_of(answer->node), std::move(state), std::move(answer->frame)};
+  DOHLE_CO_TRY(check_items(answer->body.transaction_states));
+  co_return answer;
 }
 
 using Listed = std::map<std::int32_t, client::Reply<protocol::ListTransactionsResponse>>;
@@ -174,16 +144,14 @@ Task<Answer<Listed>> list_transactions(Admin& admin, protocol::ListTransactionsR
   DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
   Listed out;
   for (const std::int32_t broker : brokers) {
-    DOHLE_CO_ASSIGN(auto answer, co_await admin.call_node(broker, request, {.min_version = min_version}));
-    if (answer.body.error_code != 0) co_return client::failure(answer.body.error_code);
-    out.emplace(broker, std::move(answer));
+    DOHLE_CO_ASSIGN(out[broker], check_reply(co_await admin.call_node(broker, request, {.min_version = min_version})));
   }
   co_return out;
 }
 
 // ---- list, describe, describe-producers
 
-Task<int> list(Admin& admin, std::optional<std::int64_t> duration_ms, std::optional<std::string> pattern) {
+Task<Checked<>> list(Admin& admin, std::optional<std::int64_t> duration_ms, std::optional<std::string> pattern) {
   protocol::ListTransactionsRequest request;
   std::int16_t min_version = 0;
   if (duration_ms && *duration_ms >= 0) {
@@ -195,7 +163,7 @@ Task<int> list(Admin& admin, std::optional<std::int64_t> duration_ms, std::optio
     min_version = 2;
   }
   const auto listed = co_await list_transactions(admin, std::move(request), min_version);
-  if (!listed) co_return fail_with("Failed to list transactions", listed.error());
+  DOHLE_CO_TRY(with_context(listed, "Failed to list transactions"));
   auto table = TextTable::tabbed({"TransactionalId", "Coordinator", "ProducerId", "TransactionState"});
   for (const auto& [broker, answer] : *listed) {
     for (const auto& each : answer.body.transaction_states) {
@@ -203,16 +171,14 @@ Task<int> list(Admin& admin, std::optional<std::int64_t> duration_ms, std::optio
     }
   }
   fmt::print("{}", table.text());
-  co_return 0;
+  co_return Checked<>{};
 }
 
-Task<int> describe(Admin& admin, std::string id) {
+Task<Checked<>> describe(Admin& admin, std::string id) {
   const auto found = co_await describe_transaction(admin, id);
-  if (!found) {
-    co_return fail_with(fmt::format("Failed to describe transaction state of transactional-id `{}`", id),
-                        found.error());
-  }
-  const Description& state = found->state;
+  DOHLE_CO_TRY(with_context(found, fmt::format("Failed to describe transaction state of transactional-id `{}`", id)));
+  const auto& state = found->body.transaction_states.front();
+  const std::int32_t coordinator = client::Cluster::node_of(found->node);
   std::vector<std::string> partitions;
   for (const auto& topic : state.topics) {
     for (const std::int32_t each : topic.partitions) partitions.push_back(name_of({topic.topic.str(), each}));
@@ -221,95 +187,73 @@ Task<int> describe(Admin& admin, std::string id) {
   auto table = TextTable::tabbed({"CoordinatorId", "TransactionalId", "ProducerId", "ProducerEpoch", "TransactionState",
                                   "TransactionTimeoutMs", "CurrentTransactionStartTimeMs", "TransactionDurationMs",
                                   "TopicPartitions"});
-  table.add(found->coordinator, id, state.producer_id, state.producer_epoch, state.transaction_state.str(),
+  table.add(coordinator, id, state.producer_id, state.producer_epoch, state.transaction_state.str(),
             state.transaction_timeout_ms, offset_or_none(began_ms),
             began_ms < 0 ? "None" : std::to_string(now_ms(admin) - began_ms), join(partitions, ","));
   fmt::print("{}", table.text());
-  co_return 0;
+  co_return Checked<>{};
 }
 
-Task<int> describe_producers(Admin& admin, std::optional<std::int32_t> broker, TopicPartition partition) {
+Task<Checked<>> describe_producers(Admin& admin, std::optional<std::int32_t> broker, TopicPartition partition) {
   const auto found = co_await producers_of(admin, broker, {partition});
-  if (!found) {
-    const std::string asked = broker ? fmt::format("broker {}", *broker) : "leader";
-    co_return fail_with(fmt::format("Failed to describe producers for partition {} on {}", name_of(partition), asked),
-                        found.error());
-  }
+  const std::string replica = name_of(partition) + (broker ? fmt::format(" on broker {}", *broker) : " on leader");
+  DOHLE_CO_TRY(with_context(found, "Failed to describe producers for partition " + replica));
   auto table = TextTable::tabbed({"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence",
                                   "LastTimestamp", "CurrentTransactionStartOffset"});
-  for (const auto& [of, producers] : *found) {
-    for (const ProducerState& each : producers) {
-      table.add(each.producer_id, each.producer_epoch, each.coordinator_epoch, each.last_sequence, each.last_timestamp,
-                offset_or_none(each.current_txn_start_offset));
-    }
+  for (const auto& [of, each] : *found) {
+    table.add(each.producer_id, each.producer_epoch, each.coordinator_epoch, each.last_sequence, each.last_timestamp,
+              offset_or_none(each.current_txn_start_offset));
   }
   fmt::print("{}", table.text());
-  co_return 0;
+  co_return Checked<>{};
 }
 
 // ---- abort, forceTerminateTransaction
 
-struct Doomed {
-  TopicPartition partition;
-  std::int64_t producer_id = -1;
-  std::int16_t producer_epoch = -1;
-  std::int32_t coordinator_epoch = 0;
-};
-
 // A marker by hand: the coordinator, if there is one, does not hear of it.
-Task<int> abort(Admin& admin, Doomed doomed) {
+Task<Checked<>> abort(Admin& admin, TopicPartition partition, ProducerState producer) {
   protocol::WriteTxnMarkersRequest request;
   auto& marker = request.markers.emplace_back();
-  marker.producer_id = doomed.producer_id;
-  marker.producer_epoch = doomed.producer_epoch;
-  marker.coordinator_epoch = doomed.coordinator_epoch;
-  auto& topic = marker.topics.emplace_back();
-  topic.name = Text(doomed.partition.topic);
-  topic.partition_indexes = {doomed.partition.partition};
+  marker.producer_id = producer.producer_id;
+  marker.producer_epoch = static_cast<std::int16_t>(producer.producer_epoch);
+  // -1 is what a transaction has that no coordinator has ever ended; 0 is older than any.
+  marker.coordinator_epoch = std::max(producer.coordinator_epoch, 0);
+  marker.topics.push_back({.name = partition.topic, .partition_indexes = {partition.partition}});
   const auto timeout_ms = admin.cluster().config().default_api_timeout_ms;
   const auto done = co_await admin.cluster().retry(timeout_ms, [&]() -> Task<Answer<>> {
-    DOHLE_CO_ASSIGN(const auto leader, co_await leader_of(admin, doomed.partition));
+    DOHLE_CO_ASSIGN(const auto leader, co_await leader_of(admin, partition));
     DOHLE_CO_ASSIGN(const auto answer, co_await admin.cluster().send(leader, request));
     for (const auto& row : answer.body.markers) {
       for (const auto& answered : row.topics) {
         for (const auto& each : answered.partitions) {
           if (each.error_code == 0) co_return Answer<>{};
-          admin.cluster().forget_topic(doomed.partition.topic);
+          admin.cluster().forget_topic(partition.topic);
           co_return client::failure(each.error_code);
         }
       }
     }
     co_return client::failure(ErrorCode::kUnknownServerError, "The response does not mention the partition");
   });
-  if (done) co_return 0;
-  co_return fail_with(
-      fmt::format("Failed to abort transaction AbortTransactionSpec(topicPartition={}, producerId={}, "
-                  "producerEpoch={}, coordinatorEpoch={})",
-                  name_of(doomed.partition), doomed.producer_id, doomed.producer_epoch, doomed.coordinator_epoch),
-      done.error());
+  co_return with_context(
+      done, fmt::format("Failed to abort transaction AbortTransactionSpec(topicPartition={}, producerId={}, "
+                        "producerEpoch={}, coordinatorEpoch={})",
+                        name_of(partition), marker.producer_id, marker.producer_epoch, marker.coordinator_epoch));
 }
 
-Task<int> abort_at(Admin& admin, TopicPartition partition, std::int64_t start_offset) {
+Task<Checked<>> abort_at(Admin& admin, TopicPartition partition, std::int64_t start_offset) {
   const auto found = co_await producers_of(admin, std::nullopt, {partition});
-  if (!found) {
-    co_return fail_with(fmt::format("Failed to validate producer state for partition {}", name_of(partition)),
-                        found.error());
+  DOHLE_CO_TRY(with_context(found, "Failed to validate producer state for partition " + name_of(partition)));
+  for (const auto& [of, each] : *found) {
+    if (start_offset >= 0 && each.current_txn_start_offset == start_offset) co_return co_await abort(admin, of, each);
   }
-  for (const auto& [of, producers] : *found) {
-    for (const ProducerState& each : producers) {
-      if (start_offset < 0 || each.current_txn_start_offset != start_offset) continue;
-      co_return co_await abort(admin, {partition, each.producer_id, static_cast<std::int16_t>(each.producer_epoch),
-                                       std::max(each.coordinator_epoch, 0)});
-    }
-  }
-  co_return exit_with(fmt::format("Could not find any open transactions starting at offset {} on partition {}",
-                                  start_offset, name_of(partition)));
+  co_return complain(fmt::format("Could not find any open transactions starting at offset {} on partition {}",
+                                 start_offset, name_of(partition)));
 }
 
 Checked<int> run_abort(const client::Properties& properties, const ParsedOptions& options,
                        const TopicPartition& partition) {
   if (const auto start = options.number("start-offset")) {
-    return with_admin(properties, [&](Admin& admin) { return abort_at(admin, partition, *start); });
+    return run_admin(properties, [&](Admin& admin) { return abort_at(admin, partition, *start); });
   }
   if (!options.has("producer-id")) {
     return complain(
@@ -319,15 +263,14 @@ Checked<int> run_abort(const client::Properties& properties, const ParsedOptions
   for (const std::string_view name : {"producer-epoch", "coordinator-epoch"}) {
     if (!options.has(name)) return complain(fmt::format("Missing required argument --{}", name));
   }
-  // -1 is what a transaction has that no coordinator has ever ended; 0 is older than any.
-  const Doomed doomed{partition, *options.number("producer-id"),
-                      static_cast<std::int16_t>(*options.number("producer-epoch")),
-                      static_cast<std::int32_t>(std::max<std::int64_t>(*options.number("coordinator-epoch"), 0))};
-  return with_admin(properties, [&](Admin& admin) { return abort(admin, doomed); });
+  const ProducerState producer{.producer_id = *options.number("producer-id"),
+                               .producer_epoch = *options.int32("producer-epoch"),
+                               .coordinator_epoch = *options.int32("coordinator-epoch")};
+  return run_admin(properties, [&](Admin& admin) { return abort(admin, partition, producer); });
 }
 
 // A new producer for the id shuts the present one out, and its transaction is aborted.
-Task<int> force_terminate(Admin& admin, std::string id) {
+Task<Checked<>> force_terminate(Admin& admin, std::string id) {
   protocol::InitProducerIdRequest request;
   request.transactional_id = Text(id);
   request.transaction_timeout_ms = static_cast<std::int32_t>(admin.cluster().config().request_timeout_ms);
@@ -337,35 +280,22 @@ Task<int> force_terminate(Admin& admin, std::string id) {
                                                         [](const auto& body) { return body.error_code; });
     co_return answer ? check_item(answer->body) : std::unexpected(answer.error());
   });
-  if (done) co_return 0;
-  co_return fail_with(fmt::format("Failed to force terminate transactionalId `{}`", id), done.error());
+  co_return with_context(done, fmt::format("Failed to force terminate transactionalId `{}`", id));
 }
 
 // ---- find-hanging
 
-struct Search {
-  std::optional<std::int32_t> broker;
-  std::optional<std::string> topic;
-  std::optional<std::int32_t> partition;
-  std::int64_t longest_ms = 0;
-};
-
-struct Open {
-  TopicPartition partition;
-  ProducerState producer;
-};
-
-Task<Answer<std::vector<TopicPartition>>> partitions_to_search(Admin& admin, const Search& search) {
-  if (search.partition) co_return std::vector<TopicPartition>{{*search.topic, *search.partition}};
-  std::optional<std::vector<std::string>> topics;
-  if (search.topic) topics = {*search.topic};
+Task<Answer<std::vector<TopicPartition>>> partitions_to_search(Admin& admin, const ParsedOptions& options) {
+  const auto only = options.text("topic");
+  const auto broker = options.int32("broker-id");
+  if (const auto index = options.int32("partition")) co_return std::vector<TopicPartition>{{*only, *index}};
+  const auto topics = only ? std::optional(Names{*only}) : std::nullopt;
   DOHLE_CO_ASSIGN(const auto known, co_await admin.describe_topics(topics));
   std::vector<TopicPartition> out;
   for (const auto& topic : known.body.topics) {
     if (topic.error_code != 0) co_return client::failure(topic.error_code);
     for (const auto& partition : topic.partitions) {
-      const auto& replicas = partition.replica_nodes;
-      if (search.broker && std::ranges::find(replicas, *search.broker) == replicas.end()) continue;
+      if (broker && std::ranges::count(partition.replica_nodes, *broker) == 0) continue;
       out.push_back({topic.name->str(), partition.partition_index});
     }
   }
@@ -374,74 +304,58 @@ Task<Answer<std::vector<TopicPartition>>> partitions_to_search(Admin& admin, con
 }
 
 // Whether the coordinator of this producer will still end its transaction in the partition. `ids` by producer id.
-Task<Answer<bool>> has_coordinator(Admin& admin, const std::map<std::int64_t, std::string>& ids, const Open& open) {
+Task<Answer<bool>> has_coordinator(Admin& admin, const std::map<std::int64_t, std::string>& ids, ActiveProducer open) {
   const auto id = ids.find(open.producer.producer_id);
   if (id == ids.end()) co_return false;
   const auto state = co_await describe_transaction(admin, id->second);
   if (!state && state.error().code == ErrorCode::kTransactionalIdNotFound) co_return false;
   if (!state) co_return std::unexpected(state.error());
-  for (const auto& topic : state->state.topics) {
-    if (topic.topic.get() == open.partition.topic &&
-        std::ranges::find(topic.partitions, open.partition.partition) != topic.partitions.end()) {
-      co_return true;
-    }
-  }
-  co_return false;
+  co_return std::ranges::any_of(state->body.transaction_states.front().topics, [&](const auto& row) {
+    return row.topic.get() == open.partition.topic && std::ranges::count(row.partitions, open.partition.partition) > 0;
+  });
 }
 
-Task<Answer<std::vector<Open>>> hanging(Admin& admin, std::vector<Open> candidates) {
+Task<Answer<Producers>> hanging(Admin& admin, Producers candidates) {
+  if (candidates.empty()) co_return candidates;
   protocol::ListTransactionsRequest request;
   std::set<std::int64_t> producers;
-  for (const Open& each : candidates) producers.insert(each.producer.producer_id);
+  for (const ActiveProducer& each : candidates) producers.insert(each.producer.producer_id);
   request.producer_id_filters.assign(producers.begin(), producers.end());
   DOHLE_CO_ASSIGN(const auto listed, co_await list_transactions(admin, std::move(request)));
   std::map<std::int64_t, std::string> ids;
   for (const auto& [broker, answer] : listed) {
     for (const auto& each : answer.body.transaction_states) ids[each.producer_id] = each.transactional_id.str();
   }
-  std::vector<Open> out;
-  for (Open& each : candidates) {
+  Producers out;
+  for (ActiveProducer& each : candidates) {
     DOHLE_CO_ASSIGN(const auto will_end, co_await has_coordinator(admin, ids, each));
     if (!will_end) out.push_back(std::move(each));
   }
   co_return out;
 }
 
-Task<int> find_hanging(Admin& admin, Search search) {
-  const auto partitions = co_await partitions_to_search(admin, search);
-  if (!partitions) co_return fail_with("Failed to list topics", partitions.error());
-  const auto producers = co_await producers_of(admin, search.broker, *partitions);
-  if (!producers) {
-    co_return fail_with(fmt::format("Failed to describe producers for {} partitions", partitions->size()),
-                        producers.error());
-  }
-  std::vector<Open> found;
-  for (const auto& [partition, states] : *producers) {
-    for (const ProducerState& each : states) {
-      const bool is_old = now_ms(admin) - each.last_timestamp > search.longest_ms;
-      if (each.current_txn_start_offset >= 0 && is_old) found.push_back({partition, each});
-    }
-  }
-  if (!found.empty()) {
-    auto left = co_await hanging(admin, std::move(found));
-    if (!left) co_return fail_with("Failed to look up the transactions of producers", left.error());
-    found = std::move(*left);
-  }
+Task<Checked<>> find_hanging(Admin& admin, const ParsedOptions& options) {
+  const auto partitions = co_await partitions_to_search(admin, options);
+  DOHLE_CO_TRY(with_context(partitions, "Failed to list topics"));
+  auto open = co_await producers_of(admin, options.int32("broker-id"), *partitions);
+  DOHLE_CO_TRY(with_context(open, fmt::format("Failed to describe producers for {} partitions", partitions->size())));
+  const std::chrono::minutes timeout(options.number("max-transaction-timeout", 15));
+  std::erase_if(*open, [&](const ActiveProducer& each) {
+    const std::chrono::milliseconds age(now_ms(admin) - each.producer.last_timestamp);
+    return each.producer.current_txn_start_offset < 0 || age <= timeout;
+  });
+  const auto found = co_await hanging(admin, std::move(*open));
+  DOHLE_CO_TRY(with_context(found, "Failed to look up the transactions of producers"));
   auto table = TextTable::tabbed({"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch",
                                   "StartOffset", "LastTimestamp", "Duration(min)"});
-  for (const auto& [partition, producer] : found) {
+  for (const auto& [partition, producer] : *found) {
     const std::chrono::milliseconds lasts(now_ms(admin) - producer.last_timestamp);
     table.add(partition.topic, partition.partition, producer.producer_id, producer.producer_epoch,
               producer.coordinator_epoch, producer.current_txn_start_offset, producer.last_timestamp,
               std::chrono::duration_cast<std::chrono::minutes>(lasts).count());
   }
   fmt::print("{}", table.text());
-  co_return 0;
-}
-
-std::optional<std::int32_t> int_of(const ParsedOptions& options, std::string_view name) {
-  const auto number = options.number(name);
-  return number ? std::optional(static_cast<std::int32_t>(*number)) : std::nullopt;
+  co_return Checked<>{};
 }
 
 Checked<int> run_find_hanging(const client::Properties& properties, const ParsedOptions& options) {
@@ -452,20 +366,17 @@ Checked<int> run_find_hanging(const client::Properties& properties, const Parsed
   if (options.has("partition") && !options.has("topic")) {
     return complain("The --partition argument requires --topic to be provided");
   }
-  const std::chrono::minutes longest(options.number("max-transaction-timeout", 15));
-  const Search search{int_of(options, "broker-id"), options.text("topic"), int_of(options, "partition"),
-                      std::chrono::milliseconds(longest).count()};
-  return with_admin(properties, [&](Admin& admin) { return find_hanging(admin, search); });
+  return run_admin(properties, [&](Admin& admin) { return find_hanging(admin, options); });
 }
 
 Checked<int> run(std::string_view command, const ParsedOptions& options) {
   DOHLE_ASSIGN(const auto properties, admin_properties(options));
   if (command == "find-hanging") return run_find_hanging(properties, options);
-  const TopicPartition partition{options.text("topic", ""), int_of(options, "partition").value_or(0)};
+  const TopicPartition partition{options.text("topic", ""), options.int32("partition").value_or(0)};
   if (command == "abort") return run_abort(properties, options, partition);
-  return with_admin(properties, [&](Admin& admin) {
+  return run_admin(properties, [&](Admin& admin) {
     if (command == "describe") return describe(admin, options.text("transactional-id", ""));
-    if (command == "describe-producers") return describe_producers(admin, int_of(options, "broker-id"), partition);
+    if (command == "describe-producers") return describe_producers(admin, options.int32("broker-id"), partition);
     if (command == "forceTerminateTransaction") return force_terminate(admin, options.text("transactionalId", ""));
     return list(admin, options.number("duration-filter"), options.text("transactional-id-pattern"));
   });

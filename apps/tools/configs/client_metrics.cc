@@ -3,17 +3,11 @@
 #include <limits>
 
 #include <fmt/core.h>
-#include <protocol/messages/list_config_resources_request.h>
-#include <protocol/messages/list_config_resources_response.h>
 
 #include "cli/admin_calls.h"
 #include "tools.h"
 
 namespace dohle::app {
-
-using client::Admin;
-using client::Answer;
-using runtime::Task;
 
 namespace {
 
@@ -38,16 +32,6 @@ int fail_with(const Complaint& failure) {
   fmt::print("Error while executing client metrics command : {}\n",
              failure.cause ? failure.cause->message : failure.message);
   return 1;
-}
-
-Task<Answer<std::vector<std::string>>> names(Admin& admin) {
-  protocol::ListConfigResourcesRequest request;
-  request.resource_types = {std::to_underlying(ConfigScope::kMetrics)};
-  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
-  if (answer.body.error_code != 0) co_return client::failure(answer.body.error_code);
-  std::vector<std::string> out;
-  for (const auto& resource : answer.body.config_resources) out.push_back(resource.resource_name.str());
-  co_return out;
 }
 
 using Settings = std::vector<std::pair<std::string, std::string>>;
@@ -98,7 +82,7 @@ Task<Checked<>> remove(Admin& admin, std::string name) {
 }
 
 Task<Checked<>> describe(Admin& admin, std::optional<std::string> name) {
-  DOHLE_CO_ASSIGN(auto all, co_await names(admin));
+  DOHLE_CO_ASSIGN(auto all, co_await list_config_resources(admin, ConfigScope::kMetrics));
   if (name) {
     if (std::ranges::find(all, *name) == all.end()) {
       fmt::print("The client metric resource {} doesn't exist and doesn't have dynamic config.\n", *name);
@@ -115,7 +99,7 @@ Task<Checked<>> describe(Admin& admin, std::optional<std::string> name) {
 }
 
 Task<Checked<>> list(Admin& admin) {
-  DOHLE_CO_ASSIGN(const auto all, co_await names(admin));
+  DOHLE_CO_ASSIGN(const auto all, co_await list_config_resources(admin, ConfigScope::kMetrics));
   fmt::print("{}\n", join(all, "\n"));
   co_return Checked<>{};
 }

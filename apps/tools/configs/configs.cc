@@ -5,8 +5,6 @@
 
 #include <base/property_lists.h>
 #include <fmt/core.h>
-#include <protocol/messages/list_config_resources_request.h>
-#include <protocol/messages/list_config_resources_response.h>
 
 #include "cli/admin_calls.h"
 #include "configs/quota_configs.h"
@@ -15,19 +13,8 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using client::Answer;
-using runtime::Task;
-
 namespace {
 
-struct EntityType {
-  std::string_view name;      // --entity-type
-  std::string_view flag;      // the option that names one
-  std::string_view defaults;  // the option for the default of all; empty: none
-  ConfigScope resource = ConfigScope::kNone;  // for kNone see quota_configs.h
-  std::int8_t dynamic_source = 0;
-};
 // In the order in which Kafka's tool names them.
 constexpr std::array<EntityType, 8> kTypes = {{{"topics", "topic", "", ConfigScope::kTopic, 1},
                                                {"clients", "client", "client-defaults"},
@@ -71,13 +58,7 @@ OptionParser parser() {
        {"client-metrics", Takes::kText, "", "The name of a client metrics subscription."}}};
 }
 
-struct Entity {
-  const EntityType* type = nullptr;
-  std::optional<std::string> name;  // empty: the default of all; nothing: every one
-  [[nodiscard]] std::string singular() const { return std::string(type->name.substr(0, type->name.size() - 1)); }
-};
-
-bool is_quota_type(const Entity& entity) { return entity.type->resource == ConfigScope::kNone; }
+bool is_quota_type(const ConfigEntity& entity) { return entity.type->resource == ConfigScope::kNone; }
 
 // Of --entity-name and --entity-default, in the order in which they stand.
 std::vector<std::string> generic_names(const Arguments& arguments) {
@@ -87,18 +68,16 @@ std::vector<std::string> generic_names(const Arguments& arguments) {
     const std::string& argument = arguments[i];
     if (argument == "--entity-default") out.emplace_back();
     if (argument == kName && i + 1 < arguments.size()) out.push_back(arguments[++i]);
-    if (argument.starts_with(kName) && argument.size() > kName.size() && argument[kName.size()] == '=') {
-      out.push_back(argument.substr(kName.size() + 1));
-    }
+    if (argument.starts_with("--entity-name=")) out.push_back(argument.substr(kName.size() + 1));
   }
   return out;
 }
 
-Checked<> check_types(const std::vector<Entity>& entities) {
+Checked<> check_types(const std::vector<ConfigEntity>& entities) {
   if (entities.empty()) return complain("At least one entity type must be specified");
   if (entities.size() == 1) return {};
   std::set<std::string_view> types;
-  for (const Entity& entity : entities) {
+  for (const ConfigEntity& entity : entities) {
     if (!types.insert(entity.type->name).second) {
       return complain(fmt::format("Duplicate entity type(s) specified: {}", entity.type->name));
     }
@@ -108,17 +87,15 @@ Checked<> check_types(const std::vector<Entity>& entities) {
 }
 
 // One, or a user and a client.
-Checked<std::vector<Entity>> entities_of(const ParsedOptions& options, const Arguments& arguments) {
-  std::vector<Entity> found;
+Checked<std::vector<ConfigEntity>> entities_of(const ParsedOptions& options, const Arguments& arguments) {
+  std::vector<ConfigEntity> found;
   for (const std::string& name : options.all("entity-type")) {
     const auto type = std::ranges::find(kTypes, name, &EntityType::name);
     if (type == kTypes.end()) {
-      std::vector<std::string> names;
-      for (const EntityType& one : kTypes) names.emplace_back(one.name);
       return complain(
           fmt::format("Invalid entity type {}, the entity type must be one of {} with a --bootstrap-server or "
                       "--bootstrap-controller argument",
-                      name, join(names, ", ")));
+                      name, join(kTypes, ", ", &EntityType::name)));
     }
     found.push_back({&*type, std::nullopt});
   }
@@ -137,7 +114,7 @@ Checked<std::vector<Entity>> entities_of(const ParsedOptions& options, const Arg
   return found;
 }
 
-Checked<> check(const ParsedOptions& options, const Entity& entity) {
+Checked<> check(const ParsedOptions& options, const ConfigEntity& entity) {
   const std::string type(entity.type->name);
   const bool is_broker = type == "brokers" || type == "broker-loggers";
   const bool has_default = type == "brokers" || is_quota_type(entity);
@@ -186,16 +163,10 @@ std::vector<std::string> split_outside_brackets(std::string_view text) {
   return out;
 }
 
-Checked<client::Properties> additions(const ParsedOptions& options, const std::string& command_line) {
-  client::Properties out;
-  if (const auto path = options.text("add-config-file")) {
-    auto loaded = load_properties(*path);
-    if (!loaded) {
-      return complain(
-          fmt::format("Error while executing config command with args '{}'\n{}", command_line, loaded.error().message));
-    }
-    out = std::move(*loaded);
-  }
+Checked<client::Properties> additions(const ParsedOptions& options, const std::string& error_heading) {
+  auto loaded = file_properties(options, "add-config-file");
+  if (!loaded) return complain(error_heading + loaded.error().message);
+  client::Properties out = std::move(*loaded);
   if (options.has("add-config")) {
     for (const std::string& one : split_outside_brackets(options.text("add-config", ""))) {
       const auto equals = one.find('=');
@@ -219,17 +190,10 @@ Checked<client::Properties> additions(const ParsedOptions& options, const std::s
   return out;
 }
 
-struct Change {
-  Entity entity;
-  std::vector<QuotaSubject> quotas;  // instead of settings
-  client::Properties add;
-  std::vector<std::string> remove;
-};
-
-Task<Checked<>> alter(Admin& admin, const Change& change) {
-  const Entity& entity = change.entity;
+Task<Checked<>> alter(Admin& admin, const EntityChange& change) {
+  const ConfigEntity& entity = change.subjects.front();
   if (is_quota_type(entity)) {
-    DOHLE_CO_TRY(co_await alter_quotas(admin, {change.quotas, change.add, change.remove}));
+    DOHLE_CO_TRY(co_await alter_quotas(admin, change));
   } else {
     std::vector<protocol::ConfigUpdate> updates;
     for (const std::string& name : change.remove) updates.push_back({name, "", protocol::ConfigEditType::kDelete});
@@ -270,29 +234,15 @@ void print_configs(const std::vector<Config>& all, std::optional<std::int8_t> on
     if (!only || config.config_source == *only) sorted[config.name.str()] = &config;
   }
   for (const auto& [name, config] : sorted) {
-    std::vector<std::string> synonyms;
-    for (const auto& synonym : config->synonyms) {
-      synonyms.push_back(
-          fmt::format("{}:{}={}", source_name(synonym.source), synonym.name.get(), shown(synonym.value)));
-    }
-    fmt::print("  {}={} sensitive={} synonyms={{{}}}\n", name, shown(config->value), config->is_sensitive,
-               join(synonyms, ", "));
+    const std::string synonyms = join(config->synonyms, ", ", [](const auto& synonym) {
+      return fmt::format("{}:{}={}", source_name(synonym.source), synonym.name.get(), shown(synonym.value));
+    });
+    fmt::print("  {}={} sensitive={} synonyms={{{}}}\n", name, shown(config->value), config->is_sensitive, synonyms);
   }
 }
 
-// Those of which the cluster keeps settings.
-Task<Answer<std::set<std::string>>> configured(Admin& admin, ConfigScope resource) {
-  protocol::ListConfigResourcesRequest request;
-  request.resource_types = {std::to_underlying(resource)};
-  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
-  if (answer.body.error_code != 0) co_return client::failure(answer.body.error_code);
-  std::set<std::string> out;
-  for (const auto& one : answer.body.config_resources) out.insert(one.resource_name.str());
-  co_return out;
-}
-
 // All topics, all brokers and their default, all groups that exist or have settings, all metrics subscriptions.
-Task<Answer<std::vector<std::string>>> names_of(Admin& admin, const Entity& entity) {
+Task<Answer<std::vector<std::string>>> names_of(Admin& admin, const ConfigEntity& entity) {
   std::vector<std::string> out;
   if (entity.type->name == "topics") {
     DOHLE_CO_TRY(co_await admin.refresh_metadata());
@@ -302,7 +252,8 @@ Task<Answer<std::vector<std::string>>> names_of(Admin& admin, const Entity& enti
     for (const std::int32_t id : brokers) out.push_back(std::to_string(id));
     out.emplace_back();
   } else {
-    DOHLE_CO_ASSIGN(auto names, co_await configured(admin, entity.type->resource));
+    DOHLE_CO_ASSIGN(const auto configured, co_await list_config_resources(admin, entity.type->resource));
+    std::set names(configured.begin(), configured.end());
     if (entity.type->name == "groups") {
       DOHLE_CO_ASSIGN(const auto groups, co_await list_consumer_groups(admin, {}, {}));
       for (const ListRow& row : groups) names.insert(row.group);
@@ -312,8 +263,7 @@ Task<Answer<std::vector<std::string>>> names_of(Admin& admin, const Entity& enti
   co_return out;
 }
 
-Task<Checked<>> describe(Admin& admin, const Change& change, bool all) {
-  const Entity& entity = change.entity;
+Task<Checked<>> describe(Admin& admin, const ConfigEntity& entity, bool all) {
   DOHLE_CO_ASSIGN(auto names, co_await names_of(admin, entity));
   if (entity.name) {
     if (!all && std::ranges::find(names, *entity.name) == names.end()) {
@@ -353,27 +303,21 @@ Checked<int> run(const ParsedOptions& options, const Arguments& arguments) {
   }
   DOHLE_ASSIGN(const auto entities, entities_of(options, arguments));
   DOHLE_TRY(check(options, entities.front()));
-  const std::string command_line = join(arguments, " ");
-  DOHLE_ASSIGN(auto add, additions(options, command_line));
-  Change change{entities.front(), {}, std::move(add), {}};
-  for (const std::string& list : options.all("delete-config")) {
-    for (const std::string& name : split(list, ',')) change.remove.emplace_back(trimmed_setting(name));
-  }
-  if (is_quota_type(change.entity)) {
-    for (const Entity& one : entities) change.quotas.push_back({std::string(one.type->name), one.name});
-    if (options.has("alter")) {
-      if (!entities.back().name) return complain("An entity name must be specified for every entity type");
-      DOHLE_TRY(check_quota_change({change.quotas, change.add, change.remove}));
-    }
+  const std::string error_heading = "Error while executing config command with args '" + join(arguments, " ") + "'\n";
+  EntityChange change{.subjects = entities, .remove = trimmed_items(join(options.all("delete-config"), ","))};
+  DOHLE_ASSIGN(change.add, additions(options, error_heading));
+  const bool has_quotas = is_quota_type(entities.front());
+  if (has_quotas && options.has("alter")) {
+    if (!entities.back().name) return complain("An entity name must be specified for every entity type");
+    DOHLE_TRY(check_quota_change(change));
   }
   DOHLE_ASSIGN(const auto properties, admin_properties(options));
   const auto act = [&](Admin& admin) {
     if (options.has("alter")) return alter(admin, change);
-    return change.quotas.empty() ? describe(admin, change, options.has("all")) : describe_quotas(admin, change.quotas);
+    return has_quotas ? describe_quotas(admin, entities) : describe(admin, entities.front(), options.has("all"));
   };
   return run_admin(properties, act, [&](const Complaint& failure) {
-    if (failure.cause) fmt::print(stderr, "Error while executing config command with args '{}'\n", command_line);
-    return exit_with(failure.message);
+    return exit_with(failure.cause ? error_heading + failure.message : failure.message);
   });
 }
 

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 
+#include <base/ascii.h>
+#include <base/collections.h>
 #include <base/java_regex.h>
 #include <broker/config/value.h>
 #include <fmt/core.h>
@@ -22,10 +23,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using client::Answer;
-using runtime::Task;
-
 namespace {
 
 constexpr std::array<std::string_view, 4> kClientQuotas = {"consumer_byte_rate", "controller_mutation_rate",
@@ -40,18 +37,12 @@ struct SubjectType {
 constexpr std::array<SubjectType, 3> kTypes = {
     {{"users", "user", "user-principal"}, {"clients", "client-id", "client-id"}, {"ips", "ip", "ip"}}};
 
-const SubjectType& type_of(const QuotaSubject& subject) {
-  return *std::ranges::find(kTypes, subject.type, &SubjectType::type);
+const SubjectType& type_of(const ConfigEntity& subject) {
+  return *std::ranges::find(kTypes, subject.type->name, &SubjectType::type);
 }
 
 bool is_quota(std::string_view key) { return std::ranges::find(kClientQuotas, key) != kClientQuotas.end(); }
 bool is_scram(std::string_view key) { return metadata::scram_named(key).has_value(); }
-
-std::vector<std::string> names_of(const client::Properties& properties) {
-  std::vector<std::string> out;
-  for (const auto& [name, value] : properties) out.push_back(name);
-  return out;
-}
 
 // Only users have SCRAM credentials.
 Checked<> check_keys(const std::vector<std::string>& add, const std::vector<std::string>& remove, bool is_user) {
@@ -65,7 +56,7 @@ Checked<> check_keys(const std::vector<std::string>& add, const std::vector<std:
   return {};
 }
 
-Checked<> check_user(const QuotaSubject& user, const std::vector<std::string>& add,
+Checked<> check_user(const ConfigEntity& user, const std::vector<std::string>& add,
                      const std::vector<std::string>& remove) {
   DOHLE_TRY(check_keys(add, remove, true));
   if (std::ranges::none_of(add, is_scram) && std::ranges::none_of(remove, is_scram)) return {};
@@ -109,13 +100,11 @@ Checked<Secret> parse_secret(const std::string& mechanism, const std::string& te
   return out;
 }
 
-Task<Checked<>> alter_scram(Admin& admin, const QuotaChange& change) {
+Task<Checked<>> alter_scram(Admin& admin, const EntityChange& change) {
   protocol::AlterUserScramCredentialsRequest request;
   const std::string& user = *change.subjects.front().name;
   for (const std::string& name : change.remove) {
-    auto& deletion = request.deletions.emplace_back();
-    deletion.name = user;
-    deletion.mechanism = static_cast<std::int8_t>(*metadata::scram_named(name));
+    request.deletions.push_back({.name = user, .mechanism = static_cast<std::int8_t>(*metadata::scram_named(name))});
   }
   for (const auto& [name, text] : change.add) {
     DOHLE_CO_ASSIGN(const auto secret, parse_secret(name, text));
@@ -134,13 +123,13 @@ Task<Checked<>> alter_scram(Admin& admin, const QuotaChange& change) {
 
 using Quotas = client::Reply<protocol::DescribeClientQuotasResponse>;
 
-Task<Answer<Quotas>> quotas_of(Admin& admin, const std::vector<QuotaSubject>& subjects) {
+Task<Answer<Quotas>> quotas_of(Admin& admin, const std::vector<ConfigEntity>& subjects) {
   constexpr std::int8_t kExact = 0;
   constexpr std::int8_t kDefault = 1;
   constexpr std::int8_t kAny = 2;
   protocol::DescribeClientQuotasRequest request;
   request.strict = true;
-  for (const QuotaSubject& subject : subjects) {
+  for (const ConfigEntity& subject : subjects) {
     auto& component = request.components.emplace_back();
     component.entity_type = type_of(subject).entity;
     component.match_type = !subject.name ? kAny : subject.name->empty() ? kDefault : kExact;
@@ -150,33 +139,31 @@ Task<Answer<Quotas>> quotas_of(Admin& admin, const std::vector<QuotaSubject>& su
   co_return check_reply(co_await admin.call(std::move(request)));
 }
 
-Task<Checked<>> describe_scram(Admin& admin, const QuotaSubject& user) {
+Task<Checked<>> describe_scram(Admin& admin, const ConfigEntity& user) {
   protocol::DescribeUserScramCredentialsRequest request;
   if (user.name) request.users->emplace_back().name = *user.name;
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
   for (const auto& result : answer.body.results) {
     if (result.error_code == number(protocol::ErrorCode::kResourceNotFound)) continue;
     if (result.error_code != 0) {
-      const std::string text = exception_text(item_error(result.error_code, result.error_message));
+      const std::string text = exception_text(check_item(result).error());
       fmt::print("Error retrieving SCRAM credential configs for user-principal '{}': {}\n", result.user.get(),
                  text.substr(text.find_last_of('.', text.find(':')) + 1));
       continue;
     }
-    std::vector<std::string> credentials;
-    for (const auto& one : result.credential_infos) {
-      credentials.push_back(
-          fmt::format("{}=iterations={}", metadata::scram_name(one.mechanism).value_or("UNKNOWN"), one.iterations));
-    }
-    fmt::print("SCRAM credential configs for user-principal '{}' are {}\n", result.user.get(), join(credentials, ", "));
+    const std::string credentials = join(result.credential_infos, ", ", [](const auto& one) {
+      return fmt::format("{}=iterations={}", metadata::scram_name(one.mechanism).value_or("UNKNOWN"), one.iterations);
+    });
+    fmt::print("SCRAM credential configs for user-principal '{}' are {}\n", result.user.get(), credentials);
   }
   co_return Checked<>();
 }
 
 }  // namespace
 
-Checked<> check_quota_change(const QuotaChange& change) {
-  const auto add = names_of(change.add);
-  if (change.subjects.front().type == "ips") {
+Checked<> check_quota_change(const EntityChange& change) {
+  const auto add = map_keys(change.add);
+  if (change.subjects.front().type->name == "ips") {
     std::vector<std::string> unknown;
     for (const auto* keys : {&add, &change.remove}) {
       std::ranges::copy_if(*keys, std::back_inserter(unknown), [](const auto& key) { return key != kAddressQuota; });
@@ -187,22 +174,20 @@ Checked<> check_quota_change(const QuotaChange& change) {
                     "names: {}",
                     join(unknown, ", ")));
   }
-  const bool is_user = change.subjects.size() == 1 && change.subjects.front().type == "users";
+  const bool is_user = change.subjects.size() == 1 && change.subjects.front().type->name == "users";
   return is_user ? check_user(change.subjects.front(), add, change.remove) : check_keys(add, change.remove, false);
 }
 
-Task<Checked<>> alter_quotas(Admin& admin, const QuotaChange& change) {
+Task<Checked<>> alter_quotas(Admin& admin, const EntityChange& change) {
   const bool has_scram =
-      std::ranges::any_of(names_of(change.add), is_scram) || std::ranges::any_of(change.remove, is_scram);
+      std::ranges::any_of(map_keys(change.add), is_scram) || std::ranges::any_of(change.remove, is_scram);
   if (has_scram) co_return co_await alter_scram(admin, change);
   DOHLE_CO_ASSIGN(const auto before, co_await quotas_of(admin, change.subjects));
   protocol::AlterClientQuotasRequest request;
   auto& entry = request.entries.emplace_back();
-  for (const QuotaSubject& subject : change.subjects) {
-    auto& part = entry.entity.emplace_back();
-    part.entity_type = type_of(subject).entity;
-    part.entity_name.reset();
-    if (!subject.name->empty()) part.entity_name = *subject.name;
+  for (const ConfigEntity& subject : change.subjects) {
+    const auto name = subject.name->empty() ? std::nullopt : subject.name;
+    entry.entity.push_back({.entity_type = type_of(subject).entity, .entity_name = name});
   }
   std::vector<std::string> missing;
   for (const std::string& name : change.remove) {
@@ -210,24 +195,19 @@ Task<Checked<>> alter_quotas(Admin& admin, const QuotaChange& change) {
       return std::ranges::any_of(row.values, [&name](const auto& value) { return value.key.get() == name; });
     });
     if (!is_set) missing.push_back(name);
-    auto& op = entry.ops.emplace_back();
-    op.key = name;
-    op.remove = true;
+    entry.ops.push_back({.key = name, .remove = true});
   }
   if (!missing.empty()) co_return complain("Invalid config(s): " + join(missing, ","));
   for (const auto& [name, text] : change.add) {
-    auto& op = entry.ops.emplace_back();
-    op.key = name;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), op.value);
-    if (error != std::errc{} || end != text.data() + text.size()) {
-      co_return complain(fmt::format("Cannot parse quota configuration value for {}: {}", name, text));
-    }
+    const auto value = dohle::parse_number<double>(text);
+    if (!value) co_return complain(fmt::format("Cannot parse quota configuration value for {}: {}", name, text));
+    entry.ops.push_back({.key = name, .value = *value});
   }
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
   co_return check_items(answer.body.entries);
 }
 
-Task<Checked<>> describe_quotas(Admin& admin, const std::vector<QuotaSubject>& subjects) {
+Task<Checked<>> describe_quotas(Admin& admin, const std::vector<ConfigEntity>& subjects) {
   DOHLE_CO_ASSIGN(const auto quotas, co_await quotas_of(admin, subjects));
   for (const auto& entry : quotas.body.entries.value()) {
     std::vector<std::string> who;
@@ -244,8 +224,8 @@ Task<Checked<>> describe_quotas(Admin& admin, const std::vector<QuotaSubject>& s
     }
     fmt::print("Quota configs for {} are {}\n", join(who, ", "), join(values, ", "));
   }
-  const bool shows_users = subjects.size() == 1 && subjects.front().type == "users" && subjects.front().name != "";
-  if (shows_users) co_return co_await describe_scram(admin, subjects.front());
+  const bool has_scram = subjects.size() == 1 && subjects.front().type->name == "users" && subjects.front().name != "";
+  if (has_scram) co_return co_await describe_scram(admin, subjects.front());
   co_return Checked<>();
 }
 

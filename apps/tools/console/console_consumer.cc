@@ -19,14 +19,12 @@
 
 namespace dohle::app {
 
-using client::Answer;
 using client::Consumer;
 using client::ConsumerRecords;
 using client::Properties;
 using console_tool::kDefaultFormatter;
 using console_tool::report_count;
-using console_tool::report_time_out;
-using runtime::Task;
+using console_tool::report_poll_failure;
 
 namespace {
 
@@ -46,24 +44,25 @@ OptionParser parser(const ConsumerPlugin& plugin) {
       {"isolation-level", Takes::kText, "",
        "read_committed omits records of aborted transactions. (default: read_uncommitted)"},
       {"group", Takes::kText, "consumer group id", "The group to join."}};
-  return {std::string(plugin.about), console_tool::consumer_options(plugin.properties_help, std::move(own))};
+  return {std::string(plugin.about), console_tool::consumer_options(plugin.properties_help), own};
 }
 
 struct Job {
-  std::optional<std::string> topic;
-  std::function<bool(std::string_view)> includes;
-  std::optional<std::int32_t> partition;
+  const ParsedOptions& options;
+  std::optional<std::string> topic = options.text("topic");
+  std::optional<std::int32_t> partition = options.int32("partition");
+  std::int64_t max_messages = options.number("max-messages", -1);
+  std::int64_t timeout_ms = options.number("timeout-ms", -1);
+  bool skip_on_error = options.has("skip-message-on-error");
+  NameMatcher includes;
   std::int64_t offset = client::kLatestTimestamp;
-  std::int64_t max_messages = -1;
-  std::int64_t timeout_ms = INT64_MAX;
-  bool skip_on_error = false;
   MessageFormatter formatter;
   std::unique_ptr<RecordDeserializer> deserializer = {};  // null: the formatter gets the bytes
   std::int64_t count = 0;
 };
 
 Checked<> check(const ParsedOptions& options) {
-  if (auto checked = require_one(options, {"topic", "include"}); !checked) return checked;
+  DOHLE_TRY(require_one(options, {"topic", "include"}));
   if (options.has("partition")) {
     if (!options.has("topic")) return complain_with_usage("The topic is required when partition is specified.");
     if (options.count({"from-beginning", "offset"}) == 2) {
@@ -83,10 +82,8 @@ Checked<std::string_view> spelling_of(const ParsedOptions& options, const Consum
 
 Checked<> set_offset_reset(const ParsedOptions& options, Properties& properties) {
   const bool from_beginning = options.has("from-beginning");
-  const auto given = properties.find("auto.offset.reset");
-  if (given == properties.end()) {
-    properties["auto.offset.reset"] = from_beginning ? "earliest" : "latest";
-  } else if (from_beginning && given->second != "earliest") {
+  const auto given = properties.try_emplace("auto.offset.reset", from_beginning ? "earliest" : "latest").first;
+  if (from_beginning && given->second != "earliest") {
     return complain(fmt::format(
         "Can't simultaneously specify --from-beginning and 'auto.offset.reset={}', please remove one option",
         given->second));
@@ -114,10 +111,7 @@ Checked<Properties> consumer_properties(const ParsedOptions& options, const Cons
 }
 
 Checked<std::int64_t> offset_of(const ParsedOptions& options) {
-  if (!options.has("offset")) {
-    return options.has("from-beginning") ? client::kEarliestTimestamp : client::kLatestTimestamp;
-  }
-  const std::string text = options.text("offset", "");
+  const std::string text = options.text("offset", options.has("from-beginning") ? "earliest" : "latest");
   const std::string lower = ascii_lower(text);
   if (lower == "earliest") return client::kEarliestTimestamp;
   if (lower == "latest") return client::kLatestTimestamp;
@@ -132,42 +126,26 @@ Checked<Job> job_of(const ParsedOptions& options, const ConsumerPlugin& plugin) 
   DOHLE_ASSIGN(const auto property, spelling_of(options, plugin, "formatter-property", "property"));
   DOHLE_ASSIGN(Properties properties, console_tool::formatter_properties(options, property));
   std::string formatter_class = options.text("formatter", kDefaultFormatter);
-  std::unique_ptr<RecordDeserializer> deserializer;
+  Job job{options};
   if (plugin.make) {
-    DOHLE_ASSIGN(deserializer, plugin.make(properties));
+    DOHLE_ASSIGN(job.deserializer, plugin.make(properties));
     if (formatter_class.starts_with(plugin.formatter_package)) formatter_class = kDefaultFormatter;
   }
-  DOHLE_ASSIGN(auto formatter, MessageFormatter::make(formatter_class, properties));
-  DOHLE_ASSIGN(const auto offset, offset_of(options));
-  Job job{.topic = options.text("topic"), .offset = offset, .formatter = std::move(formatter)};
-  job.deserializer = std::move(deserializer);
-  if (const auto include = options.text("include")) {
-    DOHLE_ASSIGN(job.includes, name_matcher(*include));
-  }
-  if (options.has("partition")) job.partition = static_cast<std::int32_t>(options.number("partition", 0));
-  job.max_messages = options.number("max-messages", -1);
-  const std::int64_t timeout = options.number("timeout-ms", -1);
-  if (timeout >= 0) job.timeout_ms = timeout;
-  job.skip_on_error = options.has("skip-message-on-error");
+  DOHLE_ASSIGN(job.formatter, MessageFormatter::make(formatter_class, properties));
+  DOHLE_ASSIGN(job.offset, offset_of(options));
+  DOHLE_ASSIGN(job.includes, name_matcher(options.text("include", ".*")));
+  if (job.timeout_ms < 0) job.timeout_ms = INT64_MAX;
   return job;
 }
 
 void start(Consumer& consumer, const Job& job) {
-  if (!job.topic) {
-    consumer.subscribe(job.includes);
-  } else if (!job.partition) {
-    consumer.subscribe(std::vector{*job.topic});
-  } else {
-    const TopicPartition partition{*job.topic, *job.partition};
-    consumer.assign({partition});
-    if (job.offset == client::kEarliestTimestamp) {
-      consumer.seek_to_beginning({partition});
-    } else if (job.offset == client::kLatestTimestamp) {
-      consumer.seek_to_end({partition});
-    } else {
-      consumer.seek(partition, job.offset);
-    }
-  }
+  if (!job.topic) return consumer.subscribe(job.includes);
+  if (!job.partition) return consumer.subscribe(std::vector{*job.topic});
+  const TopicPartition partition{*job.topic, *job.partition};
+  consumer.assign({partition});
+  if (job.offset == client::kEarliestTimestamp) return consumer.seek_to_beginning({partition});
+  if (job.offset == client::kLatestTimestamp) return consumer.seek_to_end({partition});
+  consumer.seek(partition, job.offset);
 }
 
 // What was fetched and not written must not be committed.
@@ -218,7 +196,7 @@ Task<Answer<ConsumerRecords>> poll_in_time(Consumer& consumer, client::Cluster& 
   runtime::TimerId late = runtime::kNoTimer;
   if (job.timeout_ms < kLongestPollMs) {
     late = executor.start_timer(std::chrono::milliseconds(job.timeout_ms + kGraceMs), [&job] {
-      report_time_out();
+      report_poll_failure();
       report_count(job.count);
       end_within(std::chrono::milliseconds(0), 0);
     });
@@ -229,21 +207,21 @@ Task<Answer<ConsumerRecords>> poll_in_time(Consumer& consumer, client::Cluster& 
 }
 
 // The exit code. Errors end it like the last record does, as in Kafka's tool.
-Task<int> write_all(Consumer& consumer, client::Cluster& cluster, Job& job, const int& signal) {
+Task<int> write_all(Consumer& consumer, client::Cluster& cluster, Job& job, const StopSignal& signal) {
   std::int64_t waiting_since_ms = cluster.now().ms();
   while (job.max_messages < 0 || job.count < job.max_messages) {
     const auto records = co_await poll_in_time(consumer, cluster, job, cluster.now().ms() - waiting_since_ms);
-    if (signal != 0) {
+    if (signal.number != 0) {
       if (records) give_back(consumer, *records, 0);
-      co_return kSignalExit + signal;
+      co_return signal.exit_code();
     }
     if (!records) {
-      fmt::print(stderr, "ERROR Error processing message, terminating consumer process: {}\n", records.error().message);
+      report_poll_failure(records.error().message);
       co_return job.deserializer ? 1 : 0;
     }
     if (records->empty()) {
       if (cluster.now().ms() - waiting_since_ms < job.timeout_ms) continue;
-      report_time_out();
+      report_poll_failure();
       co_return 0;
     }
     if (const auto code = co_await write_records(consumer, job, *records)) co_return *code;
@@ -252,15 +230,15 @@ Task<int> write_all(Consumer& consumer, client::Cluster& cluster, Job& job, cons
   co_return 0;
 }
 
-Task<int> consume(Session session, Job& job, client::ConsumerConfig config, Consumer*& running, const int& signal) {
+Task<int> consume(Session session, Job& job, client::ConsumerConfig config, StopSignal& signal) {
   if (const auto opened = job.deserializer ? job.deserializer->open(session.shards.at(0)) : Result<>(); !opened) {
     co_return exit_with(opened.error().message);
   }
   Consumer consumer(session.cluster, std::move(config));
-  running = &consumer;
+  signal.handler = [&consumer] { consumer.wakeup(); };
   start(consumer, job);
   const int code = co_await write_all(consumer, session.cluster, job, signal);
-  running = nullptr;
+  signal.handler = nullptr;
   if (job.deserializer) job.deserializer->close();
   report_count(job.count);
   // Without a group there is nothing that the broker has to hear.
@@ -274,14 +252,9 @@ Checked<int> run(const ParsedOptions& options, const ConsumerPlugin& plugin) {
   DOHLE_ASSIGN(const auto properties, consumer_properties(options, plugin));
   DOHLE_ASSIGN(auto job, job_of(options, plugin));
   DOHLE_ASSIGN(auto config, client::ConsumerConfig::from(properties));
-  Consumer* running = nullptr;
-  int signal = 0;
-  const auto code = with_cluster(
-      properties, [&](Session session) { return consume(session, job, std::move(config), running, signal); },
-      [&](int number) {
-        signal = number;
-        if (running != nullptr) running->wakeup();
-      });
+  StopSignal signal;
+  const auto work = [&](Session session) { return consume(session, job, std::move(config), signal); };
+  const auto code = with_cluster(properties, work, &signal);
   if (options.has("enable-systest-events")) std::puts("shutdown_complete");
   return code;
 }

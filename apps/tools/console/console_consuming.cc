@@ -1,8 +1,6 @@
 #include "console/console_consuming.h"
 
-#include <algorithm>
 #include <cstdio>
-#include <iterator>
 #include <set>
 #include <utility>
 
@@ -12,29 +10,26 @@ namespace dohle::app::console_tool {
 
 using client::Properties;
 
-std::vector<Option> consumer_options(std::string_view more_properties, std::vector<Option> own) {
+std::vector<Option> consumer_options(std::string_view more_properties) {
   const std::string properties_help = fmt::format(
       "key=value for the formatter: print.timestamp, print.key, print.offset, print.delivery, print.epoch, "
       "print.partition, print.headers, print.value, key.separator, line.separator, headers.separator, null.literal, "
       "key.deserializer, value.deserializer, headers.deserializer.{}",
       more_properties);
-  std::vector<Option> out = {
-      {"topic", Takes::kText, "topic", "The topic to read."},
-      {"consumer-property", Takes::kText, "consumer_prop", "(DEPRECATED) The same as --command-property.", true},
-      {"command-property", Takes::kText, "consumer_prop", "key=value for the consumer.", true},
-      {"command-config", Takes::kText, "config file", "Properties file for the consumer."},
-      {"formatter", Takes::kText, "class", "The class that formats records. (default: DefaultMessageFormatter)"},
-      {"property", Takes::kText, "prop", "(DEPRECATED) The same as --formatter-property.", true},
-      {"formatter-property", Takes::kText, "prop", properties_help, true},
-      {"formatter-config", Takes::kText, "config file", "Properties file for the formatter."},
-      {"max-messages", Takes::kInt, "num_messages", "Exit after this many records."},
-      {"timeout-ms", Takes::kLong, "timeout_ms", "Exit if no record arrives for this long."},
-      {"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED: The server(s) to connect to."},
-      {"key-deserializer", Takes::kText, "deserializer for keys", "Kafka's class that reads keys."},
-      {"value-deserializer", Takes::kText, "deserializer for values", "Kafka's class that reads values."},
-      {"enable-systest-events", Takes::kNothing, "", "Report shutdown on standard output."}};
-  std::ranges::move(own, std::back_inserter(out));
-  return out;
+  return {{"topic", Takes::kText, "topic", "The topic to read."},
+          {"consumer-property", Takes::kText, "consumer_prop", "(DEPRECATED) The same as --command-property.", true},
+          {"command-property", Takes::kText, "consumer_prop", "key=value for the consumer.", true},
+          {"command-config", Takes::kText, "config file", "Properties file for the consumer."},
+          {"formatter", Takes::kText, "class", "The class that formats records. (default: DefaultMessageFormatter)"},
+          {"property", Takes::kText, "prop", "(DEPRECATED) The same as --formatter-property.", true},
+          {"formatter-property", Takes::kText, "prop", properties_help, true},
+          {"formatter-config", Takes::kText, "config file", "Properties file for the formatter."},
+          {"max-messages", Takes::kInt, "num_messages", "Exit after this many records."},
+          {"timeout-ms", Takes::kLong, "timeout_ms", "Exit if no record arrives for this long."},
+          {"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED: The server(s) to connect to."},
+          {"key-deserializer", Takes::kText, "deserializer for keys", "Kafka's class that reads keys."},
+          {"value-deserializer", Takes::kText, "deserializer for values", "Kafka's class that reads values."},
+          {"enable-systest-events", Takes::kNothing, "", "Report shutdown on standard output."}};
 }
 
 Checked<Properties> client_properties(const ParsedOptions& options, std::string_view config_option,
@@ -42,9 +37,8 @@ Checked<Properties> client_properties(const ParsedOptions& options, std::string_
   DOHLE_ASSIGN(Properties out, file_properties(options, config_option));
   std::set<std::string> groups;
   if (const auto group = options.text("group")) groups.insert(*group);
-  if (out.contains("group.id")) groups.insert(out["group.id"]);
-  for (const auto& [key, value] : key_values(options.all(property_option))) {
-    if (key == "group.id") groups.insert(value);
+  for (const Properties& source : {out, key_values(options.all(property_option))}) {
+    if (source.contains("group.id")) groups.insert(source.at("group.id"));
   }
   if (groups.size() > 1) {
     return complain_with_usage(fmt::format(
@@ -86,10 +80,8 @@ bool write_output(std::string_view text) {
   return false;
 }
 
-void report_time_out() {
-  fmt::print(stderr,
-             "ERROR Error processing message, terminating consumer process: "
-             "org.apache.kafka.common.errors.TimeoutException\n");
+void report_poll_failure(std::string_view reason) {
+  fmt::print(stderr, "ERROR Error processing message, terminating consumer process: {}\n", reason);
 }
 
 void report_count(std::int64_t count) { fmt::print(stderr, "Processed a total of {} messages\n", count); }

@@ -16,8 +16,8 @@ inline constexpr std::string_view kDefaultFormatter = "org.apache.kafka.tools.co
 inline constexpr std::string_view kOptionDeprecated =
     "Option --{} is deprecated and will be removed in a future version. Use --{} instead.";
 
-// The options that both tools have, followed by `own`. `more_properties` extends the help of --formatter-property.
-[[nodiscard]] std::vector<Option> consumer_options(std::string_view more_properties, std::vector<Option> own);
+// The options that both tools have. `more_properties` extends the help of --formatter-property.
+[[nodiscard]] std::vector<Option> consumer_options(std::string_view more_properties);
 
 // The consumer's properties from the file and the pairs of these two options, with --bootstrap-server and --group.
 // All group ids that are given must agree; `old_config_option` is named in that error.
@@ -33,7 +33,7 @@ inline constexpr std::string_view kOptionDeprecated =
                                      std::string& out);
 // Writes and flushes standard output. Reports a failure and returns false.
 [[nodiscard]] bool write_output(std::string_view text);
-void report_time_out();
+void report_poll_failure(std::string_view reason = "org.apache.kafka.common.errors.TimeoutException");
 void report_count(std::int64_t count);
 
 }  // namespace dohle::app::console_tool

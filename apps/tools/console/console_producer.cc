@@ -17,10 +17,8 @@
 
 namespace dohle::app {
 
-using client::Answer;
 using client::Producer;
 using client::Properties;
-using runtime::Task;
 
 namespace {
 
@@ -84,24 +82,23 @@ void merge_option(const ParsedOptions& options, Properties& properties, std::str
 Checked<Properties> producer_properties(const ParsedOptions& options, const ProducerPlugin& plugin) {
   DOHLE_ASSIGN(const auto config, spelling_of(options, plugin, "command-config", "producer.config"));
   DOHLE_ASSIGN(const auto property, spelling_of(options, plugin, "command-property", "producer-property"));
-  auto out = merged_properties(options, config, property);
-  if (!out) return out;
-  (*out)["bootstrap.servers"] = options.text("bootstrap-server", "");
+  DOHLE_ASSIGN(Properties out, merged_properties(options, config, property));
+  out["bootstrap.servers"] = options.text("bootstrap-server", "");
   const bool compressed = options.has("compression-codec");
   if (compressed || !plugin.make) {
-    (*out)["compression.type"] = compressed ? options.text("compression-codec", "gzip") : "none";
+    out["compression.type"] = compressed ? options.text("compression-codec", "gzip") : "none";
   }
-  out->try_emplace("client.id", "console-producer");
-  merge_option(options, *out, "linger.ms", "timeout", "1000");
-  merge_option(options, *out, "acks", "request-required-acks", "-1");
-  merge_option(options, *out, "request.timeout.ms", "request-timeout-ms", "1500");
-  merge_option(options, *out, "retries", "message-send-max-retries", "3");
-  merge_option(options, *out, "retry.backoff.ms", "retry-backoff-ms", "100");
-  merge_option(options, *out, "buffer.memory", "max-memory-bytes", "33554432");
-  merge_option(options, *out, "batch.size", "batch-size", "16384");
-  merge_option(options, *out, "batch.size", "max-partition-memory-bytes", "16384");
-  merge_option(options, *out, "metadata.max.age.ms", "metadata-expiry-ms", "300000");
-  merge_option(options, *out, "max.block.ms", "max-block-ms", "60000");
+  out.try_emplace("client.id", "console-producer");
+  merge_option(options, out, "linger.ms", "timeout", "1000");
+  merge_option(options, out, "acks", "request-required-acks", "-1");
+  merge_option(options, out, "request.timeout.ms", "request-timeout-ms", "1500");
+  merge_option(options, out, "retries", "message-send-max-retries", "3");
+  merge_option(options, out, "retry.backoff.ms", "retry-backoff-ms", "100");
+  merge_option(options, out, "buffer.memory", "max-memory-bytes", "33554432");
+  merge_option(options, out, "batch.size", "batch-size", "16384");
+  merge_option(options, out, "batch.size", "max-partition-memory-bytes", "16384");
+  merge_option(options, out, "metadata.max.age.ms", "metadata-expiry-ms", "300000");
+  merge_option(options, out, "max.block.ms", "max-block-ms", "60000");
   return out;
 }
 
@@ -132,13 +129,11 @@ std::string shown(const std::optional<std::string>& text) {
 std::string line_prefix(const Job& job) { return job.serializer ? fmt::format("Line {}: ", job.line_number) : ""; }
 
 Task<Answer<>> send_line(Producer& producer, Job& job, const LineRecord& line) {
-  std::vector<records::Header> headers;
-  for (const auto& [key, value] : line.headers) {
-    headers.push_back({key, value ? std::optional(as_bytes(*value)) : std::nullopt});
-  }
   const auto bytes = [](const std::optional<std::string>& text) {
     return text ? std::optional(as_bytes(*text)) : std::nullopt;
   };
+  std::vector<records::Header> headers;
+  for (const auto& [key, value] : line.headers) headers.push_back({key, bytes(value)});
   const client::ProducerRecord record{job.topic, {}, {}, bytes(line.key), bytes(line.value), headers};
   if (job.sync) {
     DOHLE_CO_TRY(co_await producer.send_and_wait(record));
@@ -166,12 +161,10 @@ Task<std::optional<int>> send_lines(Producer& producer, Job& job, LineSplitter& 
     if (job.serializer && line->empty()) continue;
     if (!record) co_return exit_with(record.error());
     if (const auto done = job.serializer ? job.serializer->serialize(*record) : Result<>(); !done) {
-      fmt::print(stderr, "Line {} is not sent: {}\n", job.line_number, done.error().message);
-      co_return 1;
+      co_return exit_with(fmt::format("Line {} is not sent: {}", job.line_number, done.error().message));
     }
     if (const auto sent = co_await send_line(producer, job, *record); !sent) {
-      fmt::print(stderr, "{}{}\n", line_prefix(job), sent.error().message);
-      co_return 1;
+      co_return exit_with(line_prefix(job) + sent.error().message);
     }
     if (job.prompt) fmt::print(">");
   }
@@ -238,9 +231,9 @@ Checked<int> run(const ParsedOptions& options, const ProducerPlugin& plugin) {
     DOHLE_ASSIGN(job.serializer, plugin.make(reader_properties));
   }
   Producer* running = nullptr;
-  return with_cluster(
-      properties, [&](Session session) { return produce(session, job, std::move(config), running); },
-      [&](int signal) { runtime::spawn(close_and_exit(std::exchange(running, nullptr), signal)); });
+  StopSignal signal;
+  signal.handler = [&] { runtime::spawn(close_and_exit(std::exchange(running, nullptr), signal.number)); };
+  return with_cluster(properties, [&](Session session) { return produce(session, job, config, running); }, &signal);
 }
 
 }  // namespace

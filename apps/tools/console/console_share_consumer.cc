@@ -16,7 +16,6 @@ namespace dohle::app::console_tool {
 
 using client::AcknowledgeType;
 using client::ShareConsumer;
-using runtime::Task;
 
 namespace {
 
@@ -30,7 +29,7 @@ OptionParser share_parser() {
       {"reject-message-on-error", Takes::kNothing, "", "Reject a record that cannot be formatted, and continue."},
       {"group", Takes::kText, "share group id", "The share group to join. (default: console-share-consumer)"}};
   return {"This tool helps to read data from Kafka topics using share groups and outputs it to standard output.",
-          consumer_options("", std::move(own))};
+          consumer_options(""), own};
 }
 
 class SharePrinter {
@@ -41,48 +40,44 @@ class SharePrinter {
     if (options.has("release")) type_ = AcknowledgeType::kRelease;
   }
 
+  StopSignal signal;
+
   // Returns the exit code.
   Task<int> run(client::Cluster& cluster, client::ShareConsumerConfig config) {
     ShareConsumer consumer(cluster, std::move(config));
-    consumer_ = &consumer;
+    signal.handler = [&consumer] { consumer.wakeup(); };
     consumer.subscribe({options_.text("topic", "")});
-    const int code = co_await print_all();
-    consumer_ = nullptr;
+    const int code = co_await print_all(consumer);
+    signal.handler = nullptr;
     report_count(count_);
     end_within(kCloseTimeout, code);
     co_await consumer.close();
     co_return code;
   }
 
-  void on_signal(int signal) {
-    signal_ = signal;
-    if (consumer_ != nullptr) consumer_->wakeup();
-  }
-
  private:
   // A failed poll ends the tool with exit code 0, as in Kafka.
-  Task<int> print_all() {
+  Task<int> print_all(ShareConsumer& consumer) {
     std::int64_t timeout_ms = options_.number("timeout-ms", -1);
     if (timeout_ms < 0) timeout_ms = std::numeric_limits<std::int64_t>::max();
-    while (count_ != max_messages_ && signal_ == 0) {
-      const auto records = co_await consumer_->poll(timeout_ms);
-      if (signal_ != 0) break;
+    while (count_ != max_messages_ && signal.number == 0) {
+      const auto records = co_await consumer.poll(timeout_ms);
+      if (signal.number != 0) break;
       if (!records) {
-        fmt::print(stderr, "ERROR Error processing message, terminating consumer process: {}\n",
-                   records.error().message);
+        report_poll_failure(records.error().message);
         break;
       }
       if ((*records)->empty()) {
-        report_time_out();
+        report_poll_failure();
         break;
       }
-      if (const auto code = print(**records)) co_return *code;
+      if (const auto code = print(consumer, **records)) co_return *code;
     }
-    co_return signal_ == 0 ? 0 : kSignalExit + signal_;
+    co_return signal.exit_code();
   }
 
   // Acknowledges the records only after they are written; closing releases the others. Returns an exit code to stop.
-  std::optional<int> print(const client::ConsumerRecords& records) {
+  std::optional<int> print(ShareConsumer& consumer, const client::ConsumerRecords& records) {
     std::string out;
     std::vector<AcknowledgeType> types;
     std::optional<int> code;
@@ -101,7 +96,7 @@ class SharePrinter {
     }
     if (!write_output(out)) return 0;
     for (std::size_t i = 0; i < types.size(); ++i) {
-      const auto done = consumer_->acknowledge(records[i].topic, records[i].partition, records[i].offset, types[i]);
+      const auto done = consumer.acknowledge(records[i].topic, records[i].partition, records[i].offset, types[i]);
       DOHLE_CHECK(done.has_value());
     }
     return code;
@@ -112,8 +107,6 @@ class SharePrinter {
   std::int64_t max_messages_;
   AcknowledgeType type_ = AcknowledgeType::kAccept;
   std::int64_t count_ = 0;
-  int signal_ = 0;
-  ShareConsumer* consumer_ = nullptr;
 };
 
 // In this tool's complaint the deprecated option comes first.
@@ -145,9 +138,8 @@ Checked<int> run_share(const ParsedOptions& options) {
   DOHLE_ASSIGN(auto formatter, MessageFormatter::make(options.text("formatter", kDefaultFormatter), formatting));
   DOHLE_ASSIGN(const auto config, client::ShareConsumerConfig::from(properties));
   SharePrinter printer(options, std::move(formatter));
-  auto code = with_cluster(
-      properties, [&](Session session) { return printer.run(session.cluster, config); },
-      [&](int signal) { printer.on_signal(signal); });
+  auto code =
+      with_cluster(properties, [&](Session session) { return printer.run(session.cluster, config); }, &printer.signal);
   if (options.has("enable-systest-events")) std::puts("shutdown_complete");
   return code;
 }

@@ -10,6 +10,8 @@
 #include <base/config_keys.h>
 #include <fmt/core.h>
 
+#include "console/record_decoders.h"
+
 namespace dohle::app {
 
 namespace {
@@ -41,15 +43,8 @@ std::optional<std::string> boolean(Bytes bytes) {
 std::optional<std::string> plain(Bytes bytes) { return std::string(as_text(bytes)); }
 
 std::string timestamp_text(const client::ConsumerRecord& record) {
-  switch (record.timestamp_type) {
-    case records::TimestampType::kCreateTime:
-      return fmt::format("CreateTime:{}", record.timestamp_ms);
-    case records::TimestampType::kLogAppendTime:
-      return fmt::format("LogAppendTime:{}", record.timestamp_ms);
-    case records::TimestampType::kNone:
-      break;
-  }
-  return {};
+  if (record.timestamp_type == records::TimestampType::kNone) return {};
+  return fmt::format("{}:{}", timestamp_type_name(record.timestamp_type), record.timestamp_ms);
 }
 
 }  // namespace
@@ -70,10 +65,7 @@ std::optional<Deserializer> Deserializer::of(std::string_view class_name) {
   if (!class_name.starts_with(kPackage)) return std::nullopt;
   class_name.remove_prefix(kPackage.size());
   for (const auto& [name, read] : kReaders) {
-    if (name != class_name) continue;
-    Deserializer out;
-    out.read_ = read;
-    return out;
+    if (name == class_name) return Deserializer{read};
   }
   return std::nullopt;
 }
@@ -82,13 +74,11 @@ Checked<MessageFormatter> MessageFormatter::make(std::string_view class_name, co
   MessageFormatter out;
   const std::string_view name =
       class_name.starts_with(kToolsConsumer) ? class_name.substr(kToolsConsumer.size()) : class_name;
-  if (name == "DefaultMessageFormatter") {
-    out.kind_ = Kind::kDefault;
-  } else if (name == "LoggingMessageFormatter") {
+  if (name == "LoggingMessageFormatter") {
     out.kind_ = Kind::kLogging;
   } else if (name == "NoOpMessageFormatter") {
     out.kind_ = Kind::kNoOp;
-  } else {
+  } else if (name != "DefaultMessageFormatter") {
     return complain_with_usage(
         fmt::format("Unknown formatter {}; supported are {}DefaultMessageFormatter, LoggingMessageFormatter and "
                     "NoOpMessageFormatter.",
@@ -141,7 +131,7 @@ Checked<> MessageFormatter::put_headers(const client::ConsumerRecord& record, st
   for (std::size_t i = 0; i < record.headers.size(); ++i) {
     if (i > 0) out += headers_separator_;
     out.append(record.headers[i].key).append(":");
-    if (auto put_one = put(record.headers[i].value, headers_, out); !put_one) return put_one;
+    DOHLE_TRY(put(record.headers[i].value, headers_, out));
   }
   return {};
 }

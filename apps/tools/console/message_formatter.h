@@ -13,15 +13,11 @@
 namespace dohle::app {
 
 // Turns the bytes of a key, value or header into text, by the name of a Kafka deserializer.
-class Deserializer {
- public:
+struct Deserializer {
   // Nothing for a class that is not known here.
   [[nodiscard]] static std::optional<Deserializer> of(std::string_view class_name);
   // Nothing when the bytes cannot be one.
-  [[nodiscard]] std::optional<std::string> text(Bytes bytes) const { return read_(bytes); }
-
- private:
-  std::optional<std::string> (*read_)(Bytes) = nullptr;
+  std::optional<std::string> (*text)(Bytes bytes) = nullptr;
 };
 
 class MessageFormatter {

@@ -90,54 +90,36 @@ Json json_of(const protocol::GroupMetadataValue& group, std::int16_t version) {
   return Json::object(std::move(top));
 }
 
-DecodedRecord remark(std::string text) { return {std::move(text), std::nullopt}; }
+// {"<label>":"<number>","data":{...}} of a key or value.
+std::string tagged_json(const char* label, std::int16_t number, const auto& variant, std::int16_t version) {
+  Json data = std::visit([version](const auto& one) { return json_of(one, version); }, variant);
+  return Json::object({{label, std::to_string(number)}, {"data", std::move(data)}}).dump();
+}
 
-template <typename DecodeKey, typename DecodeValue>
-DecodedRecord decode_coordinator_record(const records::RecordView& record, DecodeKey decode_key,
-                                        DecodeValue decode_value) {
+Checked<DecodedRecord> coordinator_decoder(const records::RecordView& record, auto decode_key, auto decode_value) {
   const std::int64_t at = record.offset.value();
+  if (!record.key) {
+    return complain(fmt::format(
+        "Failed to decode message at offset {} using the specified decoder (message had a missing key)", at));
+  }
   const auto skip = [at](const std::string& why) {
-    return remark(fmt::format("Error at offset {}, skipping. {}", at, why));
+    return DecodedRecord{fmt::format("Error at offset {}, skipping. {}", at, why)};
   };
   const auto type = protocol::coordinator_record_type(*record.key);
   if (!type) return skip("Could not read version from key's buffer.");
   const auto key = decode_key(*record.key);
   if (!key && key.error().code == Errc::kUnsupported) {
-    return remark(fmt::format("Unknown record type {} at offset {}, skipping.", *type, at));
+    return DecodedRecord{fmt::format("Unknown record type {} at offset {}, skipping.", *type, at)};
   }
   if (!key) return skip(key.error().message);
-  DecodedRecord out;
-  out.key = std::visit(
-      [&](const auto& one) {
-        return Json::object({{"type", std::to_string(*type)}, {"data", protocol::to_json(one, 0)}}).dump();
-      },
-      *key);
-  if (!record.value) {
-    out.value = "<DELETE>";
-    return out;
-  }
+  DecodedRecord out{tagged_json("type", *type, *key, 0), "<DELETE>"};
+  if (!record.value) return out;
   if (record.value->size() < sizeof(std::int16_t)) return skip("Could not read version from value's buffer.");
   const auto value = decode_value(*type, *record.value);
   if (!value) return skip(value.error().message);
   const auto version = load_be<std::int16_t>(record.value->data());
-  out.value = std::visit(
-      [&](const auto& one) {
-        return Json::object({{"version", std::to_string(version)}, {"data", json_of(one, version)}}).dump();
-      },
-      *value);
+  out.value = tagged_json("version", version, *value, version);
   return out;
-}
-
-template <typename DecodeKey, typename DecodeValue>
-RecordDecoder coordinator_decoder(DecodeKey decode_key, DecodeValue decode_value) {
-  return [=](const records::RecordView& record) -> Checked<DecodedRecord> {
-    if (!record.key) {
-      return complain(
-          fmt::format("Failed to decode message at offset {} using the specified decoder (message had a missing key)",
-                      record.offset.value()));
-    }
-    return decode_coordinator_record(record, decode_key, decode_value);
-  };
 }
 
 // RegisterBrokerRecord: REGISTER_BROKER_RECORD.
@@ -203,20 +185,21 @@ Checked<RecordDecoder> decoder_of_classes(std::string_view key_class, std::strin
   };
 }
 
-RecordDecoder offsets_decoder() {
-  return coordinator_decoder(protocol::decode_group_key, protocol::decode_group_value);
+Checked<DecodedRecord> offsets_decoder(const records::RecordView& record) {
+  return coordinator_decoder(record, protocol::decode_group_key, protocol::decode_group_value);
 }
-RecordDecoder transaction_log_decoder() {
-  return coordinator_decoder(protocol::decode_transaction_key, protocol::decode_transaction_value);
+Checked<DecodedRecord> transaction_log_decoder(const records::RecordView& record) {
+  return coordinator_decoder(record, protocol::decode_transaction_key, protocol::decode_transaction_value);
 }
-RecordDecoder share_group_state_decoder() {
-  return coordinator_decoder(protocol::decode_share_key, protocol::decode_share_value);
+Checked<DecodedRecord> share_group_state_decoder(const records::RecordView& record) {
+  return coordinator_decoder(record, protocol::decode_share_key, protocol::decode_share_value);
 }
 
-RecordDecoder cluster_metadata_decoder() {
-  return [](const records::RecordView& record) -> Checked<DecodedRecord> {
-    return DecodedRecord{std::nullopt, metadata_text(record)};
-  };
+DecodedRecord cluster_metadata_decoder(const records::RecordView& record) { return {.value = metadata_text(record)}; }
+
+std::string_view timestamp_type_name(records::TimestampType type) {
+  if (type == records::TimestampType::kNone) return "NoTimestampType";
+  return type == records::TimestampType::kCreateTime ? "CreateTime" : "LogAppendTime";
 }
 
 std::string control_text(const records::RecordView& record) {

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include <base/bytes.h>
+#include <records/batch.h>
 #include <records/record.h>
 
 #include "cli/tool.h"
@@ -24,14 +25,15 @@ using RecordDecoder = std::function<Checked<DecodedRecord>(const records::Record
 // last one gives is an object's address in Kafka's output and base64 here.
 [[nodiscard]] Checked<RecordDecoder> decoder_of_classes(std::string_view key_class, std::string_view value_class);
 // For __consumer_offsets, __transaction_state, __share_group_state: JSON, or a remark about what cannot be read.
-[[nodiscard]] RecordDecoder offsets_decoder();
-[[nodiscard]] RecordDecoder transaction_log_decoder();
-[[nodiscard]] RecordDecoder share_group_state_decoder();
+[[nodiscard]] Checked<DecodedRecord> offsets_decoder(const records::RecordView& record);
+[[nodiscard]] Checked<DecodedRecord> transaction_log_decoder(const records::RecordView& record);
+[[nodiscard]] Checked<DecodedRecord> share_group_state_decoder(const records::RecordView& record);
 // For __cluster_metadata and its snapshots.
-[[nodiscard]] RecordDecoder cluster_metadata_decoder();
+[[nodiscard]] DecodedRecord cluster_metadata_decoder(const records::RecordView& record);
 // For __remote_log_metadata.
-[[nodiscard]] RecordDecoder remote_log_metadata_decoder();
+[[nodiscard]] DecodedRecord remote_log_metadata_decoder(const records::RecordView& record);
 
+[[nodiscard]] std::string_view timestamp_type_name(records::TimestampType type);
 // " LeaderChange: {...}" and its kin: what a control record says.
 [[nodiscard]] std::string control_text(const records::RecordView& record);
 // Bytes as Java reads them as UTF-8: U+FFFD stands for what is none.

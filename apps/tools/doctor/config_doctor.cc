@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/log_text.h>
 #include <broker/config/properties.h>
@@ -89,8 +90,7 @@ runtime::Task<int> add_security_review(runtime::Shards& shards, const broker::co
         "whether stores, logins and key sets load; remove what stops the start, and repeat");
     co_return 0;
   }
-  const bool serves_https = config.originals().contains("metrics.listener") &&
-                            config.originals().at("metrics.listener").starts_with("https:");
+  const bool serves_https = find_or(config.originals(), "metrics.listener").starts_with("https:");
   const auto metrics = security::metrics_security({config.originals(), serves_https, shards.at(0).files()});
   if (!metrics) report.stops.push_back(metrics.error().message);
   report.expiries = current_expiries();

@@ -25,8 +25,6 @@ namespace {
 using client::Cluster;
 using client::KafkaError;
 using client::Properties;
-using protocol::ErrorCode;
-using runtime::Task;
 // Why the client cannot go on; nothing if it can.
 using Verdict = std::optional<std::string>;
 
@@ -46,9 +44,7 @@ Task<PortProbe> probe_port(runtime::Shard& shard, Properties properties, const r
   auto config = client::ClientConfig::from(properties);
   if (!config) co_return probe;
   Cluster cluster(shard, std::move(*config));
-  protocol::SaslHandshakeRequest request;
-  request.mechanism = "DOCTOR";
-  if (const auto reply = co_await cluster.send_any(std::move(request))) {
+  if (const auto reply = co_await cluster.send_any(protocol::SaslHandshakeRequest{.mechanism = "DOCTOR"})) {
     probe.responds = true;
     for (const Text& mechanism : reply->body.mechanisms) probe.mechanisms.push_back(mechanism.str());
   } else if (reply.error().is_authentication_failure()) {
@@ -107,11 +103,7 @@ Task<std::string> explain(runtime::Shard& shard, const Properties& properties, r
 }
 
 // Without topics.
-protocol::MetadataRequest brokers_request() {
-  protocol::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  return request;
-}
+protocol::MetadataRequest brokers_request() { return {.allow_auto_topic_creation = false}; }
 
 // A client gets by with one bootstrap server. If none works, each is explained.
 Task<Verdict> check_bootstrap(Cluster& cluster, const Properties& properties) {
@@ -169,9 +161,7 @@ Task<Verdict> check_topic(client::Admin& admin, const std::string& name, bool is
 
 // The heartbeat of an unknown member needs Read, and changes nothing.
 Task<Verdict> check_group(client::Admin& admin, const std::string& name) {
-  protocol::HeartbeatRequest request;
-  request.group_id = name;
-  request.member_id = "dohle-doctor";
+  protocol::HeartbeatRequest request{.group_id = name, .member_id = "dohle-doctor"};
   const auto reply = co_await call_group(admin, name, std::move(request));
   const ErrorCode error = reply ? protocol::error_code_from(reply->body.error_code) : reply.error().code;
   if (error == ErrorCode::kGroupAuthorizationFailed) co_return missing_acl("Read", "group", name);
@@ -180,8 +170,7 @@ Task<Verdict> check_group(client::Admin& admin, const std::string& name) {
 
 // Those that the client may describe.
 Task<void> add_delegation_tokens(client::Admin& admin, std::vector<Expiry>& expiries) {
-  protocol::DescribeDelegationTokenRequest request;
-  request.owners.reset();
+  protocol::DescribeDelegationTokenRequest request{.owners = std::nullopt};
   const auto reply = co_await admin.cluster().send_any(std::move(request));
   if (!reply) co_return;
   for (const auto& token : reply->body.tokens) {

@@ -9,35 +9,27 @@
 #include <string_view>
 
 #include <base/ids.h>
-#include <base/result.h>
-#include <records/batch.h>
 #include <records/codec.h>
+#include <storage/stored_logs.h>
 
 namespace dohle::app {
 
-class GroupCensus {
+class CoordinatorCensus {
  public:
-  // Records that no release has known yet are passed over.
-  [[nodiscard]] Result<> add(const records::BatchView& batch);
+  // Empty for other topics. Records that no release has known yet are passed over.
+  [[nodiscard]] storage::BatchVisitor visitor_for(std::string_view topic);
   // Those with members or settings, by kind ("classic", "consumer", "share", "streams"), and those with offsets alone,
   // which are "classic" too.
-  [[nodiscard]] std::map<std::string, std::set<std::string>> by_kind() const;
-
- private:
-  void note(Bytes key, bool is_there);
-  std::map<std::string, std::string_view> kinds_;
-  std::map<std::string, std::set<TopicPartition>> commits_;
-  records::Decompressor decompressor_;
-};
-
-class TransactionCensus {
- public:
-  [[nodiscard]] Result<> add(const records::BatchView& batch);
+  [[nodiscard]] std::map<std::string, std::set<std::string>> groups() const;
   // Transactional ids, with "ongoing", "committing" or "aborting".
-  [[nodiscard]] const std::map<std::string, std::string>& open() const { return open_; }
+  [[nodiscard]] const std::map<std::string, std::string>& open_transactions() const { return open_; }
 
  private:
-  void note(Bytes key, const std::optional<Bytes>& value);
+  void note_group(Bytes key, const std::optional<Bytes>& value);
+  void note_transaction(Bytes key, const std::optional<Bytes>& value);
+
+  std::map<std::string, std::string_view> kinds_;
+  std::set<std::pair<std::string, TopicPartition>> commits_;  // by group
   std::map<std::string, std::string> open_;
   records::Decompressor decompressor_;
 };

@@ -5,14 +5,15 @@
 #include <optional>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 #include <metadata/features.h>
 
 #include "cli/tool.h"
 #include "doctor/coordinator_census.h"
 #include "doctor/trial_load.h"
-#include "storage/directory_lock.h"
 #include "storage/metadata_reading.h"
+#include "storage/storage.h"
 
 namespace dohle::app {
 
@@ -88,8 +89,8 @@ class Examination {
                          torn_));
     }
     if (old_ > 0) remark(fmt::format("{} logs have records in formats of Kafka before 0.11", old_));
-    found_.groups = groups_.by_kind();
-    found_.open_transactions = transactions_.open();
+    found_.groups = census_.groups();
+    found_.open_transactions = census_.open_transactions();
   }
 
   void read_metadata(bool is_needed) {
@@ -124,12 +125,7 @@ class Examination {
   void remark(std::string what) { found_.remarks.push_back(std::move(what)); }
 
   void read(const StoredLog& log, bool was_stopped_cleanly) {
-    storage::BatchVisitor visit;
-    if (log.partition.topic == "__consumer_offsets") {
-      visit = [this](const records::BatchView& batch) { return groups_.add(batch); };
-    } else if (log.partition.topic == "__transaction_state") {
-      visit = [this](const records::BatchView& batch) { return transactions_.add(batch); };
-    }
+    const storage::BatchVisitor visit = census_.visitor_for(log.partition.topic);
     const auto state = storage::read_stored_log(files_, log, was_stopped_cleanly, visit);
     if (!state || !state->damage.empty()) damaged_logs_.insert(log.path);
     if (!state) return found_.damages.push_back(fmt::format("{}: {}", name_of(log.partition), state.error().message));
@@ -157,8 +153,7 @@ class Examination {
     }
     for (const auto& [topic, of] : image.topics().by_name()) {
       const auto& configs = image.configs().of(metadata::ConfigResourceType::kTopic, topic);
-      const auto remote = configs.find("remote.storage.enable");
-      if (remote == configs.end() || remote->second != "true") continue;
+      if (find_or(configs, "remote.storage.enable") != "true") continue;
       remark(
           fmt::format("topic {} is tiered: the node needs the settings of its remote storage, and only the local "
                       "segments were checked",
@@ -195,8 +190,7 @@ class Examination {
 
   runtime::FileSystem& files_;
   Diagnosis& found_;
-  GroupCensus groups_;
-  TransactionCensus transactions_;
+  CoordinatorCensus census_;
   std::set<std::string> damaged_logs_;  // by path
   std::size_t torn_ = 0;
   std::size_t old_ = 0;

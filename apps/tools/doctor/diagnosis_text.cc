@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 #include <metadata/features.h>
 
@@ -60,8 +61,7 @@ std::string topics_text(const Diagnosis& found) {
       bytes += log.size_bytes();
     }
   }
-  std::vector<Size> sizes;
-  for (auto& [name, size] : by_name) sizes.push_back(size);
+  std::vector<Size> sizes = map_values(by_name);
   std::ranges::sort(
       sizes, [](const Size& a, const Size& b) { return a.bytes != b.bytes ? a.bytes > b.bytes : a.topic < b.topic; });
   std::vector<std::string> lines;
@@ -73,13 +73,11 @@ std::string topics_text(const Diagnosis& found) {
 }
 
 std::string coordinators_text(const Diagnosis& found) {
-  std::size_t groups = 0;
   std::vector<std::string> lines;
   for (const auto& [kind, names] : found.groups) {
-    groups += names.size();
     for (const std::string& name : names) lines.push_back(fmt::format("{}: {}", name, kind));
   }
-  std::string out = fmt::format("groups: {}\n", groups) + list_text(lines);
+  std::string out = fmt::format("groups: {}\n", lines.size()) + list_text(lines);
   lines.clear();
   for (const auto& [id, state] : found.open_transactions) lines.push_back(fmt::format("{}: {}", id, state));
   return out + fmt::format("open transactions: {}\n", lines.size()) + list_text(lines);

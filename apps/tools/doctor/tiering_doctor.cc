@@ -52,15 +52,13 @@ class SizeSum {
 };
 
 runtime::Task<BrokerTiering> read_broker_tiering(client::Cluster& cluster, std::int32_t broker) {
-  protocol::DescribeLogDirsRequest request;
-  request.topics.reset();
+  protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
   placement::add_tiering_report(request.unknown_tags);
   const auto reply = check_reply(co_await cluster.send(broker, std::move(request)));
+  if (!reply)
+    co_return BrokerTiering{.failure =
+                                fmt::format("DescribeLogDirs failed on broker {}: {}", broker, reply.error().message)};
   BrokerTiering found;
-  if (!reply) {
-    found.failure = fmt::format("DescribeLogDirs failed on broker {}: {}", broker, reply.error().message);
-    co_return found;
-  }
   for (const auto& directory : reply->body.results) {
     for (const auto& topic : directory.topics) {
       for (const auto& log : topic.partitions) {
@@ -104,7 +102,7 @@ std::string examine_tiered_topic(const client::ClusterMetadata& metadata, const 
   SizeSum lag;
   for (std::int32_t index = 0; const client::PartitionInfo& info : metadata.topics.at(name).partitions) {
     const TopicPartition partition{name, index++};
-    const std::string label = fmt::format("{}-{}", name, partition.partition);
+    const std::string label = name_of(partition);
     const std::int32_t leader_id = metadata.leader_of(info);
     BrokerTiering& leader = brokers[leader_id];
     const placement::TieringStatus status = leader.partitions[partition];
@@ -144,11 +142,10 @@ runtime::Task<int> diagnose_tiered_storage(client::Admin& admin, std::optional<s
   TieringFindings findings;
   const auto refreshed = co_await admin.refresh_metadata();
   const client::ClusterMetadata metadata = admin.cluster().metadata();
-  client::Answer<std::set<std::string>> tiered;
-  if (refreshed) tiered = co_await find_tiered_topics(admin, topic, findings);
-  if (!refreshed || !tiered) {
-    fmt::print("problems with tiered storage: unknown ({})\n",
-               (refreshed ? tiered.error() : refreshed.error()).message);
+  const auto tiered =
+      refreshed ? co_await find_tiered_topics(admin, topic, findings) : std::unexpected(refreshed.error());
+  if (!tiered) {
+    fmt::print("problems with tiered storage: unknown ({})\n", tiered.error().message);
     co_return 1;
   }
   TieringByBroker brokers;
@@ -166,8 +163,7 @@ runtime::Task<int> diagnose_tiered_storage(client::Admin& admin, std::optional<s
       if (status.unknown_segments == 0 || partition.topic != topic.value_or(partition.topic)) continue;
       with_unknown_segments.insert(partition.topic);
       if (tiered->contains(partition.topic)) continue;
-      findings.problems["not deleted: " + status.delete_problem].push_back(
-          fmt::format("{}-{}", partition.topic, partition.partition));
+      findings.problems["not deleted: " + status.delete_problem].push_back(name_of(partition));
     }
   }
   print_causes("problems", findings.problems);

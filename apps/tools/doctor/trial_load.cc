@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <fmt/format.h>
 #include <raft/replica_key.h>
@@ -19,13 +20,10 @@ storage::LoadOptions trial_options(const metadata::MetadataImage& image, std::in
   storage::LoadOptions options;
   options.config_for = [&image](const std::string& topic) {
     const auto& values = image.configs().of(metadata::ConfigResourceType::kTopic, topic);
-    const auto has = [&values](std::string_view name, std::string_view word) {
-      const auto found = values.find(name);
-      return found != values.end() && found->second.contains(word);
-    };
     storage::LogConfig config;
-    config.cleanup_compact = has("cleanup.policy", "compact") || image.topics().find(topic) == nullptr;
-    config.tiering.enabled = has("remote.storage.enable", "true");
+    config.cleanup_compact =
+        find_or(values, "cleanup.policy").contains("compact") || image.topics().find(topic) == nullptr;
+    config.tiering.enabled = find_or(values, "remote.storage.enable").contains("true");
     return config;
   };
   // Every log counts as replicated, because the loader then follows every sign of a missing file.

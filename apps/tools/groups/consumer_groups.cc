@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <set>
 
+#include <base/collections.h>
 #include <coordinator/group/subscription_pattern.h>
 #include <fmt/core.h>
 #include <runtime/clock.h>
@@ -16,12 +17,7 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using client::Answer;
-using client::KafkaError;
 using group_tool::demand;
-using protocol::ErrorCode;
-using runtime::Task;
 
 namespace {
 
@@ -54,7 +50,7 @@ OptionParser parser() {
        "(default: 10) Kafka's tool does not have it."},
       {"type", Takes::kOptionalText, "", "With --list: types, or groups of them."},
       {"validate-regex", Takes::kText, "regex", "Check that a regular expression is valid."}};
-  return group_tool::parser_for("consumer", std::move(own));
+  return group_tool::parser_for("consumer", own);
 }
 
 Checked<> require_groups(const ParsedOptions& options, std::string_view action) {
@@ -116,38 +112,22 @@ Checked<> check(const ParsedOptions& options) {
   return {};
 }
 
-// As in Kafka's tool a failed command is told on standard output and exits with 0.
-int fail_with(std::string_view why) {
-  group_tool::print_error(fmt::format("Executing consumer group command failed due to {}", why));
-  return 0;
-}
-int fail_with(const KafkaError& error) {
-  // What the tool itself found out about partitions goes without the name of an exception.
-  const bool own = error.code == ErrorCode::kUnknownTopicOrPartition;
-  return fail_with(own ? error.message : exception_text(error));
-}
-
-Task<Answer<std::vector<std::string>>> groups_of(Admin& admin, const ParsedOptions& options) {
+Task<Answer<Names>> groups_of(Admin& admin, const ParsedOptions& options) {
   if (!options.has("all-groups")) {
-    auto names = options.all("group");
+    Names names = group_tool::named_groups(options);
     std::ranges::sort(names);
-    names.erase(std::ranges::unique(names).begin(), names.end());
     co_return names;
   }
   DOHLE_CO_ASSIGN(const auto rows, co_await list_consumer_groups(admin, {}, {}));
-  std::vector<std::string> names;
-  for (const ListRow& row : rows) names.push_back(row.group);
-  co_return names;
+  co_return to_vector(rows, &ListRow::group);
 }
 
-Task<int> list(Admin& admin, const ParsedOptions& options, std::vector<std::string> states,
-               std::vector<std::string> types) {
-  const auto rows = co_await list_consumer_groups(admin, std::move(states), std::move(types));
-  if (!rows) co_return fail_with(rows.error());
+Task<Answer<int>> list(Admin& admin, const ParsedOptions& options, Names states, Names types) {
+  DOHLE_CO_ASSIGN(const auto rows, co_await list_consumer_groups(admin, std::move(states), std::move(types)));
   if (options.count({"state", "type"}) > 0) {
-    fmt::print("{}", list_text(*rows, options.has("type"), options.has("state")));
+    fmt::print("{}", list_text(rows, options.has("type"), options.has("state")));
   } else {
-    for (const ListRow& row : *rows) fmt::print("{}\n", row.group);
+    for (const ListRow& row : rows) fmt::print("{}\n", row.group);
   }
   co_return 0;
 }
@@ -199,53 +179,36 @@ Task<Answer<std::vector<OffsetRow>>> offset_rows(Admin& admin, const DescribedGr
   co_return rows;
 }
 
-Task<Answer<>> describe_one(Admin& admin, const DescribedGroup& group, const ParsedOptions& options) {
-  const bool verbose = options.has("verbose");
-  if (options.has("state")) {
-    if (say_state(group, 1)) fmt::print("{}", state_text(group, verbose));
-  } else if (options.has("members")) {
-    static_cast<void>(say_state(group, group.members.size()));
-    fmt::print("{}", members_text(group, verbose));
-  } else {
-    DOHLE_CO_ASSIGN(const auto rows, co_await offset_rows(admin, group));
-    if (say_state(group, rows.size())) fmt::print("{}", offsets_text(rows, verbose));
-  }
-  co_return Answer<>{};
-}
-
-Task<int> describe_times(Admin& admin, std::vector<std::string> groups, std::int64_t seconds) {
-  const auto rows = co_await group_times(admin, std::move(groups), seconds);
-  if (!rows) co_return fail_with(rows.error());
-  fmt::print("{}", times_text(*rows, seconds, admin.cluster().shard().clock().wall_ms()));
-  co_return 0;
-}
-
-Task<int> describe(Admin& admin, const ParsedOptions& options) {
-  const auto names = co_await groups_of(admin, options);
-  if (!names) co_return fail_with(names.error());
+Task<Answer<int>> describe(Admin& admin, const ParsedOptions& options, Names names) {
   std::vector<DescribedGroup> groups;
-  for (const std::string& name : *names) {
-    auto group = co_await describe_group(admin, name);
-    if (!group) co_return fail_with(group.error());
-    groups.push_back(std::move(*group));
+  for (const std::string& name : names) {
+    DOHLE_CO_ASSIGN(groups.emplace_back(), co_await describe_group(admin, name));
   }
   if (options.has("times")) {
-    co_return co_await describe_times(admin, *names, parse_number(options.text("times", "")).value_or(kTimesSeconds));
+    const std::int64_t seconds = options.number("times", kTimesSeconds);
+    DOHLE_CO_ASSIGN(const auto rows, co_await group_times(admin, names, seconds));
+    fmt::print("{}", times_text(rows, seconds, admin.cluster().shard().clock().wall_ms()));
+    co_return 0;
   }
+  const bool verbose = options.has("verbose");
   for (const DescribedGroup& group : groups) {
     std::fflush(stdout);
-    if (const auto described = co_await describe_one(admin, group, options); !described) {
-      co_return fail_with(described.error());
+    if (options.has("state")) {
+      if (say_state(group, 1)) fmt::print("{}", state_text(group, verbose));
+    } else if (options.has("members")) {
+      static_cast<void>(say_state(group, group.members.size()));
+      fmt::print("{}", members_text(group, verbose));
+    } else {
+      DOHLE_CO_ASSIGN(const auto rows, co_await offset_rows(admin, group));
+      if (say_state(group, rows.size())) fmt::print("{}", offsets_text(rows, verbose));
     }
   }
   co_return 0;
 }
 
-Task<int> remove(Admin& admin, const ParsedOptions& options) {
-  const auto names = co_await groups_of(admin, options);
-  if (!names) co_return fail_with(names.error());
+Task<int> remove(Admin& admin, Names names) {
   group_tool::DeletionReport report;
-  for (const std::string& name : *names) report.add(name, co_await group_tool::delete_group(admin, name));
+  for (const std::string& name : names) report.add(name, co_await group_tool::delete_group(admin, name));
   report.print("consumer");
   co_return 0;
 }
@@ -271,18 +234,15 @@ Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& op
   co_return co_await group_tool::reset_offsets(admin, options, std::move(group), std::move(partitions), file_plan);
 }
 
-Task<int> reset(Admin& admin, const ParsedOptions& options, const ResetPlan& file_plan) {
-  const auto names = co_await groups_of(admin, options);
-  if (!names) co_return fail_with(names.error());
+Task<Answer<int>> reset(Admin& admin, const ParsedOptions& options, Names names, const ResetPlan& file_plan) {
   ResetPlan plan;
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     const auto offsets = co_await reset_group(admin, options, name, file_plan);
     if (!offsets && offsets.error().code == ErrorCode::kInvalidRequest) {
       fmt::print(stderr, "{}\n{}", offsets.error().message, parser().usage());
       co_return 1;
     }
-    if (!offsets) co_return fail_with(offsets.error());
-    plan[name] = *offsets;
+    DOHLE_CO_ASSIGN(plan[name], offsets);
   }
   if (options.has("export")) {
     fmt::print("{}\n", reset_csv(plan, options.all("group").size() == 1));
@@ -290,6 +250,16 @@ Task<int> reset(Admin& admin, const ParsedOptions& options, const ResetPlan& fil
     fmt::print("{}", reset_text(plan));
   }
   co_return 0;
+}
+
+Task<Answer<int>> act_on_groups(Admin& admin, const ParsedOptions& options, const ResetPlan& file_plan) {
+  if (options.has("delete-offsets")) {
+    co_return co_await group_tool::delete_offsets(admin, options.text("group", ""), options.all("topic"));
+  }
+  DOHLE_CO_ASSIGN(const Names names, co_await groups_of(admin, options));
+  if (options.has("describe")) co_return co_await describe(admin, options, names);
+  if (options.has("delete")) co_return co_await remove(admin, names);
+  co_return co_await reset(admin, options, names, file_plan);
 }
 
 int validate_regex(const std::string& text) {
@@ -312,18 +282,14 @@ Checked<int> run(const ParsedOptions& options) {
                                              "Reconciling", "Stable"}));
     DOHLE_ASSIGN(types, group_tool::choose(options.text("type", ""), "types", "types", {"Classic", "Consumer"}));
   }
-  DOHLE_ASSIGN(const auto input, group_tool::read_reset_input(options));
-  if (input.failure) return fail_with(*input.failure);
-  DOHLE_ASSIGN(const auto properties, group_tool::client_properties(options));
-  return with_admin(properties, [&](Admin& admin) -> Task<int> {
-    if (options.has("list")) return list(admin, options, states, types);
-    if (options.has("describe")) return describe(admin, options);
-    if (options.has("delete")) return remove(admin, options);
-    if (options.has("delete-offsets")) {
-      return group_tool::delete_offsets(admin, options.text("group", ""), options.all("topic"));
-    }
-    return reset(admin, options, input.file_plan);
-  });
+  const auto execute = [&](Admin& admin, const ResetPlan& file_plan) -> Task<Checked<int>> {
+    auto action = options.has("list") ? list(admin, options, states, types) : act_on_groups(admin, options, file_plan);
+    const Answer<int> code = co_await std::move(action);
+    // What the tool itself found out about partitions goes without the name of an exception.
+    if (!code && code.error().code == ErrorCode::kUnknownTopicOrPartition) co_return complain(code.error().message);
+    co_return code;
+  };
+  return group_tool::run_group_command(options, "consumer", 0, execute);  // Kafka's tool exits with 0 after a failure
 }
 
 }  // namespace

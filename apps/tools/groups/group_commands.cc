@@ -1,14 +1,14 @@
 #include "groups/group_commands.h"
 
 #include <algorithm>
-#include <iterator>
-#include <map>
 #include <utility>
 
 #include <base/ascii.h>
 #include <base/duration.h>
 #include <base/property_lists.h>
+#include <client/requests.h>
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 #include <protocol/messages/delete_groups_request.h>
 #include <protocol/messages/delete_groups_response.h>
 #include <protocol/messages/offset_delete_request.h>
@@ -20,26 +20,19 @@
 
 namespace dohle::app::group_tool {
 
-using client::Admin;
-using client::Answer;
-using client::KafkaError;
-using protocol::ErrorCode;
-using runtime::Task;
-
 namespace {
 
 std::vector<std::string_view> scenarios() {
   return {"to-offset", "shift-by", "to-datetime", "by-duration", "to-earliest", "to-latest", "to-current", "from-file"};
 }
 
-// Nothing: it worked.
-using Outcomes = std::map<TopicPartition, std::optional<KafkaError>>;
+using Outcomes = client::PerPartition<void>;
 
 void print_deleted_offsets(const Outcomes& outcomes) {
   TextTable table({growing("TOPIC"), {"PARTITION", 10}, {"STATUS", 15}});
-  for (const auto& [partition, error] : outcomes) {
-    table.add(partition.topic, partition.partition < 0 ? "-" : std::to_string(partition.partition),
-              error ? "Error: " + exception_text(*error) : "Successful");
+  for (const auto& [partition, done] : outcomes) {
+    table.add(partition.topic, number_or_dash(partition.partition),
+              done ? "Successful" : "Error: " + exception_text(done.error()));
   }
   fmt::print("\n{}", table.text());
 }
@@ -66,9 +59,14 @@ void say_outcome(const std::string& group, ErrorCode code) {
   }
 }
 
+Task<int> exit_code_of(Task<Checked<int>> command, std::function<int(std::string_view)> report) {
+  const Checked<int> code = co_await std::move(command);
+  co_return code ? *code : report(code.error().message);
+}
+
 }  // namespace
 
-OptionParser parser_for(std::string_view type, std::vector<Option> own) {
+OptionParser parser_for(std::string_view type, const std::vector<Option>& own) {
   std::vector<Option> options = {
       {"command-config", Takes::kText, "command config property file", "Properties file for the admin client."},
       {"timeout", Takes::kLong, "timeout (ms)", "The timeout in ms. (default: 30000)"},
@@ -81,14 +79,16 @@ OptionParser parser_for(std::string_view type, std::vector<Option> own) {
       {"to-datetime", Takes::kText, "datetime", "Reset to a time, as YYYY-MM-DDThh:mm:ss.sss"},
       {"to-earliest", Takes::kNothing, "", "Reset to the earliest offset."},
       {"to-latest", Takes::kNothing, "", "Reset to the latest offset."}};
-  std::ranges::move(own, std::back_inserter(options));
-  return {fmt::format("This tool helps to list, describe, delete and manage the offsets of {} groups.", type), options};
+  return {fmt::format("This tool helps to list, describe, delete and manage the offsets of {} groups.", type), options,
+          own};
 }
 
-Checked<client::Properties> client_properties(const ParsedOptions& options) {
-  DOHLE_ASSIGN(auto properties, admin_properties(options));
-  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
-  return properties;
+Names named_groups(const ParsedOptions& options) {
+  Names groups;
+  for (const std::string& group : options.all("group")) {
+    if (std::ranges::count(groups, group) == 0) groups.push_back(group);
+  }
+  return groups;
 }
 
 Checked<> demand(const ParsedOptions& options, std::string_view action, bool condition, std::string_view rule) {
@@ -111,11 +111,8 @@ void DeletionReport::print(std::string_view type) const {
 
 void print_error(std::string_view message) { fmt::print("\nError: {}\n", message); }
 
-std::string quoted_list(const std::vector<std::string>& names) {
-  std::vector<std::string> out;
-  out.reserve(names.size());
-  for (const std::string& name : names) out.push_back("'" + name + "'");
-  return join(out, ", ");
+std::string quoted_list(const Names& names) {
+  return join(names, ", ", [](const std::string& name) { return "'" + name + "'"; });
 }
 
 Checked<std::vector<std::string>> choose(std::string_view text, std::string_view one_list, std::string_view what,
@@ -132,46 +129,38 @@ Checked<std::vector<std::string>> choose(std::string_view text, std::string_view
   return out;
 }
 
-Checked<> check_at_most_one_scenario(const ParsedOptions& options) {
-  for (const auto scenario : scenarios()) {
-    auto others = scenarios();
-    std::erase(others, scenario);
-    if (auto checked = forbid(options, scenario, others); !checked) return checked;
-  }
-  return {};
-}
+Checked<> check_at_most_one_scenario(const ParsedOptions& options) { return at_most_one(options, scenarios()); }
 
 Checked<> require_scenario(const ParsedOptions& options) {
   if (options.count(scenarios()) > 0) return {};
-  std::vector<std::string> names;
-  for (const auto name : scenarios()) names.push_back(fmt::format("[{}]", name));
-  return complain_with_usage(
-      fmt::format("Option '[reset-offsets]' requires one of the following scenarios: [{}]", join(names, ", ")));
+  return complain_with_usage(fmt::format("Option '[reset-offsets]' requires one of the following scenarios: [[{}]]",
+                                         fmt::join(scenarios(), "], [")));
 }
 
-Checked<ResetInput> read_reset_input(const ParsedOptions& options) {
-  ResetInput out;
+Checked<int> run_group_command(const ParsedOptions& options, std::string_view type, int failure_code,
+                               const std::function<Task<Checked<int>>(Admin&, const ResetPlan&)>& execute) {
+  const auto report = [&](std::string_view reason) {
+    print_error(fmt::format("Executing {} group command failed due to {}", type, reason));
+    return failure_code;
+  };
+  std::expected<ResetPlan, std::string> file_plan;
   if (const auto path = options.text("from-file")) {
     const auto text = load_text(*path);
-    if (!text) {
-      out.failure = fmt::format("java.io.IOException: Unable to read file {}", *path);
-      return out;
-    }
-    const auto groups = options.all("group");
-    auto plan = parse_reset_csv(*text, groups.size() == 1 ? std::optional(groups.front()) : std::nullopt);
-    if (!plan) return complain(*path + ", " + plan.error());
-    out.file_plan = std::move(*plan);
-  }
-  if (const auto text = options.text("to-datetime"); text && !parse_datetime_ms(*text)) {
-    out.failure = text->find('T') == std::string::npos
-                      ? "java.text.ParseException: Error parsing timestamp. It does not contain a 'T' according to "
-                        "ISO8601 format"
-                      : fmt::format("java.text.ParseException: Unparseable date: \"{}\"", *text);
+    if (!text) return report("java.io.IOException: Unable to read file " + *path);
+    file_plan = parse_reset_csv(*text, options.all("group").size() == 1 ? options.text("group") : std::nullopt);
+    if (!file_plan) return complain(*path + ", " + file_plan.error());
   }
   if (const auto text = options.text("by-duration"); text && !parse_duration_ms(*text)) {
-    out.failure = "Text cannot be parsed to a Duration";
+    return report("Text cannot be parsed to a Duration");
   }
-  return out;
+  if (const auto text = options.text("to-datetime"); text && !parse_datetime_ms(*text)) {
+    if (text->contains('T')) return report(fmt::format("java.text.ParseException: Unparseable date: \"{}\"", *text));
+    return report(
+        "java.text.ParseException: Error parsing timestamp. It does not contain a 'T' according to ISO8601 format");
+  }
+  DOHLE_ASSIGN(auto properties, admin_properties(options));
+  properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
+  return with_admin(properties, [&](Admin& admin) { return exit_code_of(execute(admin, *file_plan), report); });
 }
 
 // The state filter is applied here, because Kafka's brokers do not match "NotReady".
@@ -189,7 +178,6 @@ void print_groups(const std::vector<ListRow>& rows, const ParsedOptions& options
 
 Task<Answer<PartitionOffsets>> new_offsets(Admin& admin, const ParsedOptions& options, std::string group,
                                            Partitions partitions, const ResetPlan& file_plan) {
-  const auto refuse = [](const std::string& message) { return client::failure(ErrorCode::kInvalidRequest, message); };
   if (options.has("from-file")) {
     const auto found = file_plan.find(group);
     if (found == file_plan.end()) {
@@ -223,8 +211,8 @@ Task<Answer<PartitionOffsets>> new_offsets(Admin& admin, const ParsedOptions& op
     if (found != committed.end()) {
       wanted[partition] = found->second.offset + shift.value_or(0);
     } else if (shift) {
-      co_return refuse(fmt::format("Cannot shift offset for partition {}-{} since there is no current committed offset",
-                                   partition.topic, partition.partition));
+      co_return client::failure(ErrorCode::kInvalidRequest, "Cannot shift offset for partition " + name_of(partition) +
+                                                                " since there is no current committed offset");
     } else {
       without.push_back(partition);
     }
@@ -244,8 +232,7 @@ Task<Answer<PartitionOffsets>> reset_offsets(Admin& admin, const ParsedOptions& 
 }
 
 Task<Answer<>> delete_group(Admin& admin, std::string group) {
-  protocol::DeleteGroupsRequest request;
-  request.groups_names.emplace_back(group);
+  protocol::DeleteGroupsRequest request{.groups_names = {group}};
   const auto response = co_await admin.call_coordinator(
       client::CoordinatorType::kGroup, group, std::move(request),
       [](const auto& body) { return body.results.empty() ? std::int16_t{0} : body.results.front().error_code; });
@@ -255,36 +242,26 @@ Task<Answer<>> delete_group(Admin& admin, std::string group) {
 
 Task<int> delete_offsets(Admin& admin, std::string group, std::vector<std::string> topic_arguments) {
   Outcomes outcomes;
-  protocol::OffsetDeleteRequest request;
-  request.group_id = Text(group);
-  std::map<std::string, std::vector<std::int32_t>> topics;
+  Partitions partitions;
   for (const std::string& topic : topic_arguments) {
-    const auto partitions = co_await partitions_of(admin, {topic});
-    if (!partitions) {
-      outcomes[{topic, -1}] = partitions.error();
-      continue;
+    if (const auto some = co_await partitions_of(admin, {topic})) {
+      partitions.insert(partitions.end(), some->begin(), some->end());
+    } else {
+      outcomes[{topic, -1}] = std::unexpected(some.error());
     }
-    for (const auto& partition : *partitions) topics[partition.topic].push_back(partition.partition);
   }
-  for (const auto& [name, indexes] : topics) {
-    auto& topic = request.topics.emplace_back();
-    topic.name = Text(name);
-    for (const std::int32_t index : indexes) topic.partitions.emplace_back().partition_index = index;
+  protocol::OffsetDeleteRequest request{.group_id = group};
+  for (const auto& [topic, indexes] : client::by_topic(partitions)) {
+    for (const std::int32_t index : indexes) client::topic_entry(request.topics, topic).partitions.push_back({index});
   }
   const auto answer = check_reply(co_await call_group(admin, group, std::move(request)));
-  std::optional<KafkaError> whole;
-  if (!answer) whole = answer.error();
-  for (const auto& [name, indexes] : topics) {
-    for (const std::int32_t index : indexes) outcomes[{name, index}] = whole;
-  }
-  ErrorCode code = whole ? whole->code : ErrorCode::kNone;
-  if (!whole) {
+  for (const auto& partition : partitions) outcomes[partition] = answer ? Answer<>() : std::unexpected(answer.error());
+  ErrorCode code = answer ? ErrorCode::kNone : answer.error().code;
+  if (answer) {
     for (const auto& topic : answer->body.topics) {
       for (const auto& partition : topic.partitions) {
-        if (partition.error_code == 0) continue;
-        const KafkaError error = item_error(partition.error_code, std::nullopt);
-        outcomes[{topic.name.str(), partition.partition_index}] = error;
-        if (code == ErrorCode::kNone) code = error.code;
+        outcomes[{topic.name.str(), partition.partition_index}] = check_item(partition);
+        if (code == ErrorCode::kNone) code = protocol::error_code_from(partition.error_code);
       }
     }
   }

@@ -13,8 +13,14 @@
 namespace dohle::app::group_tool {
 
 // The options that all three tools have, and `own`. `type` is "consumer", "share" or "streams".
-[[nodiscard]] OptionParser parser_for(std::string_view type, std::vector<Option> own);
-[[nodiscard]] Checked<client::Properties> client_properties(const ParsedOptions& options);
+[[nodiscard]] OptionParser parser_for(std::string_view type, const std::vector<Option>& own);
+// Checks the values of the reset options, and runs `execute` with the offsets of --from-file. Returns its exit code, or
+// prints its failure and returns `failure_code`.
+[[nodiscard]] Checked<int> run_group_command(
+    const ParsedOptions& options, std::string_view type, int failure_code,
+    const std::function<Task<Checked<int>>(Admin&, const ResetPlan&)>& execute);
+// Those of --group, each once.
+[[nodiscard]] Names named_groups(const ParsedOptions& options);
 // Fails with "Option [action] rule", unless `condition` holds or the action is absent.
 [[nodiscard]] Checked<> demand(const ParsedOptions& options, std::string_view action, bool condition,
                                std::string_view rule);
@@ -45,14 +51,8 @@ void print_groups(const std::vector<ListRow>& rows, const ParsedOptions& options
 [[nodiscard]] Checked<> check_at_most_one_scenario(const ParsedOptions& options);
 [[nodiscard]] Checked<> require_scenario(const ParsedOptions& options);
 
-struct ResetInput {
-  ResetPlan file_plan;                 // of --from-file
-  std::optional<std::string> failure;  // an invalid value, which Kafka's tools report as a failed command
-};
-[[nodiscard]] Checked<ResetInput> read_reset_input(const ParsedOptions& options);
-
-// Computes the new offsets of the scenario. `options` has passed read_reset_input(). --to-current and --shift-by start
-// from the group's committed offsets.
+// Computes the new offsets of the scenario. `options` were checked by run_group_command(). --to-current and --shift-by
+// start from the group's committed offsets.
 [[nodiscard]] runtime::Task<client::Answer<PartitionOffsets>> new_offsets(client::Admin& admin,
                                                                           const ParsedOptions& options,
                                                                           std::string group, Partitions partitions,
@@ -64,7 +64,6 @@ struct ResetInput {
                                                                             const ResetPlan& file_plan);
 [[nodiscard]] runtime::Task<client::Answer<>> delete_group(client::Admin& admin, std::string group);
 // Prints the outcome of each partition and returns the exit status. An argument is "topic" or "topic:0,1".
-[[nodiscard]] runtime::Task<int> delete_offsets(client::Admin& admin, std::string group,
-                                                std::vector<std::string> topic_arguments);
+[[nodiscard]] Task<int> delete_offsets(Admin& admin, std::string group, Names topic_arguments);
 
 }  // namespace dohle::app::group_tool

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include <base/collections.h>
 #include <client/assignor.h>
+#include <client/requests.h>
 #include <fmt/core.h>
 #include <protocol/messages/consumer_group_describe_request.h>
 #include <protocol/messages/consumer_group_describe_response.h>
@@ -14,11 +16,7 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using client::Answer;
 using client::KafkaError;
-using protocol::ErrorCode;
-using runtime::Task;
 
 namespace {
 
@@ -48,8 +46,7 @@ Answer<Partitions> parse_topic_partitions(const std::string& text) {
 }
 
 Task<Answer<DescribedGroup>> describe_classic_group(Admin& admin, std::string group) {
-  protocol::DescribeGroupsRequest request;
-  request.groups.emplace_back(group);
+  protocol::DescribeGroupsRequest request{.groups = {group}};
   DOHLE_CO_ASSIGN(const auto answer, co_await call_group(admin, group, std::move(request)));
   if (answer->groups.empty()) co_return client::failure(ErrorCode::kUnknownServerError);
   const auto& described = answer->groups.front();
@@ -83,17 +80,14 @@ Partitions partitions_in(const protocol::ConsumerGroupDescribeResponse::Assignme
 }  // namespace
 
 // Finding a coordinator does not ask for the nodes.
-Task<Answer<std::string>> coordinator_text(Admin& admin, std::int32_t coordinator) {
+Task<Answer<std::string>> coordinator_text(Admin& admin, std::int32_t coordinator, std::string_view gap) {
   DOHLE_CO_TRY(co_await admin.brokers());
-  const auto& nodes = admin.cluster().metadata().nodes;
-  const auto node = nodes.find(client::Cluster::node_of(coordinator));
-  if (node == nodes.end()) co_return std::string();
-  co_return fmt::format("{}:{}  ({})", node->second.endpoint.host, node->second.endpoint.port, node->second.id);
+  const auto* node = find_or_null(admin.cluster().metadata().nodes, client::Cluster::node_of(coordinator));
+  co_return node == nullptr ? "" : fmt::format("{}:{}{}({})", node->endpoint.host, node->endpoint.port, gap, node->id);
 }
 
 Task<Answer<DescribedGroup>> describe_group(Admin& admin, std::string group) {
-  protocol::ConsumerGroupDescribeRequest request;
-  request.group_ids.emplace_back(group);
+  protocol::ConsumerGroupDescribeRequest request{.group_ids = {group}};
   const auto answer = co_await call_group(admin, group, std::move(request));
   // Older brokers do not know the request, and classic groups are none for it.
   const ErrorCode error = !answer                       ? answer.error().code
@@ -104,7 +98,7 @@ Task<Answer<DescribedGroup>> describe_group(Admin& admin, std::string group) {
   }
   if (!answer) co_return std::unexpected(answer.error());
   const auto& described = answer->body.groups.front();
-  if (error != ErrorCode::kNone) co_return std::unexpected(item_error(described.error_code, described.error_message));
+  DOHLE_CO_TRY(check_item(described));
   DOHLE_CO_ASSIGN(auto coordinator, co_await coordinator_text(admin, answer->node));
   DescribedGroup out{.id = std::move(group),
                      .state = described.group_state.str(),
@@ -132,8 +126,7 @@ Task<Answer<std::vector<ListRow>>> list_groups(Admin& admin, std::vector<std::st
   for (const std::string& type : types) request.types_filter.emplace_back(type);
   std::vector<ListRow> out;
   for (const auto& [node, answer] : co_await admin.list_groups(std::move(request))) {
-    if (!answer) co_return std::unexpected(answer.error());
-    if (answer->body.error_code != 0) co_return client::failure(answer->body.error_code);
+    DOHLE_CO_TRY(check_reply(answer));
     for (const auto& group : answer->body.groups) {
       out.push_back({group.group_id.str(), capitalized(group.group_type.str()), group.group_state.str(),
                      group.protocol_type.str()});
@@ -211,24 +204,22 @@ Task<Answer<PartitionOffsets>> offsets_at(Admin& admin, Partitions partitions, s
   co_return out;
 }
 
-Task<Answer<PartitionOffsets>> offsets_at_time(Admin& admin, Partitions partitions, std::int64_t timestamp_ms) {
-  auto out = co_await offsets_at(admin, std::move(partitions), timestamp_ms);
-  if (!out) co_return out;
+Task<Answer<PartitionOffsets>> offsets_at_time(Admin& admin, Partitions partitions, std::int64_t timestamp_ms,
+                                               std::string_view warning) {
+  DOHLE_CO_ASSIGN(auto out, co_await offsets_at(admin, std::move(partitions), timestamp_ms));
   Partitions empty;
-  for (const auto& [partition, offset] : *out) {
+  for (const auto& [partition, offset] : out) {
     if (offset >= 0) continue;
     empty.push_back(partition);
-    fmt::print("\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.\n",
-               partition.partition, partition.topic);
+    fmt::print(fmt::runtime(warning), partition.partition, partition.topic);
   }
   DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, std::move(empty), client::kLatestTimestamp));
-  for (const auto& [partition, offset] : ends) (*out)[partition] = offset;
+  for (const auto& [partition, offset] : ends) out[partition] = offset;
   co_return out;
 }
 
 Task<Answer<PartitionOffsets>> into_range(Admin& admin, PartitionOffsets offsets) {
-  Partitions partitions;
-  for (const auto& [partition, offset] : offsets) partitions.push_back(partition);
+  const Partitions partitions = map_keys(offsets);
   DOHLE_CO_ASSIGN(const auto starts, co_await offsets_at(admin, partitions, client::kEarliestTimestamp));
   DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, partitions, client::kLatestTimestamp));
   for (auto& [partition, offset] : offsets) {
@@ -244,11 +235,7 @@ Task<Answer<PartitionOffsets>> into_range(Admin& admin, PartitionOffsets offsets
 }
 
 Task<Answer<>> check_partitions(Admin& admin, Partitions partitions) {
-  std::vector<std::string> topics;
-  for (const auto& partition : partitions) topics.push_back(partition.topic);
-  std::ranges::sort(topics);
-  topics.erase(std::ranges::unique(topics).begin(), topics.end());
-  DOHLE_CO_TRY(co_await admin.refresh_metadata(topics));
+  DOHLE_CO_TRY(co_await admin.refresh_metadata(map_keys(client::by_topic(partitions))));
   std::vector<std::string> missing;
   std::vector<std::string> leaderless;
   for (const auto& partition : partitions) {

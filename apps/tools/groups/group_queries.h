@@ -10,42 +10,33 @@
 
 namespace dohle::app {
 
-// "host:port  (id)"
-[[nodiscard]] runtime::Task<client::Answer<std::string>> coordinator_text(client::Admin& admin,
-                                                                          std::int32_t coordinator);
+// "host:port", `gap`, and "(id)".
+[[nodiscard]] Task<Answer<std::string>> coordinator_text(Admin& admin, std::int32_t coordinator,
+                                                         std::string_view gap = "  ");
 // Of either protocol. A group that does not exist fails with kGroupIdNotFound.
-[[nodiscard]] runtime::Task<client::Answer<DescribedGroup>> describe_group(client::Admin& admin, std::string group);
+[[nodiscard]] Task<Answer<DescribedGroup>> describe_group(Admin& admin, std::string group);
 // All groups, sorted by name; empty sets let all states and types through.
-[[nodiscard]] runtime::Task<client::Answer<std::vector<ListRow>>> list_groups(client::Admin& admin,
-                                                                              std::vector<std::string> states,
-                                                                              std::vector<std::string> types);
+[[nodiscard]] Task<Answer<std::vector<ListRow>>> list_groups(Admin& admin, Names states, Names types);
 // Groups of consumers, sorted by name; empty sets let all states and types through.
-[[nodiscard]] runtime::Task<client::Answer<std::vector<ListRow>>> list_consumer_groups(client::Admin& admin,
-                                                                                       std::vector<std::string> states,
-                                                                                       std::vector<std::string> types);
+[[nodiscard]] Task<Answer<std::vector<ListRow>>> list_consumer_groups(Admin& admin, Names states, Names types);
 
 using Partitions = std::vector<TopicPartition>;
 using PartitionOffsets = std::map<TopicPartition, std::int64_t>;
 
 // "topic" is all its partitions, "topic:0,1" those.
-[[nodiscard]] runtime::Task<client::Answer<Partitions>> partitions_of(client::Admin& admin,
-                                                                      std::vector<std::string> topics);
-[[nodiscard]] runtime::Task<client::Answer<std::map<TopicPartition, client::CommittedOffset>>> committed_offsets(
-    client::Admin& admin, std::string group);
+[[nodiscard]] Task<Answer<Partitions>> partitions_of(Admin& admin, Names topics);
+[[nodiscard]] Task<Answer<client::Offsets>> committed_offsets(Admin& admin, std::string group);
 // Fails with the first failure of a partition.
-[[nodiscard]] runtime::Task<client::Answer<>> commit_offsets(client::Admin& admin, std::string group,
-                                                             PartitionOffsets offsets);
+[[nodiscard]] Task<Answer<>> commit_offsets(Admin& admin, std::string group, PartitionOffsets offsets);
 // Offsets at one time; fails with the first failure of a partition.
-[[nodiscard]] runtime::Task<client::Answer<PartitionOffsets>> offsets_at(client::Admin& admin, Partitions partitions,
-                                                                         std::int64_t timestamp);
-// The same; where nothing is that new, the end, which is told.
-[[nodiscard]] runtime::Task<client::Answer<PartitionOffsets>> offsets_at_time(client::Admin& admin,
-                                                                              Partitions partitions,
-                                                                              std::int64_t timestamp_ms);
+[[nodiscard]] Task<Answer<PartitionOffsets>> offsets_at(Admin& admin, Partitions partitions, std::int64_t timestamp);
+// The same, but the log end where no record is that new. `warning` is then printed with the partition and the topic.
+[[nodiscard]] Task<Answer<PartitionOffsets>> offsets_at_time(
+    Admin& admin, Partitions partitions, std::int64_t timestamp_ms,
+    std::string_view warning = "\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.\n");
 // Moves offsets that are not in the log to its nearest end, which is told.
-[[nodiscard]] runtime::Task<client::Answer<PartitionOffsets>> into_range(client::Admin& admin,
-                                                                         PartitionOffsets offsets);
+[[nodiscard]] Task<Answer<PartitionOffsets>> into_range(Admin& admin, PartitionOffsets offsets);
 // All of them exist and have leaders.
-[[nodiscard]] runtime::Task<client::Answer<>> check_partitions(client::Admin& admin, Partitions partitions);
+[[nodiscard]] Task<Answer<>> check_partitions(Admin& admin, Partitions partitions);
 
 }  // namespace dohle::app

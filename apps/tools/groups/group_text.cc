@@ -4,6 +4,9 @@
 #include <chrono>
 #include <utility>
 
+#include <base/ascii.h>
+#include <base/java_regex.h>
+#include <client/requests.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
@@ -27,46 +30,6 @@ std::string csv_field(const std::string& text) {
   std::string out = "\"";
   for (const char c : text) out.append(c == '"' ? 2 : 1, c);
   return out + "\"";
-}
-
-// A run of digits of exactly `count`, taken off `text`.
-std::optional<std::int64_t> take_digits(std::string_view& text, std::size_t count) {
-  if (text.size() < count || text.substr(0, count).find_first_not_of("0123456789") != std::string_view::npos) {
-    return std::nullopt;
-  }
-  const auto value = parse_number(text.substr(0, count));
-  text.remove_prefix(count);
-  return value;
-}
-
-bool take(std::string_view& text, std::string_view prefix) {
-  if (!text.starts_with(prefix)) return false;
-  text.remove_prefix(prefix.size());
-  return true;
-}
-
-constexpr std::int64_t kSecondMs = 1000;
-constexpr std::int64_t kMinuteMs = 60 * kSecondMs;
-constexpr std::int64_t kHourMs = 60 * kMinuteMs;
-constexpr std::int64_t kDayMs = 24 * kHourMs;
-
-// Of a day of the Gregorian calendar, since 1970-01-01.
-std::int64_t days_since_1970(std::int64_t year, std::int64_t month, std::int64_t day) {
-  const std::chrono::sys_days days =
-      std::chrono::year(static_cast<int>(year)) / static_cast<int>(month) / static_cast<int>(day);
-  return days.time_since_epoch().count();
-}
-
-// Milliseconds east of UTC, of what stands behind the time.
-std::optional<std::int64_t> parse_zone(std::string_view text) {
-  if (text.empty() || text == "Z") return 0;
-  const std::int64_t sign = text[0] == '-' ? -1 : 1;
-  if (!take(text, "+") && !take(text, "-")) return std::nullopt;
-  const auto hours = take_digits(text, 2);
-  take(text, ":");
-  const auto minutes = text.empty() ? std::optional<std::int64_t>(0) : take_digits(text, 2);
-  if (!hours || !minutes || !text.empty()) return std::nullopt;
-  return sign * (*hours * kHourMs + *minutes * kMinuteMs);
 }
 
 }  // namespace
@@ -95,10 +58,8 @@ std::string offsets_text(const std::vector<OffsetRow>& rows, bool verbose) {
 }
 
 std::string assignment_text(const std::vector<TopicPartition>& partitions) {
-  std::map<std::string, std::vector<std::int32_t>> topics;
-  for (const auto& partition : partitions) topics[partition.topic].push_back(partition.partition);
   std::vector<std::string> out;
-  for (auto& [topic, indexes] : topics) {
+  for (auto& [topic, indexes] : client::by_topic(partitions)) {
     std::ranges::sort(indexes);
     out.push_back(fmt::format("{}:{}", topic, fmt::join(indexes, ",")));
   }
@@ -188,23 +149,17 @@ std::expected<ResetPlan, std::string> parse_reset_csv(std::string_view text, con
 }
 
 std::optional<std::int64_t> parse_datetime_ms(std::string_view text) {
-  const auto year = take_digits(text, 4);
-  if (!year || !take(text, "-")) return std::nullopt;
-  const auto month = take_digits(text, 2);
-  if (!month || !take(text, "-")) return std::nullopt;
-  const auto day = take_digits(text, 2);
-  if (!day || !take(text, "T")) return std::nullopt;
-  const auto hour = take_digits(text, 2);
-  if (!hour || !take(text, ":")) return std::nullopt;
-  const auto minute = take_digits(text, 2);
-  if (!minute || !take(text, ":")) return std::nullopt;
-  const auto second = take_digits(text, 2);
-  if (!second || !take(text, ".")) return std::nullopt;
-  const auto ms = take_digits(text, 3);
-  const auto zone = parse_zone(text);
-  if (!ms || !zone || *month < 1 || *month > 12 || *day < 1) return std::nullopt;
-  return days_since_1970(*year, *month, *day) * kDayMs + *hour * kHourMs + *minute * kMinuteMs + *second * kSecondMs +
-         *ms - *zone;
+  using namespace std::chrono;
+  static const JavaRegex kDateTime =
+      JavaRegex::compile(R"((\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)\.(\d{3})(?:Z|([+-])(\d\d):?(\d\d)?)?)").value();
+  enum Group { kYear = 1, kMonth, kDay, kHour, kMinute, kSecond, kMillisecond, kZoneSign, kZoneHour, kZoneMinute };
+  const JavaRegex::Groups parts = kDateTime.match(text).value_or(JavaRegex::Groups());
+  const auto part = [&parts](Group group) { return dohle::parse_number<int>(parts[group].value_or("")).value_or(0); };
+  if (parts.empty() || part(kMonth) < 1 || part(kMonth) > 12 || part(kDay) < 1) return std::nullopt;
+  const sys_days date = year(part(kYear)) / part(kMonth) / part(kDay);
+  const seconds time = hours(part(kHour)) + minutes(part(kMinute)) + seconds(part(kSecond));
+  const minutes zone = (hours(part(kZoneHour)) + minutes(part(kZoneMinute))) * (parts[kZoneSign] == "-" ? -1 : 1);
+  return (date.time_since_epoch() + time - zone + milliseconds(part(kMillisecond))).count();
 }
 
 }  // namespace dohle::app

@@ -12,6 +12,8 @@
 
 namespace dohle::app {
 
+[[nodiscard]] inline std::string number_or_dash(std::int64_t value) { return value < 0 ? "-" : std::to_string(value); }
+
 // A line of --describe --offsets; what is absent is shown as "-".
 struct OffsetRow {
   std::string group;

@@ -63,6 +63,9 @@ TEST(GroupText, ReadsTimes) {
   EXPECT_EQ(parse_datetime_ms("1970-01-02T00:00:01.500"), 86'401'500);
   EXPECT_EQ(parse_datetime_ms("2024-02-29T12:00:00.000Z"), 1'709'208'000'000);
   EXPECT_EQ(parse_datetime_ms("1970-01-01T02:00:00.000+02:00"), 0);
+  EXPECT_EQ(parse_datetime_ms("1970-01-01T00:00:00.000-0030"), 1'800'000);
+  EXPECT_EQ(parse_datetime_ms("1970-01-01T02:00:00.000+02"), 0);
+  EXPECT_EQ(parse_datetime_ms("1970-13-01T00:00:00.000"), std::nullopt);
   EXPECT_EQ(parse_datetime_ms("1970-01-01"), std::nullopt);
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include <base/collections.h>
 #include <client/consumer.h>
 #include <fmt/core.h>
 #include <runtime/sync.h>
@@ -13,10 +14,6 @@
 #include "groups/group_queries.h"
 
 namespace dohle::app {
-
-using client::Admin;
-using client::Answer;
-using runtime::Task;
 
 namespace {
 
@@ -54,15 +51,12 @@ Task<Answer<Places>> look(Admin& admin, std::vector<std::string> groups) {
 // The record at each offset, or the first one behind it that is there. One group: a partition has one position.
 Task<std::map<TopicPartition, std::int64_t>> timestamps_at(Admin& admin, PartitionOffsets offsets) {
   std::map<TopicPartition, std::int64_t> out;
-  if (offsets.empty()) co_return out;
   client::ConsumerConfig config;
   config.enable_auto_commit = false;
   config.auto_offset_reset = client::OffsetReset::kEarliest;
   config.max_partition_fetch_bytes = 1;  // one batch
   client::Consumer consumer(admin.cluster(), std::move(config));
-  Partitions partitions;
-  for (const auto& [partition, offset] : offsets) partitions.push_back(partition);
-  consumer.assign(partitions);
+  consumer.assign(map_keys(offsets));
   for (const auto& [partition, offset] : offsets) consumer.seek(partition, offset);
   const std::int64_t until_ms = admin.cluster().now().ms() + kPatienceMs;
   while (out.size() < offsets.size() && admin.cluster().now().ms() < until_ms) {
@@ -103,11 +97,9 @@ Task<Answer<std::vector<TimesRow>>> group_times(Admin& admin, std::vector<std::s
   std::vector<TimesRow> out;
   for (const auto& [key, place] : after) {
     const auto& [group, partition] = key;
-    const auto earlier = before.find(key);
     TimesRow& row = out.emplace_back(TimesRow{.group = group, .partition = partition, .lag = place.lag});
-    row.lag_before = earlier == before.end() ? place.lag : earlier->second.lag;
-    const auto& times = written[group];
-    if (const auto at = times.find(partition); at != times.end()) row.written_ms = at->second;
+    row.lag_before = find_or(before, key, place).lag;
+    if (const auto* time_ms = find_or_null(written[group], partition)) row.written_ms = *time_ms;
   }
   co_return out;
 }

@@ -1,6 +1,5 @@
 // kafka-groups: lists groups of all kinds.
 #include <algorithm>
-#include <array>
 #include <functional>
 
 #include <base/ascii.h>
@@ -11,9 +10,6 @@
 #include "tools.h"
 
 namespace dohle::app {
-
-using client::Admin;
-using runtime::Task;
 
 namespace {
 
@@ -44,11 +40,8 @@ Checked<> check(const ParsedOptions& options) {
   if (options.has("group-type") && type_named(options.text("group-type", "")).empty()) {
     return complain("--group-type must be a valid group type.");
   }
-  const std::array<std::string_view, 3> kinds{"consumer", "share", "streams"};
-  for (const std::string_view kind : kinds) {
-    std::vector<std::string_view> others{"group-type", "protocol"};
-    std::ranges::copy_if(kinds, std::back_inserter(others), [&](std::string_view other) { return other != kind; });
-    if (auto checked = forbid(options, kind, others); !checked) return checked;
+  for (const std::string_view kind : {"consumer", "share", "streams"}) {
+    DOHLE_TRY(forbid(options, kind, {"group-type", "protocol", "consumer", "share", "streams"}));
   }
   return {};
 }

@@ -49,9 +49,6 @@ struct Refusal {
   std::size_t line = 0;
   std::size_t fields = 0;
   std::string why;
-  friend bool operator<(const Refusal& a, const Refusal& b) {
-    return std::pair(a.line, a.fields) < std::pair(b.line, b.fields);
-  }
 };
 
 std::expected<TableRow, std::string> row_of(const std::vector<std::string>& fields) {
@@ -108,7 +105,8 @@ std::expected<std::vector<TableRow>, std::string> parse_offset_table(std::string
   for (const char separator : kSeparators) {
     auto rows = parse_with(text, separator);
     if (rows) return std::move(*rows);
-    if (furthest < rows.error()) furthest = std::move(rows).error();
+    const Refusal& refusal = rows.error();
+    if (std::pair(furthest.line, furthest.fields) < std::pair(refusal.line, refusal.fields)) furthest = refusal;
   }
   return std::unexpected(fmt::format("line {}: {}", furthest.line, furthest.why));
 }

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <client/share_admin.h>
 #include <fmt/core.h>
 
@@ -13,17 +14,11 @@
 
 namespace dohle::app::share_tool {
 
-using client::Admin;
-using client::Answer;
 using client::ShareGroupDescription;
 using group_tool::demand;
 using group_tool::print_error;
-using protocol::ErrorCode;
-using runtime::Task;
 
 namespace {
-
-using Names = std::vector<std::string>;
 
 OptionParser parser() {
   std::vector<Option> own = {
@@ -41,7 +36,7 @@ OptionParser parser() {
       {"execute", Takes::kNothing, "", "With --reset-offsets: set them."},
       {"export", Takes::kNothing, "", "With --reset-offsets: print CSV for --from-file."},
       {"to-current", Takes::kNothing, "", "Reset to the current start offset."}};
-  return group_tool::parser_for("share", std::move(own));
+  return group_tool::parser_for("share", own);
 }
 
 Checked<> check_reset(const ParsedOptions& options) {
@@ -54,8 +49,7 @@ Checked<> check_reset(const ParsedOptions& options) {
   DOHLE_TRY(need(options.has("group"), "takes the option: [group]"));
   DOHLE_TRY(need(options.count({"topic", "all-topics", "from-file"}) > 0,
                  "takes one of these options: [all-topics], [from-file], [topic]"));
-  DOHLE_TRY(forbid(options, "topic", {"all-topics", "from-file"}));
-  DOHLE_TRY(forbid(options, "all-topics", {"from-file"}));
+  DOHLE_TRY(at_most_one(options, {"topic", "all-topics", "from-file"}));
   DOHLE_TRY(need(options.count({"from-file", "to-current", "to-datetime", "to-earliest", "to-latest", "to-offset"}) > 0,
                  "takes one of these options: [from-file], [to-current], [to-datetime], [to-earliest], [to-latest], "
                  "[to-offset]"));
@@ -90,14 +84,6 @@ Checked<> check(const ParsedOptions& options) {
   return complain_with_usage(
       "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets.");
 }
-
-// Kafka's tool exits with 0 after such a failure.
-int report_failure(std::string_view reason) {
-  print_error(fmt::format("Executing share group command failed due to {}", reason));
-  return 0;
-}
-
-std::string number_or_dash(std::int64_t value) { return value < 0 ? "-" : std::to_string(value); }
 
 // Partitions with an error are left out with a warning.
 Task<Answer<std::map<TopicPartition, client::SharePartitionOffset>>> offsets_of(Admin& admin, std::string group) {
@@ -210,9 +196,7 @@ Task<Answer<PartitionOffsets>> plan_reset(Admin& admin, const ParsedOptions& opt
   if (options.count({"all-topics", "to-current"}) > 0) {
     DOHLE_CO_ASSIGN(current, co_await offsets_of(admin, group));
   }
-  if (options.has("all-topics")) {
-    for (const auto& [partition, offset] : current) partitions.push_back(partition);
-  }
+  if (options.has("all-topics")) partitions = map_keys(current);
   if (!options.has("to-current")) {
     co_return co_await group_tool::new_offsets(admin, options, group, std::move(partitions), file_plan);
   }
@@ -233,41 +217,35 @@ Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& op
   co_return offsets;
 }
 
-Task<int> reset(Admin& admin, const ParsedOptions& options, std::string group, const ResetPlan& file_plan) {
+Task<Checked<int>> reset(Admin& admin, const ParsedOptions& options, std::string group, const ResetPlan& file_plan) {
   const auto described = co_await client::describe_share_group(admin, group);
   if (described ? !described->members.empty() : described.error().code != ErrorCode::kGroupIdNotFound) {
-    fmt::print(stderr, "{}\n",
-               described ? fmt::format("Share group '{}' is not empty.", group) : described.error().message);
-    co_return 1;
+    co_return exit_with(described ? fmt::format("Share group '{}' is not empty.", group) : described.error().message);
   }
   const auto offsets = co_await reset_group(admin, options, group, file_plan);
-  if (!offsets) co_return report_failure(offsets.error().message);
+  if (!offsets) co_return complain(offsets.error().message);
   ResetPlan plan;
   if (!offsets->empty()) plan[group] = *offsets;
   fmt::print("{}", options.has("export") ? reset_csv(plan, true) + "\n" : reset_text(plan));
   co_return 0;
 }
 
-Task<int> execute(Admin& admin, const ParsedOptions& options, const Names& states, const ResetPlan& file_plan) {
-  Names groups;
-  for (const std::string& group : options.all("group")) {
-    if (std::ranges::count(groups, group) == 0) groups.push_back(group);
-  }
+Task<Checked<int>> execute(Admin& admin, const ParsedOptions& options, const Names& states,
+                           const ResetPlan& file_plan) {
+  Names groups = group_tool::named_groups(options);
   if (options.has("reset-offsets")) co_return co_await reset(admin, options, groups.front(), file_plan);
   Answer<std::vector<ListRow>> listed;
   if (options.count({"list", "delete", "all-groups"}) > 0) listed = co_await list_groups(admin, {}, Names(1, "share"));
-  if (!listed) co_return report_failure(listed.error().message);
-  if (options.has("all-groups")) {
-    for (const ListRow& row : *listed) groups.push_back(row.group);
-  }
+  if (!listed) co_return complain(listed.error().message);
+  if (options.has("all-groups")) groups = to_vector(*listed, &ListRow::group);
   if (options.has("list")) {
     group_tool::print_groups(*listed, options, states);
   } else if (options.has("delete")) {
     co_await delete_groups(admin, std::move(groups), *listed);
   } else if (options.has("delete-offsets")) {
     co_await delete_offsets(admin, groups.front(), options.all("topic"));
-  } else if (const auto done = co_await describe(admin, options, std::move(groups)); !done) {
-    co_return report_failure(exception_text(done.error()));
+  } else {
+    DOHLE_CO_TRY(co_await describe(admin, options, std::move(groups)));
   }
   co_return 0;
 }
@@ -276,10 +254,8 @@ Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const Names states,
                group_tool::choose(options.text("state", ""), "state", "states", {"Dead", "Empty", "Stable"}));
-  DOHLE_ASSIGN(const group_tool::ResetInput input, group_tool::read_reset_input(options));
-  if (input.failure) return report_failure(*input.failure);
-  DOHLE_ASSIGN(const auto properties, group_tool::client_properties(options));
-  return with_admin(properties, [&](Admin& admin) { return execute(admin, options, states, input.file_plan); });
+  const auto command = [&](Admin& admin, const ResetPlan& plan) { return execute(admin, options, states, plan); };
+  return group_tool::run_group_command(options, "share", 0, command);  // Kafka's tool exits with 0 after a failure
 }
 
 }  // namespace

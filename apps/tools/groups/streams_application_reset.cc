@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include <base/collections.h>
 #include <base/duration.h>
 #include <fmt/core.h>
 #include <protocol/messages/leave_group_request.h>
@@ -15,10 +16,6 @@
 #include "tools.h"
 
 namespace dohle::app {
-
-using client::Admin;
-using client::Answer;
-using runtime::Task;
 
 namespace {
 
@@ -51,23 +48,17 @@ OptionParser parser() {
        {"dry-run", Takes::kNothing, "", "Only show what would be done."}}};
 }
 
-std::vector<std::string> list_of(const ParsedOptions& options, std::string_view name) {
-  std::vector<std::string> out;
-  for (const std::string& text : options.all(name)) {
-    for (std::string& one : split(text, ',')) out.push_back(std::move(one));
-  }
-  return out;
-}
+Names list_of(const ParsedOptions& options, std::string_view name) { return split(join(options.all(name), ","), ','); }
 
 std::string shown(const std::vector<std::string>& names) { return fmt::format("[{}]", join(names, ", ")); }
 
 struct Job {
-  std::string group;
-  std::vector<std::string> input;
-  std::vector<std::string> intermediate;
-  std::vector<std::string> internal;
-  bool is_dry = false;
-  bool forces = false;
+  const ParsedOptions& options;
+  std::string group = options.text("application-id", "");
+  Names input = list_of(options, "input-topics");
+  Names intermediate = list_of(options, "intermediate-topics");
+  Names internal = list_of(options, "internal-topics");
+  bool is_dry = options.has("dry-run");
   std::optional<std::int64_t> at_ms;  // --to-datetime, --by-duration
   std::optional<PartitionOffsets> from_file;
   std::set<std::string> topics;  // of the cluster
@@ -75,24 +66,12 @@ struct Job {
 
 Checked<> check(const ParsedOptions& options) {
   if (!options.has("application-id")) return complain_with_usage("Missing required option(s) [application-id]");
-  for (const auto scenario : kScenarios) {
-    auto others = kScenarios;
-    std::erase(others, scenario);
-    if (auto checked = forbid(options, scenario, others); !checked) return checked;
-  }
+  DOHLE_TRY(at_most_one(options, kScenarios));
   return forbid(options, "config-file", {"command-config"});
 }
 
 Checked<Job> job_of(const ParsedOptions& options, std::int64_t now_ms) {
-  Job job{.group = options.text("application-id", ""),
-          .input = list_of(options, "input-topics"),
-          .intermediate = list_of(options, "intermediate-topics"),
-          .internal = list_of(options, "internal-topics"),
-          .is_dry = options.has("dry-run"),
-          .forces = options.has("force"),
-          .at_ms = {},
-          .from_file = {},
-          .topics = {}};
+  Job job{options};
   if (const auto text = options.text("to-datetime")) {
     job.at_ms = parse_datetime_ms(*text);
     if (!job.at_ms) return complain(fmt::format("ERROR: java.text.ParseException: Unparseable date: \"{}\"", *text));
@@ -111,10 +90,7 @@ Checked<Job> job_of(const ParsedOptions& options, std::int64_t now_ms) {
   return job;
 }
 
-int fail_with(std::string_view why) {
-  fmt::print(stderr, "ERROR: {}\n", why);
-  return 1;
-}
+int fail_with(const std::string& why) { return exit_with("ERROR: " + why); }
 
 // Nobody is in the group when this has gone well.
 Task<Answer<>> empty_group(Admin& admin, const Job& job) {
@@ -122,9 +98,7 @@ Task<Answer<>> empty_group(Admin& admin, const Job& job) {
   if (!described && described.error().code == protocol::ErrorCode::kGroupIdNotFound) co_return Answer<>{};
   if (!described) co_return std::unexpected(described.error());
   if (described->members.empty()) co_return Answer<>{};
-  if (!job.forces) {
-    std::vector<std::string> members;
-    for (const auto& member : described->members) members.push_back(member.id);
+  if (!job.options.has("force")) {
     co_return client::failure(
         protocol::ErrorCode::kNonEmptyGroup,
         fmt::format(
@@ -132,7 +106,7 @@ Task<Answer<>> empty_group(Admin& admin, const Job& job) {
             "sure to stop all running "
             "application instances before running the reset tool. You can use option '--force' to remove active "
             "members from the group.",
-            job.group, shown(members)));
+            job.group, shown(to_vector(described->members, &DescribedMember::id))));
   }
   fmt::print("Force deleting all active members in the group: {}\n", job.group);
   protocol::LeaveGroupRequest request;
@@ -158,8 +132,7 @@ std::vector<std::string> known_topics(const Job& job, const std::vector<std::str
 }
 
 Task<Answer<PartitionOffsets>> offsets_within(Admin& admin, PartitionOffsets wanted) {
-  Partitions partitions;
-  for (const auto& [partition, offset] : wanted) partitions.push_back(partition);
+  const Partitions partitions = map_keys(wanted);
   DOHLE_CO_ASSIGN(const auto starts, co_await offsets_at(admin, partitions, client::kEarliestTimestamp));
   DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, partitions, client::kLatestTimestamp));
   for (auto& [partition, offset] : wanted) {
@@ -174,59 +147,33 @@ Task<Answer<PartitionOffsets>> offsets_within(Admin& admin, PartitionOffsets wan
   co_return wanted;
 }
 
-Task<Answer<PartitionOffsets>> offsets_since(Admin& admin, Partitions partitions, std::int64_t at_ms) {
-  auto out = co_await offsets_at(admin, partitions, at_ms);
-  if (!out) co_return out;
-  const auto ends = co_await offsets_at(admin, partitions, client::kLatestTimestamp);
-  if (!ends) co_return ends;
-  for (auto& [partition, offset] : *out) {
-    if (offset >= 0) continue;
-    offset = ends->at(partition);
-    fmt::print(
-        "Partition {} from topic {} is empty, without a committed record. Falling back to latest known offset.\n",
-        partition.partition, partition.topic);
-  }
-  co_return out;
-}
-
-Task<Answer<PartitionOffsets>> shifted(Admin& admin, const Job& job, Partitions partitions, std::int64_t by) {
-  DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, job.group));
-  auto out = co_await offsets_at(admin, std::move(partitions), client::kLatestTimestamp);
-  if (!out) co_return out;
-  for (auto& [partition, offset] : *out) {
-    if (const auto at = committed.find(partition); at != committed.end()) offset = at->second.offset;
-    offset += by;
-  }
-  co_return co_await offsets_within(admin, std::move(*out));
-}
-
-Task<Answer<PartitionOffsets>> input_offsets(Admin& admin, const ParsedOptions& options, const Job& job,
-                                             Partitions partitions) {
-  if (job.at_ms) co_return co_await offsets_since(admin, std::move(partitions), *job.at_ms);
-  if (const auto by = options.number("shift-by")) {
-    co_return co_await shifted(admin, job, std::move(partitions), *by);
-  }
-  const auto to = options.number("to-offset");
-  if (to || job.from_file) {
-    PartitionOffsets wanted;
+Task<Answer<PartitionOffsets>> input_offsets(Admin& admin, const Job& job, Partitions partitions) {
+  constexpr std::string_view kEmptyWarning =
+      "Partition {} from topic {} is empty, without a committed record. Falling back to latest known offset.\n";
+  if (job.at_ms) co_return co_await offsets_at_time(admin, partitions, *job.at_ms, kEmptyWarning);
+  PartitionOffsets wanted;
+  if (const auto by = job.options.number("shift-by")) {
+    DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, job.group));
+    DOHLE_CO_ASSIGN(const auto ends, co_await offsets_at(admin, partitions, client::kLatestTimestamp));
+    for (const auto& [partition, end] : ends) wanted[partition] = find_or(committed, partition, {end}).offset + *by;
+  } else if (const auto to = job.options.number("to-offset")) {
+    for (const auto& partition : partitions) wanted[partition] = *to;
+  } else if (job.from_file) {
     for (const auto& partition : partitions) {
-      if (to) wanted[partition] = *to;
-      if (to) continue;
-      const auto at = job.from_file->find(partition);
-      if (at == job.from_file->end()) {
-        co_return client::failure(protocol::ErrorCode::kInvalidRequest,
-                                  fmt::format("the file does not name {}-{}", partition.topic, partition.partition));
+      if (!job.from_file->contains(partition)) {
+        co_return client::failure(ErrorCode::kInvalidRequest, "the file does not name " + name_of(partition));
       }
-      wanted[partition] = at->second;
+      wanted[partition] = job.from_file->at(partition);
     }
-    co_return co_await offsets_within(admin, std::move(wanted));
+  } else {
+    const auto where = job.options.has("to-latest") ? client::kLatestTimestamp : client::kEarliestTimestamp;
+    co_return co_await offsets_at(admin, partitions, where);
   }
-  const auto where = options.has("to-latest") ? client::kLatestTimestamp : client::kEarliestTimestamp;
-  co_return co_await offsets_at(admin, std::move(partitions), where);
+  co_return co_await offsets_within(admin, std::move(wanted));
 }
 
 // The exit code.
-Task<Answer<int>> reset_offsets(Admin& admin, const ParsedOptions& options, const Job& job) {
+Task<Answer<int>> reset_offsets(Admin& admin, const Job& job) {
   if (job.input.empty() && job.intermediate.empty()) {
     std::puts("No input or intermediate topics specified. Skipping seek.");
     co_return 0;
@@ -241,10 +188,9 @@ Task<Answer<int>> reset_offsets(Admin& admin, const ParsedOptions& options, cons
   if (!input.empty()) {
     fmt::print("Following input topics offsets will be reset to (for consumer group {})\n", job.group);
     DOHLE_CO_ASSIGN(auto partitions, co_await partitions_of(admin, input));
-    DOHLE_CO_ASSIGN(const auto offsets, co_await input_offsets(admin, options, job, std::move(partitions)));
-    for (const auto& [partition, offset] : offsets) {
+    DOHLE_CO_ASSIGN(all, co_await input_offsets(admin, job, std::move(partitions)));
+    for (const auto& [partition, offset] : all) {
       fmt::print("Topic: {} Partition: {} Offset: {}\n", partition.topic, partition.partition, offset);
-      all[partition] = offset;
     }
   }
   if (!intermediate.empty()) {
@@ -259,18 +205,11 @@ Task<Answer<int>> reset_offsets(Admin& admin, const ParsedOptions& options, cons
   co_return code;
 }
 
-// What Kafka Streams calls the topics that it makes.
-bool is_internal(const Job& job, const std::string& topic) {
-  const auto names = [&topic](const std::vector<std::string>& list) {
-    return std::ranges::find(list, topic) != list.end();
-  };
-  return !names(job.input) && !names(job.intermediate) && has_internal_topic_name(topic, job.group);
-}
-
 Task<Answer<int>> delete_internal_topics(Admin& admin, const Job& job) {
   std::vector<std::string> found;
   for (const std::string& topic : job.topics) {
-    if (is_internal(job, topic)) found.push_back(topic);
+    const bool is_named = std::ranges::count(job.input, topic) > 0 || std::ranges::count(job.intermediate, topic) > 0;
+    if (!is_named && has_internal_topic_name(topic, job.group)) found.push_back(topic);
   }
   for (const std::string& topic : job.internal) {
     if (std::ranges::find(found, topic) != found.end()) continue;
@@ -283,22 +222,20 @@ Task<Answer<int>> delete_internal_topics(Admin& admin, const Job& job) {
   }
   const auto& topics = job.internal.empty() ? found : job.internal;
   fmt::print("Deleting {} internal topics {}\n", job.internal.empty() ? "inferred" : "specified", shown(topics));
-  bool has_failed = false;
   if (!job.is_dry && !topics.empty()) {
     DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(deletion_request(topics)));
     for (const auto& result : answer.body.responses) {
       if (result.error_code == 0) continue;
-      has_failed = true;
       fmt::print(stderr, "ERROR: deleting topic {}\n{}\n", result.name ? result.name->str() : "",
-                 exception_text(item_error(result.error_code, result.error_message)));
+                 exception_text(check_item(result).error()));
     }
+    if (!check_items(answer.body.responses)) co_return 1;
   }
-  if (has_failed) co_return 1;
   std::puts("Done.");
   co_return 0;
 }
 
-Task<int> reset(Admin& admin, const ParsedOptions& options, Job job) {
+Task<int> reset(Admin& admin, Job job) {
   if (const auto emptied = co_await empty_group(admin, job); !emptied) co_return fail_with(emptied.error().message);
   if (const auto known = co_await admin.refresh_metadata(); !known) co_return fail_with(exception_text(known.error()));
   for (const auto& [name, topic] : admin.cluster().metadata().topics) job.topics.insert(name);
@@ -308,7 +245,7 @@ Task<int> reset(Admin& admin, const ParsedOptions& options, Job job) {
   if (!job.intermediate.empty()) {
     std::puts("WARN: `--intermediate-topics` is deprecated and will be removed in a future release");
   }
-  const auto moved = co_await reset_offsets(admin, options, job);
+  const auto moved = co_await reset_offsets(admin, job);
   if (!moved) co_return fail_with(exception_text(moved.error()));
   const auto deleted = co_await delete_internal_topics(admin, job);
   if (!deleted) co_return fail_with(deleted.error().message);
@@ -322,7 +259,7 @@ Checked<int> run(const ParsedOptions& options) {
   properties["bootstrap.servers"] = options.text("bootstrap-server", "localhost:9092");
   const auto now_ms = runtime::make_system_clock()->wall_ms();
   DOHLE_ASSIGN(const auto job, job_of(options, now_ms));
-  return with_admin(properties, [&](Admin& admin) { return reset(admin, options, job); });
+  return with_admin(properties, [&](Admin& admin) { return reset(admin, job); });
 }
 
 }  // namespace

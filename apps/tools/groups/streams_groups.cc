@@ -3,26 +3,22 @@
 #include <map>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 
 #include "cli/admin_calls.h"
+#include "cli/table.h"
 #include "groups/group_commands.h"
 #include "groups/streams_group_view.h"
 #include "tools.h"
 
 namespace dohle::app::streams_tool {
 
-using client::Admin;
-using client::Answer;
 using group_tool::demand;
 using group_tool::print_error;
 using group_tool::quoted_list;
-using protocol::ErrorCode;
-using runtime::Task;
 
 namespace {
-
-using Names = std::vector<std::string>;
 
 OptionParser parser() {
   std::vector<Option> own = {
@@ -46,7 +42,7 @@ OptionParser parser() {
       {"delete-internal-topic", Takes::kText, "topic", "With --execute: delete this topic. Can be repeated.", true},
       {"delete-all-internal-topics", Takes::kNothing, "",
        "With --execute or --delete: delete the repartition and changelog topics."}};
-  return group_tool::parser_for("streams", std::move(own));
+  return group_tool::parser_for("streams", own);
 }
 
 Checked<> check_reset(const ParsedOptions& options) {
@@ -108,31 +104,22 @@ Checked<> check(const ParsedOptions& options) {
       "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or --delete-offsets.");
 }
 
-int report_failure(std::string_view reason) {
-  print_error(fmt::format("Executing streams group command failed due to {}", reason));
-  return 1;
-}
-
-int report_failure(const client::KafkaError& error) { return report_failure(exception_text(error)); }
-
-Task<int> describe(Admin& admin, const ParsedOptions& options, Names groups) {
+Task<Checked<int>> describe(Admin& admin, const ParsedOptions& options, Names groups) {
   const bool verbose = options.has("verbose");
   int status = 0;
   for (const std::string& group : groups) {
-    const auto view = co_await describe_streams_group(admin, group);
-    if (!view) co_return report_failure(view.error());
+    DOHLE_CO_ASSIGN(const auto view, co_await describe_streams_group(admin, group));
     if (options.has("topology")) {
       print_error(fmt::format("No topology description is available for streams group '{}'.", group));
       status = 1;
     } else if (options.has("members")) {
-      fmt::print("{}", streams_members_text(*view, verbose));
+      fmt::print("{}", streams_members_text(view, verbose));
     } else if (options.has("state")) {
-      if (view->group().members.empty()) print_error(fmt::format("Streams group '{}' has no active members.", group));
-      fmt::print("{}", streams_state_text(*view, verbose));
+      if (view.group().members.empty()) print_error(fmt::format("Streams group '{}' has no active members.", group));
+      fmt::print("{}", streams_state_text(view, verbose));
     } else {
-      const auto text = co_await streams_offsets_text(admin, *view, verbose);
-      if (!text) co_return report_failure(text.error());
-      fmt::print("{}", *text);
+      DOHLE_CO_ASSIGN(const auto text, co_await streams_offsets_text(admin, view, verbose));
+      fmt::print("{}", text);
     }
   }
   co_return status;
@@ -162,10 +149,8 @@ Task<Answer<>> delete_topics(Admin& admin, Names topics) {
 }
 
 Task<void> delete_topics_of_groups(Admin& admin, std::map<std::string, Names> topics) {
-  Names groups;
   std::string failures;
   for (const auto& [group, names] : topics) {
-    groups.push_back(group);
     if (const auto done = co_await delete_topics(admin, names); !done) {
       failures += fmt::format("* Internal topics of the streams group '{}' could not be deleted due to: {}\n", group,
                               exception_text(done.error()));
@@ -173,13 +158,13 @@ Task<void> delete_topics_of_groups(Admin& admin, std::map<std::string, Names> to
   }
   if (!failures.empty()) {
     fmt::print("Deletion of some associated internal topics failed:\n{}", failures);
-  } else if (!groups.empty()) {
+  } else if (!topics.empty()) {
     fmt::print("Deletion of associated internal topics of the streams groups ({}) was successful.\n",
-               quoted_list(groups));
+               quoted_list(map_keys(topics)));
   }
 }
 
-Task<int> delete_groups(Admin& admin, const ParsedOptions& options, Names groups) {
+Task<Checked<int>> delete_groups(Admin& admin, const ParsedOptions& options, Names groups) {
   group_tool::DeletionReport report;
   std::map<std::string, Names> topics;
   for (const std::string& group : groups) {
@@ -209,34 +194,26 @@ Task<int> delete_groups(Admin& admin, const ParsedOptions& options, Names groups
 Task<Answer<Partitions>> committed_inputs(Admin& admin, const StreamsGroupView& view) {
   DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, view.group().group_id.str()));
   const auto sources = view.source_topics();
-  Partitions partitions;
-  for (const auto& [partition, offset] : committed) {
-    if (sources.contains(partition.topic)) partitions.push_back(partition);
-  }
+  Partitions partitions = map_keys(committed);
+  std::erase_if(partitions, [&](const TopicPartition& partition) { return !sources.contains(partition.topic); });
   co_return partitions;
 }
 
-Task<int> delete_offsets(Admin& admin, const ParsedOptions& options, std::string group) {
+Task<Checked<int>> delete_offsets(Admin& admin, const ParsedOptions& options, std::string group) {
   Names topics = options.all("input-topic");
   if (options.has("all-input-topics")) {
-    const auto view = co_await describe_streams_group(admin, group);
-    if (!view) co_return report_failure(view.error());
-    const auto partitions = co_await committed_inputs(admin, *view);
-    if (!partitions) co_return report_failure(partitions.error());
-    topics.clear();
-    for (const auto& partition : *partitions)
-      topics.push_back(fmt::format("{}:{}", partition.topic, partition.partition));
+    DOHLE_CO_ASSIGN(const auto view, co_await describe_streams_group(admin, group));
+    DOHLE_CO_ASSIGN(const auto partitions, co_await committed_inputs(admin, view));
+    topics = to_vector(partitions, [](const auto& each) { return fmt::format("{}:{}", each.topic, each.partition); });
   }
   co_return co_await group_tool::delete_offsets(admin, std::move(group), std::move(topics));
 }
 
 // The partitions of --input-topic; none unless all of them have a committed offset.
 Task<Answer<Partitions>> named_inputs(Admin& admin, const ParsedOptions& options, std::string group) {
-  auto partitions = co_await partitions_of(admin, options.all("input-topic"));
-  if (!partitions) co_return partitions;
+  DOHLE_CO_ASSIGN(auto partitions, co_await partitions_of(admin, options.all("input-topic")));
   DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, group));
-  if (std::ranges::all_of(*partitions, [&](const auto& each) { return committed.contains(each); }))
-    co_return partitions;
+  if (std::ranges::all_of(partitions, [&](const auto& each) { return committed.contains(each); })) co_return partitions;
   print_error(fmt::format("One or more topics are not part of the group '{}'.", group));
   co_return Partitions{};
 }
@@ -268,40 +245,33 @@ Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& op
   co_return offsets;
 }
 
-Task<int> reset(Admin& admin, const ParsedOptions& options, Names groups, const ResetPlan& file_plan) {
+Task<Checked<int>> reset(Admin& admin, const ParsedOptions& options, Names groups, const ResetPlan& file_plan) {
   ResetPlan plan;
   for (const std::string& group : groups) {
-    auto offsets = co_await reset_group(admin, options, group, file_plan);
-    if (!offsets) co_return report_failure(offsets.error());
-    plan[group] = std::move(*offsets);
+    DOHLE_CO_ASSIGN(plan[group], co_await reset_group(admin, options, group, file_plan));
   }
   if (options.has("export")) {
     fmt::print("{}\n", reset_csv(plan, options.all("group").size() == 1));
     co_return 0;
   }
-  if (!plan.empty()) fmt::print("\n{:<30} {:<30} {:<10} {:<15}", "GROUP", "TOPIC", "PARTITION", "NEW-OFFSET");
+  TextTable table({{"GROUP", 30}, {"TOPIC", 30}, {"PARTITION", 10}, {"NEW-OFFSET", 15}});
   for (const auto& [group, offsets] : plan) {
-    for (const auto& [partition, offset] : offsets) {
-      fmt::print("\n{:<30} {:<30} {:<10} {:<15}", group, partition.topic, partition.partition, offset);
-    }
+    for (const auto& [partition, offset] : offsets) table.add(group, partition.topic, partition.partition, offset);
   }
-  fmt::print("\n");
+  fmt::print("\n{}", plan.empty() ? "" : table.text());
   co_return 0;
 }
 
-Task<int> execute(Admin& admin, const ParsedOptions& options, const Names& states, const ResetPlan& file_plan) {
-  Names groups;
-  for (const std::string& group : options.all("group")) {
-    if (std::ranges::count(groups, group) == 0) groups.push_back(group);
-  }
+Task<Checked<int>> execute(Admin& admin, const ParsedOptions& options, const Names& states,
+                           const ResetPlan& file_plan) {
+  Names groups = group_tool::named_groups(options);
   if (groups.empty()) {
-    const auto rows = co_await list_groups(admin, {}, Names(1, "streams"));
-    if (!rows) co_return report_failure(rows.error());
+    DOHLE_CO_ASSIGN(const auto rows, co_await list_groups(admin, {}, Names(1, "streams")));
     if (options.has("list")) {
-      group_tool::print_groups(*rows, options, states);
+      group_tool::print_groups(rows, options, states);
       co_return 0;
     }
-    for (const ListRow& row : *rows) groups.push_back(row.group);
+    for (const ListRow& row : rows) groups.push_back(row.group);
   }
   if (options.has("describe")) co_return co_await describe(admin, options, std::move(groups));
   if (options.has("delete")) co_return co_await delete_groups(admin, options, std::move(groups));
@@ -314,10 +284,8 @@ Checked<int> run(const ParsedOptions& options) {
   DOHLE_ASSIGN(const auto states,
                group_tool::choose(options.text("state", ""), "state", "states",
                                   {"Assigning", "Dead", "Empty", "NotReady", "Reconciling", "Stable"}));
-  DOHLE_ASSIGN(const auto input, group_tool::read_reset_input(options));
-  if (input.failure) return report_failure(*input.failure);
-  DOHLE_ASSIGN(const auto properties, group_tool::client_properties(options));
-  return with_admin(properties, [&](Admin& admin) { return execute(admin, options, states, input.file_plan); });
+  const auto command = [&](Admin& admin, const ResetPlan& plan) { return execute(admin, options, states, plan); };
+  return group_tool::run_group_command(options, "streams", 1, command);
 }
 
 }  // namespace

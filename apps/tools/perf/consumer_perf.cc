@@ -16,7 +16,6 @@ namespace dohle::app {
 
 using client::Consumer;
 using client::Properties;
-using runtime::Task;
 
 namespace {
 
@@ -30,18 +29,7 @@ OptionParser parser() {
       {"fetch-size", Takes::kInt, "size", "max.partition.fetch.bytes. (default: 1048576)"},
       {"from-latest", Takes::kNothing, "", "Start at the latest offset if none is committed."},
       {"print-metrics", Takes::kNothing, "", "Print out the metrics; there are none yet."}};
-  return {"This tool is used to verify the consumer performance.", consumer_perf_options(std::move(own))};
-}
-
-struct Job : ConsumerPerfJob {
-  std::optional<std::string> topic;
-  std::function<bool(std::string_view)> includes;
-};
-
-Checked<> check(const ParsedOptions& options) {
-  if (auto checked = require(options, {"bootstrap-server"}); !checked) return checked;
-  if (auto checked = require_one(options, {"topic", "include"}); !checked) return checked;
-  return check_consumer_perf(options);
+  return {"This tool is used to verify the consumer performance.", consumer_perf_options(), own};
 }
 
 Checked<Properties> properties_of(const ParsedOptions& options) {
@@ -54,43 +42,9 @@ Checked<Properties> properties_of(const ParsedOptions& options) {
   return out;
 }
 
-Checked<Job> job_of(const ParsedOptions& options) {
-  Job job{consumer_perf_job(options)};
-  job.topic = options.text("topic");
-  if (const auto include = options.text("include")) {
-    DOHLE_ASSIGN(job.includes, name_matcher(*include));
-  }
-  return job;
-}
-
-// How long there were no partitions.
-class JoinWatch {
- public:
-  JoinWatch(client::Cluster& cluster, ConsumerStats& stats)
-      : cluster_(&cluster), stats_(&stats), since_ms_(cluster.now().ms()) {}
-  [[nodiscard]] client::RebalanceListener listener() {
-    return {.assigned = [this](const auto& partitions) { assigned(partitions); },
-            .revoked = [this](const auto& partitions) { revoked(partitions); },
-            .lost = [this](const auto& partitions) { revoked(partitions); }};
-  }
-
- private:
-  void assigned(const std::vector<TopicPartition>& partitions) {
-    if (owned_.empty()) stats_->joining_ms += cluster_->now().ms() - since_ms_;
-    owned_.insert(partitions.begin(), partitions.end());
-  }
-  void revoked(const std::vector<TopicPartition>& partitions) {
-    for (const auto& partition : partitions) owned_.erase(partition);
-    if (owned_.empty()) since_ms_ = cluster_->now().ms();
-  }
-  client::Cluster* cluster_;
-  ConsumerStats* stats_;
-  std::int64_t since_ms_;
-  std::set<TopicPartition> owned_;
-};
-
 // False when a poll failed.
-Task<bool> read_records(client::Cluster& cluster, Consumer& consumer, const Job& job, ConsumerStats& stats) {
+Task<bool> read_records(client::Cluster& cluster, Consumer& consumer, const ConsumerPerfJob& job,
+                        ConsumerStats& stats) {
   ConsumerStats reported;
   std::int64_t reported_ms = cluster.now().ms();
   std::int64_t consumed_ms = reported_ms;
@@ -118,14 +72,24 @@ Task<bool> read_records(client::Cluster& cluster, Consumer& consumer, const Job&
   co_return true;
 }
 
-Task<int> consume(client::Cluster& cluster, const Job& job, client::ConsumerConfig config) {
+Task<int> consume(client::Cluster& cluster, ConsumerPerfJob job, NameMatcher includes, client::ConsumerConfig config) {
   ConsumerStats stats;
   Consumer consumer(cluster, std::move(config));
-  JoinWatch watch(cluster, stats);
-  if (job.topic) {
-    consumer.subscribe(std::vector{*job.topic}, watch.listener());
+  std::set<TopicPartition> owned;
+  std::int64_t unassigned_since_ms = cluster.now().ms();
+  const auto assigned = [&](const std::vector<TopicPartition>& partitions) {
+    if (owned.empty()) stats.joining_ms += cluster.now().ms() - unassigned_since_ms;
+    owned.insert(partitions.begin(), partitions.end());
+  };
+  const auto revoked = [&](const std::vector<TopicPartition>& partitions) {
+    for (const auto& partition : partitions) owned.erase(partition);
+    if (owned.empty()) unassigned_since_ms = cluster.now().ms();
+  };
+  const client::RebalanceListener listener{.assigned = assigned, .revoked = revoked, .lost = revoked};
+  if (job.options.has("topic")) {
+    consumer.subscribe(job.options.all("topic"), listener);
   } else {
-    consumer.subscribe(job.includes, watch.listener());
+    consumer.subscribe(includes, listener);
   }
   runtime::Clock& clock = cluster.shard().clock();
   const std::int64_t start_ms = cluster.now().ms();
@@ -140,12 +104,15 @@ Task<int> consume(client::Cluster& cluster, const Job& job, client::ConsumerConf
 }
 
 Checked<int> run(const ParsedOptions& options) {
-  DOHLE_TRY(check(options));
+  DOHLE_TRY(require(options, {"bootstrap-server"}));
+  DOHLE_TRY(require_one(options, {"topic", "include"}));
+  DOHLE_TRY(check_consumer_perf(options));
   DOHLE_ASSIGN(const auto properties, properties_of(options));
-  DOHLE_ASSIGN(const auto job, job_of(options));
+  DOHLE_ASSIGN(const auto includes, name_matcher(options.text("include", ".*")));
+  const ConsumerPerfJob job{options};
   DOHLE_ASSIGN(const auto config, client::ConsumerConfig::from(properties));
   if (!options.has("hide-header")) fmt::print("{}\n", consumer_header(job.detailed));
-  return with_cluster(properties, [&](Session session) { return consume(session.cluster, job, config); });
+  return with_cluster(properties, [&](Session session) { return consume(session.cluster, job, includes, config); });
 }
 
 }  // namespace

@@ -1,34 +1,30 @@
 #include "perf/consumer_perf_job.h"
 
 #include <cstdio>
-#include <iterator>
 
 #include <fmt/core.h>
 
 namespace dohle::app {
 
-std::vector<Option> consumer_perf_options(std::vector<Option> own) {
-  std::vector<Option> out = {
-      {"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED: The server(s) to connect to."},
-      {"topic", Takes::kText, "topic", "The topic to consume from."},
-      {"command-property", Takes::kText, "prop1=val1", "Settings of the consumer.", true},
-      {"socket-buffer-size", Takes::kInt, "size", "Accepted and without effect: the kernel sizes the buffer."},
-      {"consumer.config", Takes::kText, "config file", "(DEPRECATED) The same as --command-config."},
-      {"command-config", Takes::kText, "config file", "Properties file for the consumer."},
-      {"show-detailed-stats", Takes::kNothing, "", "Report each reporting interval."},
-      {"timeout", Takes::kLong, "milliseconds", "Exit if no record arrives for this long. (default: 10000)"},
-      {"messages", Takes::kLong, "count", "(DEPRECATED) The same as --num-records."},
-      {"num-records", Takes::kLong, "count", "REQUIRED: The number of records to consume."},
-      {"reporting-interval", Takes::kLong, "interval_ms", "How often to report progress. (default: 5000)"},
-      {"date-format", Takes::kText, "date format", "The date format. (default: yyyy-MM-dd HH:mm:ss:SSS)"},
-      {"hide-header", Takes::kNothing, "", "Omit the header."}};
-  std::ranges::move(own, std::back_inserter(out));
-  return out;
+std::vector<Option> consumer_perf_options() {
+  return {{"bootstrap-server", Takes::kText, "server to connect to", "REQUIRED: The server(s) to connect to."},
+          {"topic", Takes::kText, "topic", "The topic to consume from."},
+          {"command-property", Takes::kText, "prop1=val1", "Settings of the consumer.", true},
+          {"socket-buffer-size", Takes::kInt, "size", "Accepted and without effect: the kernel sizes the buffer."},
+          {"consumer.config", Takes::kText, "config file", "(DEPRECATED) The same as --command-config."},
+          {"command-config", Takes::kText, "config file", "Properties file for the consumer."},
+          {"show-detailed-stats", Takes::kNothing, "", "Report each reporting interval."},
+          {"timeout", Takes::kLong, "milliseconds", "Exit if no record arrives for this long. (default: 10000)"},
+          {"messages", Takes::kLong, "count", "(DEPRECATED) The same as --num-records."},
+          {"num-records", Takes::kLong, "count", "REQUIRED: The number of records to consume."},
+          {"reporting-interval", Takes::kLong, "interval_ms", "How often to report progress. (default: 5000)"},
+          {"date-format", Takes::kText, "date format", "The date format. (default: yyyy-MM-dd HH:mm:ss:SSS)"},
+          {"hide-header", Takes::kNothing, "", "Omit the header."}};
 }
 
 Checked<> check_consumer_perf(const ParsedOptions& options) {
-  if (auto checked = require_one(options, {"messages", "num-records"}); !checked) return checked;
-  if (auto checked = forbid(options, "consumer.config", {"command-config"}); !checked) return checked;
+  DOHLE_TRY(require_one(options, {"messages", "num-records"}));
+  DOHLE_TRY(forbid(options, "consumer.config", {"command-config"}));
   if (options.number("reporting-interval", 1) <= 0) return complain("Reporting interval must be greater than 0.");
   if (options.has("messages")) std::puts("Warning: --messages is deprecated. Use --num-records instead.");
   if (options.has("consumer.config"))
@@ -42,16 +38,6 @@ Checked<client::Properties> consumer_perf_properties(const ParsedOptions& option
   out["bootstrap.servers"] = options.text("bootstrap-server", "");
   out["check.crcs"] = "false";
   return out;
-}
-
-ConsumerPerfJob consumer_perf_job(const ParsedOptions& options) {
-  ConsumerPerfJob job;
-  job.records = options.number(options.has("messages") ? "messages" : "num-records", 0);
-  job.timeout_ms = options.number("timeout", job.timeout_ms);
-  job.interval_ms = options.number("reporting-interval", job.interval_ms);
-  job.detailed = options.has("show-detailed-stats");
-  job.date_format = options.text("date-format", "yyyy-MM-dd HH:mm:ss:SSS");
-  return job;
 }
 
 void count_records(const client::ConsumerRecords& records, ConsumerStats& stats) {

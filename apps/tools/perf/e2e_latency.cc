@@ -9,7 +9,7 @@
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
 
-#include "cli/tool.h"
+#include "cli/admin_calls.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -17,7 +17,6 @@ namespace dohle::app {
 using client::Consumer;
 using client::Producer;
 using client::Properties;
-using runtime::Task;
 
 namespace {
 
@@ -85,59 +84,29 @@ Checked<> check(const ParsedOptions& options) {
   return {};
 }
 
-struct Sent {
-  std::string key;
-  std::string value;
-  std::vector<std::string> header_keys;
-  std::optional<std::string> header_value;
-};
-
-// Records of as many equal letters, another one each time.
-Sent next_record(const ParsedOptions& options, std::int64_t index) {
-  const auto text = [&](std::string_view option) {
-    return std::string(static_cast<std::size_t>(options.number(option, 0)), static_cast<char>('A' + index % 26));
-  };
-  Sent out{.key = text("record-key-size"), .value = text("record-size"), .header_keys = {}, .header_value = {}};
-  out.header_keys.assign(static_cast<std::size_t>(options.number("num-headers", 0)), text("record-header-key-size"));
-  if (options.number("record-header-size", 0) >= 0) out.header_value = text("record-header-size");
-  return out;
-}
-
-std::vector<records::Header> headers_of(const Sent& sent) {
-  std::vector<records::Header> out;
-  for (const std::string& key : sent.header_keys) {
-    out.push_back({key, sent.header_value ? std::optional(as_bytes(*sent.header_value)) : std::nullopt});
-  }
-  return out;
-}
-
 bool equal(const std::optional<Bytes>& one, const std::optional<Bytes>& other) {
   return one.has_value() == other.has_value() && (!one || std::ranges::equal(*one, *other));
 }
 
-// What is wrong with what came back; empty when nothing is.
-std::string difference(const Sent& sent, const client::ConsumerRecords& records) {
+Checked<> check_received(const client::ProducerRecord& sent, const client::ConsumerRecords& records) {
   if (records.empty()) {
-    return fmt::format("poll() timed out before finding a result (timeout:[{}ms])", kPollTimeoutMs);
+    return complain(fmt::format("poll() timed out before finding a result (timeout:[{}ms])", kPollTimeoutMs));
   }
   const client::ConsumerRecord& record = records[0];
-  if (!equal(record.value, as_bytes(sent.value))) {
-    return fmt::format("The message value read [{}] did not match the message value sent [{}]",
-                       as_text(record.value.value_or(Bytes{})), sent.value);
-  }
-  if (!equal(record.key, as_bytes(sent.key))) {
-    return fmt::format("The message key read [{}] did not match the message key sent [{}]",
-                       as_text(record.key.value_or(Bytes{})), sent.key);
-  }
-  const auto expected = headers_of(sent);
+  const auto mismatch = [](std::string_view part, const std::optional<Bytes>& read, Bytes expected) {
+    return complain(fmt::format("The message {0} read [{1}] did not match the message {0} sent [{2}]", part,
+                                as_text(read.value_or(Bytes{})), as_text(expected)));
+  };
+  if (!equal(record.value, sent.value)) return mismatch("value", record.value, *sent.value);
+  if (!equal(record.key, sent.key)) return mismatch("key", record.key, *sent.key);
   const auto same = [](const records::Header& one, const records::Header& other) {
     return one.key == other.key && equal(one.value, other.value);
   };
-  if (!std::ranges::equal(record.headers, expected, same)) return "The message headers read did not match those sent";
-  if (records.size() != 1) {
-    return fmt::format("Only one result was expected during this test. We found [{}]", records.size());
+  if (!std::ranges::equal(record.headers, sent.headers, same)) {
+    return complain("The message headers read did not match those sent");
   }
-  return {};
+  if (records.size() == 1) return {};
+  return complain(fmt::format("Only one result was expected during this test. We found [{}]", records.size()));
 }
 
 Task<client::Answer<>> create_where_missing(client::Admin& admin, std::string topic) {
@@ -145,19 +114,12 @@ Task<client::Answer<>> create_where_missing(client::Admin& admin, std::string to
   const client::TopicInfo* const info = admin.cluster().metadata().topic(topic);
   if (info != nullptr && info->error == protocol::ErrorCode::kNone) co_return client::Answer<>{};
   fmt::print("Topic \"{}\" does not exist. Will create topic with 1 partition(s) and replication factor = 1\n", topic);
-  protocol::CreateTopicsRequest request;
-  auto& creation = request.topics.emplace_back();
-  creation.name = Text(topic);
-  creation.num_partitions = 1;
-  creation.replication_factor = 1;
-  request.timeout_ms = 30'000;
+  protocol::CreateTopicsRequest request{.timeout_ms = 30'000};
+  request.topics.push_back({.name = topic, .num_partitions = 1, .replication_factor = 1});
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
-  const auto& created = answer.body.topics.at(0);
-  if (created.error_code != 0) {
-    fmt::print("Creation of topic {} failed\n", topic);
-    co_return std::unexpected(item_error(created.error_code, created.error_message));
-  }
-  co_return client::Answer<>{};
+  const Answer<> created = check_items(answer->topics);
+  if (!created) fmt::print("Creation of topic {} failed\n", topic);
+  co_return created;
 }
 
 // At the end of each partition.
@@ -187,6 +149,33 @@ void print_results(std::vector<double> latencies_ms) {
   fmt::print("Percentiles: 50th = {}, 99th = {}, 99.9th = {}\n", at(0.5), at(0.99), at(0.999));
 }
 
+Task<Checked<>> time_round_trips(Admin& admin, const ParsedOptions& options, Producer& producer, Consumer& consumer) {
+  const std::string topic = options.text("topic", "");
+  DOHLE_CO_TRY(co_await stand_at_end(admin, consumer, topic));
+  std::vector<double> latencies_ms;
+  const runtime::Clock& clock = admin.cluster().shard().clock();
+  const auto size = [&](std::string_view option) { return std::max(options.int32(option).value_or(0), 0); };
+  for (std::int64_t i = 0; i < size("num-records"); ++i) {
+    const auto letter = static_cast<char>('A' + i % 26);
+    const std::string key(size("record-key-size"), letter);
+    const std::string value(size("record-size"), letter);
+    const std::string header_key(size("record-header-key-size"), letter);
+    const std::string header_value(size("record-header-size"), letter);
+    records::Header header{header_key, as_bytes(header_value)};
+    if (options.number("record-header-size") == -1) header.value.reset();
+    const std::vector<records::Header> headers(size("num-headers"), header);
+    client::ProducerRecord sent{.topic = topic, .key = as_bytes(key), .value = as_bytes(value), .headers = headers};
+    const auto began = clock.now();
+    DOHLE_CO_TRY(co_await producer.send_and_wait(sent));
+    DOHLE_CO_ASSIGN(const auto records, co_await consumer.poll(kPollTimeoutMs));
+    latencies_ms.push_back(std::chrono::duration<double, std::milli>(clock.now() - began).count());
+    DOHLE_CO_TRY(check_received(sent, records));
+    if (i % kReportEvery == 0) fmt::print("{}\t{}\n", i, latencies_ms.back());
+  }
+  print_results(std::move(latencies_ms));
+  co_return Checked<>{};
+}
+
 Task<int> measure(Session session, const ParsedOptions& options, client::ProducerConfig producer_config,
                   client::ConsumerConfig consumer_config) {
   client::Admin admin(session.cluster);
@@ -196,35 +185,10 @@ Task<int> measure(Session session, const ParsedOptions& options, client::Produce
   }
   Consumer consumer(session.cluster, std::move(consumer_config));
   Producer producer(session.cluster, std::move(producer_config));
-  const auto stands = co_await stand_at_end(admin, consumer, topic);
-  std::string why = stands ? "" : exception_text(stands.error());
-  std::vector<double> latencies_ms;
-  const runtime::Clock& clock = session.cluster.shard().clock();
-  for (std::int64_t i = 0; i < options.number("num-records", 0) && why.empty(); ++i) {
-    const Sent sent = next_record(options, i);
-    const auto headers = headers_of(sent);
-    const auto began = clock.now();
-    const auto stored = co_await producer.send_and_wait({.topic = topic,
-                                                         .partition = {},
-                                                         .timestamp_ms = {},
-                                                         .key = as_bytes(sent.key),
-                                                         .value = as_bytes(sent.value),
-                                                         .headers = headers});
-    if (!stored) {
-      why = exception_text(stored.error());
-      break;
-    }
-    const auto records = co_await consumer.poll(kPollTimeoutMs);
-    const double took_ms = std::chrono::duration<double, std::milli>(clock.now() - began).count();
-    why = records ? difference(sent, *records) : exception_text(records.error());
-    if (!why.empty()) break;
-    if (i % kReportEvery == 0) fmt::print("{}\t{}\n", i, took_ms);
-    latencies_ms.push_back(took_ms);
-  }
-  if (why.empty()) print_results(std::move(latencies_ms));
+  const Checked<> done = co_await time_round_trips(admin, options, producer, consumer);
   co_await producer.close();
   co_await consumer.close();
-  co_return why.empty() ? 0 : exit_with(why);
+  co_return done ? 0 : exit_with(done.error().message);
 }
 
 Checked<int> run(const ParsedOptions& options) {

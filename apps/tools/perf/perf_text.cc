@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cmath>
 #include <ctime>
+#include <map>
 #include <string>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 
 namespace dohle::app {
@@ -37,19 +39,19 @@ void ProducerStats::Sum::add(std::int64_t latency, std::size_t size) {
   latency_ms += latency;
   max_latency_ms = std::max(max_latency_ms, latency);
 }
-double ProducerStats::Sum::records_per_second(std::int64_t elapsed_ms) const {
-  return per_second(static_cast<double>(count), elapsed_ms);
+
+std::string ProducerStats::Sum::text(std::int64_t elapsed_ms, int rate_digits, int latency_digits) const {
+  return fmt::format("records sent, {} records/sec ({} MB/sec), {} ms avg latency, {} ms max latency",
+                     decimal(per_second(static_cast<double>(count), elapsed_ms), rate_digits),
+                     decimal(per_second(static_cast<double>(bytes), elapsed_ms) / kMegabyte, 2),
+                     decimal(static_cast<double>(latency_ms) / static_cast<double>(count), latency_digits),
+                     decimal(static_cast<double>(max_latency_ms), latency_digits));
 }
-double ProducerStats::Sum::megabytes_per_second(std::int64_t elapsed_ms) const {
-  return per_second(static_cast<double>(bytes), elapsed_ms) / kMegabyte;
-}
-double ProducerStats::Sum::average_ms() const { return static_cast<double>(latency_ms) / static_cast<double>(count); }
 
 ProducerStats::ProducerStats(std::int64_t expected_records, std::int64_t now_ms, bool steady_state)
     : start_ms_(now_ms),
       window_start_ms_(now_ms),
-      every_(std::max<std::int64_t>(
-          1, expected_records / std::min(std::max<std::int64_t>(expected_records, 1), kSamples))),
+      every_(std::max<std::int64_t>(1, expected_records / kSamples)),
       steady_state_(steady_state) {}
 
 void ProducerStats::record(std::int64_t latency_ms, std::size_t bytes) {
@@ -59,18 +61,13 @@ void ProducerStats::record(std::int64_t latency_ms, std::size_t bytes) {
 }
 
 std::string ProducerStats::window_line(std::int64_t now_ms) {
-  const std::int64_t elapsed_ms = now_ms - window_start_ms_;
-  std::string out = fmt::format(
-      "{} records sent, {} records/sec ({} MB/sec), {} ms avg latency, {:.1f} ms max latency.", window_.count,
-      decimal(window_.records_per_second(elapsed_ms), 1), decimal(window_.megabytes_per_second(elapsed_ms), 2),
-      decimal(window_.average_ms(), 1), static_cast<double>(window_.max_latency_ms));
+  std::string out = fmt::format("{} {}.", window_.count, window_.text(now_ms - window_start_ms_, 1, 1));
   window_ = {};
   window_start_ms_ = now_ms;
   return out;
 }
 
 std::string ProducerStats::total_line(std::int64_t now_ms) const {
-  const std::int64_t elapsed_ms = now_ms - start_ms_;
   auto sorted = latencies_ms_;
   std::ranges::sort(sorted);
   const auto percentile = [&](double share) {
@@ -78,12 +75,9 @@ std::string ProducerStats::total_line(std::int64_t now_ms) const {
     const auto index = static_cast<std::size_t>(share * static_cast<double>(sorted.size()));
     return sorted[std::min(index, sorted.size() - 1)];
   };
-  return fmt::format(
-      "{}{} records sent, {} records/sec ({} MB/sec), {} ms avg latency, {:.2f} ms max latency, {} ms "
-      "50th, {} ms 95th, {} ms 99th, {} ms 99.9th.",
-      total_.count, steady_state_ ? " steady state" : "", decimal(total_.records_per_second(elapsed_ms), 6),
-      decimal(total_.megabytes_per_second(elapsed_ms), 2), decimal(total_.average_ms(), 2),
-      static_cast<double>(total_.max_latency_ms), percentile(0.5), percentile(0.95), percentile(0.99), percentile(0.999));
+  return fmt::format("{}{} {}, {} ms 50th, {} ms 95th, {} ms 99th, {} ms 99.9th.", total_.count,
+                     steady_state_ ? " steady state" : "", total_.text(now_ms - start_ms_, 6, 2), percentile(0.5),
+                     percentile(0.95), percentile(0.99), percentile(0.999));
 }
 
 std::string_view consumer_header(bool detailed) {
@@ -128,28 +122,14 @@ std::string format_date(std::string_view pattern, std::int64_t wall_ms) {
   const std::time_t seconds = wall_ms / 1000;
   std::tm time{};
   localtime_r(&seconds, &time);
-  const auto value_of = [&](char letter) -> int {
-    switch (letter) {
-      case 'y':
-        return time.tm_year + 1900;
-      case 'M':
-        return time.tm_mon + 1;
-      case 'd':
-        return time.tm_mday;
-      case 'H':
-        return time.tm_hour;
-      case 'h':
-        return time.tm_hour % 12 == 0 ? 12 : time.tm_hour % 12;
-      case 'm':
-        return time.tm_min;
-      case 's':
-        return time.tm_sec;
-      case 'S':
-        return static_cast<int>(wall_ms % 1000);
-      default:
-        return -1;
-    }
-  };
+  const std::map<char, int> fields{{'y', time.tm_year + 1900},
+                                   {'M', time.tm_mon + 1},
+                                   {'d', time.tm_mday},
+                                   {'H', time.tm_hour},
+                                   {'h', time.tm_hour % 12 == 0 ? 12 : time.tm_hour % 12},
+                                   {'m', time.tm_min},
+                                   {'s', time.tm_sec},
+                                   {'S', static_cast<int>(wall_ms % 1000)}};
   std::string out;
   for (std::size_t i = 0; i < pattern.size();) {
     const char c = pattern[i];
@@ -160,7 +140,7 @@ std::string format_date(std::string_view pattern, std::int64_t wall_ms) {
       continue;
     }
     const auto run = std::min(pattern.find_first_not_of(c, i), pattern.size()) - i;
-    const int value = value_of(c);
+    const int value = find_or(fields, c, -1);
     if (value < 0) {
       out.append(run, c);
     } else {

@@ -28,9 +28,7 @@ class ProducerStats {
     std::int64_t latency_ms = 0;
     std::int64_t max_latency_ms = 0;
     void add(std::int64_t latency, std::size_t size);
-    [[nodiscard]] double records_per_second(std::int64_t elapsed_ms) const;
-    [[nodiscard]] double megabytes_per_second(std::int64_t elapsed_ms) const;
-    [[nodiscard]] double average_ms() const;
+    [[nodiscard]] std::string text(std::int64_t elapsed_ms, int rate_digits, int latency_digits) const;
   };
   Sum total_;
   Sum window_;

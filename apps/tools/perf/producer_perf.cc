@@ -6,6 +6,7 @@
 #include <client/producer.h>
 #include <fmt/core.h>
 #include <runtime/live/system.h>
+#include <runtime/memory/seeded_random.h>
 
 #include "cli/tool.h"
 #include "perf/perf_text.h"
@@ -13,10 +14,8 @@
 
 namespace dohle::app {
 
-using client::Answer;
 using client::Producer;
 using client::Properties;
-using runtime::Task;
 
 namespace {
 
@@ -52,37 +51,20 @@ OptionParser parser() {
            {"random-seed", Takes::kLong, "seed", "The random seed. (default: 0)"}}};
 }
 
-// Steele's SplitMix64: the same records for the same seed.
-class Numbers {
- public:
-  explicit Numbers(std::uint64_t seed) : state_(seed) {}
-  std::uint64_t below(std::uint64_t bound) { return next() % bound; }
-
- private:
-  std::uint64_t next() {
-    state_ += 0x9e3779b97f4a7c15U;
-    std::uint64_t z = state_;
-    z = (z ^ (z >> 30U)) * 0xbf58476d1ce4e5b9U;
-    z = (z ^ (z >> 27U)) * 0x94d049bb133111ebU;
-    return z ^ (z >> 31U);
-  }
-  std::uint64_t state_;
-};
-
 enum class Keys : std::uint8_t { kNone, kRange, kRandom };
 
 struct Job {
-  std::string topic;
-  std::int64_t records = 0;
-  std::int64_t warmup = 0;
-  std::int64_t record_size = 0;  // 0: payloads, else numbers
+  const ParsedOptions& options;
+  std::string topic = options.text("topic", "");
+  std::int64_t records = options.number("num-records", 0);
+  std::int64_t warmup = options.number("warmup-records", 0);
+  std::int64_t record_size = options.number("record-size", 0);  // 0: payloads, else numbers
+  std::int64_t interval_ms = options.number("reporting-interval", kReportEveryMs);
+  std::int64_t key_range = options.number("record-key-range", 0);
+  std::int64_t transaction_ms = options.number("transaction-duration-ms", kTransactionMs);
   std::vector<std::string> payloads;
   double throughput = -1;
-  std::int64_t interval_ms = kReportEveryMs;
   Keys keys = Keys::kNone;
-  std::int64_t key_range = 0;
-  std::uint64_t seed = 0;
-  std::int64_t transaction_ms = kTransactionMs;  // where there are transactions
 };
 
 Checked<std::vector<std::string>> load_payloads(const ParsedOptions& options) {
@@ -120,7 +102,7 @@ Checked<> check_payload(const ParsedOptions& options) {
 
 Checked<> check(const ParsedOptions& options) {
   DOHLE_TRY(require_arguments(options, {"topic", "num-records", "throughput"}));
-  if (auto checked = check_payload(options); !checked) return checked;
+  DOHLE_TRY(check_payload(options));
   for (const std::string_view name : {"num-records", "record-size", "reporting-interval", "record-key-range"}) {
     if (options.has(name) && options.number(name, 0) <= 0) {
       return complain_with_usage(fmt::format("--{} should be greater than zero.", name));
@@ -153,23 +135,14 @@ Checked<> check(const ParsedOptions& options) {
 }
 
 Checked<Job> job_of(const ParsedOptions& options) {
-  DOHLE_ASSIGN(auto payloads, load_payloads(options));
-  Job job;
-  job.topic = options.text("topic", "");
-  job.records = options.number("num-records", 0);
-  job.warmup = std::max<std::int64_t>(options.number("warmup-records", 0), 0);
-  job.record_size = options.number("record-size", 0);
-  job.payloads = std::move(payloads);
+  Job job{options};
+  DOHLE_ASSIGN(job.payloads, load_payloads(options));
   const std::string throughput = options.text("throughput", "");
   const auto rate = dohle::parse_number<double>(throughput);
   if (!rate) return complain_with_usage("--throughput must be a number: " + throughput);
   job.throughput = *rate;
-  job.interval_ms = options.number("reporting-interval", kReportEveryMs);
   const std::string keys = options.text("key-distribution", "none");
   job.keys = keys == "range" ? Keys::kRange : keys == "random" ? Keys::kRandom : Keys::kNone;
-  job.key_range = options.number("record-key-range", 0);
-  job.seed = static_cast<std::uint64_t>(options.number("random-seed", 0));
-  job.transaction_ms = options.number("transaction-duration-ms", kTransactionMs);
   return job;
 }
 
@@ -197,23 +170,27 @@ class Run {
         cluster_(&cluster),
         producer_(&producer),
         job_(&job),
-        numbers_(job.seed),
+        numbers_(job.options.number("random-seed", 0)),
         start_ms_(cluster.now().ms()),
         stats_(job.records, start_ms_, false) {}
 
   Task<Answer<>> send_all() {
-    if (has_transactions_) {
-      if (auto initialized = co_await producer_->init_transactions(); !initialized) co_return initialized;
-    }
+    if (has_transactions_) DOHLE_CO_TRY(co_await producer_->init_transactions());
+    std::optional<std::int64_t> began_ms;  // of the open transaction
     for (std::int64_t i = 0; i < job_->records; ++i) {
       if (job_->warmup > 0 && i == job_->warmup) {
         steady_.emplace(job_->records - job_->warmup, cluster_->now().ms(), true);
         std::puts("In steady state.");
       }
-      if (auto begun = begin_when_none_is_open(); !begun) co_return begun;
+      if (has_transactions_ && !began_ms) {
+        began_ms = cluster_->now().ms();
+        DOHLE_CO_TRY(producer_->begin_transaction());
+      }
       co_await send(i);
-      const bool is_last = i + 1 == job_->records;
-      if (auto committed = co_await commit_when_due(is_last); !committed) co_return committed;
+      if (began_ms && (i + 1 == job_->records || cluster_->now().ms() - *began_ms >= job_->transaction_ms)) {
+        began_ms.reset();
+        DOHLE_CO_TRY(co_await producer_->commit_transaction());
+      }
       if (i % kRecordsPerTurn == 0) co_await runtime::yield();
       co_await throttle(i);
     }
@@ -226,25 +203,13 @@ class Run {
   }
 
  private:
-  Answer<> begin_when_none_is_open() {
-    if (!has_transactions_ || transaction_began_ms_) return {};
-    transaction_began_ms_ = cluster_->now().ms();
-    return producer_->begin_transaction();
-  }
-  Task<Answer<>> commit_when_due(bool is_last) {
-    if (!transaction_began_ms_) co_return Answer<>{};
-    if (!is_last && cluster_->now().ms() - *transaction_began_ms_ < job_->transaction_ms) co_return Answer<>{};
-    transaction_began_ms_.reset();
-    co_return co_await producer_->commit_transaction();
-  }
-
   std::string_view payload(std::int64_t index) {
     if (!job_->payloads.empty()) return job_->payloads[numbers_.below(job_->payloads.size())];
     if (job_->record_size == 0) {
       payload_ = std::to_string(index);
     } else {
       payload_.resize(static_cast<std::size_t>(job_->record_size));
-      for (char& c : payload_) c = static_cast<char>('A' + numbers_.below(26));
+      for (char& c : payload_) c = static_cast<char>('A' + numbers_.next() % 26);
     }
     return payload_;
   }
@@ -291,11 +256,10 @@ class Run {
   }
 
   bool has_transactions_;
-  std::optional<std::int64_t> transaction_began_ms_;  // while one is open
   client::Cluster* cluster_;
   Producer* producer_;
   const Job* job_;
-  Numbers numbers_;
+  runtime::SeededRandom numbers_;
   std::int64_t start_ms_;
   ProducerStats stats_;
   std::optional<ProducerStats> steady_;  // once the warm-up is over
@@ -313,8 +277,7 @@ Task<int> produce(client::Cluster& cluster, const Job& job, client::ProducerConf
   const auto sent = co_await run.send_all();
   co_await producer.close();
   run.print_totals();
-  if (!sent) fmt::print(stderr, "{}\n", exception_text(sent.error()));
-  co_return sent ? 0 : 1;
+  co_return sent ? 0 : exit_with(sent.error());
 }
 
 Checked<int> run(const ParsedOptions& options) {

@@ -13,8 +13,6 @@
 
 namespace dohle::app::share_perf_tool {
 
-using runtime::Task;
-
 namespace {
 
 constexpr std::int64_t kPollTimeoutMs = 100;
@@ -27,7 +25,7 @@ OptionParser parser() {
       {"threads", Takes::kInt, "count", "The number of consumers; here they share one thread. (default: 1)"},
       {"show-consumer-stats", Takes::kNothing, "", "Also report the totals of each consumer."},
       {"print-metrics", Takes::kNothing, "", "Print the metrics of each consumer."}};
-  return {"This tool is used to verify the share consumer performance.", consumer_perf_options(std::move(own))};
+  return {"This tool is used to verify the share consumer performance.", consumer_perf_options(), own};
 }
 
 struct Member {
@@ -41,7 +39,7 @@ struct Member {
 class Benchmark {
  public:
   Benchmark(const ParsedOptions& options, client::Cluster& cluster, const client::ShareConsumerConfig& config)
-      : options_(options), job_(consumer_perf_job(options)), clock_(cluster.shard().clock()) {
+      : job_{options}, clock_(cluster.shard().clock()) {
     const std::int64_t count = options.number("threads", 1);
     for (std::int64_t number = 1; number <= count; ++number) {
       client::ClientConfig client = cluster.config();
@@ -59,8 +57,7 @@ class Benchmark {
     if (!error_) report(start, now());
     for (Member& member : members_) tasks.push_back(close(member));
     co_await runtime::start_all(std::move(tasks));
-    if (error_) fmt::print(stderr, "{}\n", exception_text(*error_));
-    co_return error_ ? 1 : 0;
+    co_return error_ ? exit_with(*error_) : 0;
   }
 
  private:
@@ -106,14 +103,14 @@ class Benchmark {
 
   void report(Moment start, Moment end) const {
     for (std::size_t number = 1; const Member& member : members_) {
-      if (!options_.has("show-consumer-stats")) break;
+      if (!job_.options.has("show-consumer-stats")) break;
       fmt::print("Share consumer {} having client id {} consumption metrics- {}\n", number++,
                  member.cluster.config().client_id, line(member.stats, {}, start, end));
     }
     warn_if_incomplete(job_, total_);
     fmt::print("{}\n", line(total_, {}, start, end));
     for (const Member& member : members_) {
-      if (!options_.has("print-metrics")) break;
+      if (!job_.options.has("print-metrics")) break;
       fmt::print("\n{:<70}   Value\n", "Metric Name");
       for (const auto& [name, value] : member.consumer.metrics()) {
         fmt::print("{:<70} : {:.3f}\n", fmt::format("{}:{{client-id={}}}", name, member.cluster.config().client_id),
@@ -122,7 +119,6 @@ class Benchmark {
     }
   }
 
-  const ParsedOptions& options_;
   ConsumerPerfJob job_;
   runtime::Clock& clock_;
   std::list<Member> members_;

@@ -1,24 +1,25 @@
 #include "perf/test_events.h"
 
 #include <cstdio>
-#include <iterator>
 #include <utility>
 
 #include <fmt/core.h>
+#include <runtime/live/system.h>
 
 #include "console/record_decoders.h"
 
 namespace dohle::app {
 
-void print_event(std::int64_t now_ms, std::string_view name, EventFields fields) {
-  EventFields out{{"timestamp", now_ms}, {"name", name}};
-  out.insert(out.end(), std::make_move_iterator(fields.begin()), std::make_move_iterator(fields.end()));
-  fmt::print("{}\n", Json::object(std::move(out)).dump());
+void print_event(std::string_view name, EventFields fields) {
+  static const auto kClock = runtime::make_system_clock();
+  fields.insert(fields.begin(), {{"timestamp", kClock->wall_ms()}, {"name", name}});
+  fmt::print("{}\n", Json::object(std::move(fields)).dump());
   std::fflush(stdout);
 }
 
-EventFields place_of(std::string_view topic, std::int32_t partition) {
-  return {{"topic", topic}, {"partition", std::int64_t{partition}}};
+Json partition_json(const TopicPartition& partition, EventFields fields) {
+  fields.insert(fields.begin(), {{"topic", partition.topic}, {"partition", partition.partition}});
+  return Json::object(std::move(fields));
 }
 
 EventFields record_fields(const client::ConsumerRecord& record) {

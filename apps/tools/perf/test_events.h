@@ -13,10 +13,10 @@ namespace dohle::app {
 using EventFields = std::vector<Json::Member>;
 
 // {"timestamp":...,"name":...} and the fields, to standard output at once.
-void print_event(std::int64_t now_ms, std::string_view name, EventFields fields = {});
+void print_event(std::string_view name, EventFields fields = {});
 
-// "topic" and "partition".
-[[nodiscard]] EventFields place_of(std::string_view topic, std::int32_t partition);
+// An object with "topic", "partition" and `fields`.
+[[nodiscard]] Json partition_json(const TopicPartition& partition, EventFields fields = {});
 // The fields of the event record_data.
 [[nodiscard]] EventFields record_fields(const client::ConsumerRecord& record);
 

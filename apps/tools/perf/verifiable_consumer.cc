@@ -12,7 +12,6 @@ namespace dohle::app {
 using client::Consumer;
 using client::ConsumerRecords;
 using client::Properties;
-using runtime::Task;
 
 namespace {
 
@@ -51,9 +50,7 @@ Checked<> check(const ParsedOptions& options) {
 // What the command line says counts.
 Checked<Properties> properties_of(const ParsedOptions& options) {
   DOHLE_ASSIGN(const auto file_option, spelling(options, "command-config", "consumer.config"));
-  auto loaded = file_properties(options, file_option);
-  if (!loaded) return loaded;
-  Properties& out = *loaded;
+  DOHLE_ASSIGN(Properties out, file_properties(options, file_option));
   out["group.protocol"] = options.text("group-protocol", "classic");
   if (out["group.protocol"] == "consumer") {
     if (const auto assignor = options.text("group-remote-assignor")) out["group.remote.assignor"] = *assignor;
@@ -67,127 +64,81 @@ Checked<Properties> properties_of(const ParsedOptions& options) {
   out["bootstrap.servers"] = options.text("bootstrap-server", "");
   out["enable.auto.commit"] = options.has("enable-autocommit") ? "true" : "false";
   out["auto.offset.reset"] = options.text("reset-policy", "earliest");
-  return loaded;
+  return out;
 }
 
-class Run {
- public:
-  Run(client::Cluster& cluster, client::ConsumerConfig config, const ParsedOptions& options)
-      : cluster_(cluster),
-        commits_(!config.enable_auto_commit),
-        verbose_(options.has("verbose")),
-        most_(options.number("max-messages", -1)),
-        consumer_(cluster, std::move(config)) {
-    consumer_.subscribe(
-        {options.text("topic", "")},
-        {.assigned = [this](const auto& partitions) { tell_rebalance("partitions_assigned", partitions); },
-         .revoked = [this](const auto& partitions) { tell_rebalance("partitions_revoked", partitions); },
-         .lost = [this](const auto& partitions) { tell_rebalance("partitions_revoked", partitions); }});
-  }
+void print_rebalance(std::string_view name, const std::vector<TopicPartition>& partitions) {
+  const Json places = Json::array_of(partitions, [](const TopicPartition& each) { return partition_json(each); });
+  print_event(name, {{"partitions", places}});
+}
 
-  void stop() {
-    is_stopped_ = true;
-    event("shutdown_requested");
-    consumer_.wakeup();
-  }
-
-  Task<void> all(std::int64_t close_timeout_ms) {
-    event("startup_complete");
-    while (!is_stopped_ && (most_ < 0 || count_ < most_)) {
-      const auto records = co_await consumer_.poll(kPollMs);
-      if (!records) {
-        fmt::print(stderr, "Error during processing, terminating consumer process: {}\n",
-                   exception_text(records.error()));
-        break;
-      }
-      if (records->empty()) continue;
-      client::Offsets offsets = take(*records);
-      if (commits_) co_await commit(std::move(offsets));
+// Prints the first `count` records, and returns the offsets to commit.
+client::Offsets print_consumed(const ConsumerRecords& records, std::size_t count, bool verbose) {
+  client::Offsets offsets;
+  Json summaries = Json::array();
+  for (std::size_t begin = 0, end = 0; begin < count; begin = end) {
+    const auto& first = records[begin];
+    for (; end < count && records[end].partition == first.partition && records[end].topic == first.topic; ++end) {
+      if (verbose) print_event("record_data", record_fields(records[end]));
     }
-    end_within(std::chrono::milliseconds(close_timeout_ms), 0);
-    co_await consumer_.close();
-    event("shutdown_complete");
-    if (!is_stopped_) event("shutdown_requested");  // Kafka's tool says so whenever it ends
+    const TopicPartition partition{std::string(first.topic), first.partition};
+    const std::int64_t last = records[end - 1].offset;
+    const auto taken = static_cast<std::int64_t>(end - begin);
+    offsets[partition].offset = last + 1;
+    summaries.add(partition_json(partition, {{"count", taken}, {"minOffset", first.offset}, {"maxOffset", last}}));
   }
+  print_event("records_consumed", {{"count", std::int64_t{std::ssize(records)}}, {"partitions", std::move(summaries)}});
+  return offsets;
+}
 
- private:
-  void event(std::string_view name, EventFields fields = {}) {
-    print_event(cluster_.shard().clock().wall_ms(), name, std::move(fields));
-  }
+Task<void> commit_and_print(Consumer& consumer, client::Offsets offsets) {
+  Json places = Json::array();
+  for (const auto& [partition, offset] : offsets) places.add(partition_json(partition, {{"offset", offset.offset}}));
+  const auto done = co_await consumer.commit(std::move(offsets));
+  EventFields fields{{"offsets", std::move(places)}};
+  if (!done) fields.emplace_back("error", done.error().message);
+  fields.emplace_back("success", done.has_value());
+  print_event("offsets_committed", std::move(fields));
+}
 
-  void tell_rebalance(std::string_view name, const std::vector<TopicPartition>& partitions) {
-    Json places = Json::array();
-    for (const auto& each : partitions) places.add(Json::object(place_of(each.topic, each.partition)));
-    event(name, {{"partitions", std::move(places)}});
-  }
-
-  // Tells of the records, up to --max-messages, and says what is to be committed.
-  client::Offsets take(const ConsumerRecords& records) {
-    client::Offsets offsets;
-    Json summaries = Json::array();
-    for (std::size_t begin = 0, end = 0; begin < records.size() && (most_ < 0 || count_ < most_); begin = end) {
-      const auto& first = records[begin];
-      while (end < records.size() && records[end].partition == first.partition && records[end].topic == first.topic)
-        ++end;
-      std::size_t taken = end - begin;
-      if (most_ >= 0) taken = std::min(taken, static_cast<std::size_t>(most_ - count_));
-      const std::int64_t last = records[begin + taken - 1].offset;
-      offsets[{std::string(first.topic), first.partition}].offset = last + 1;
-      EventFields summary = place_of(first.topic, first.partition);
-      summary.emplace_back("count", static_cast<std::int64_t>(taken));
-      summary.emplace_back("minOffset", first.offset);
-      summary.emplace_back("maxOffset", last);
-      summaries.add(Json::object(std::move(summary)));
-      for (std::size_t i = begin; verbose_ && i < begin + taken; ++i) event("record_data", record_fields(records[i]));
-      count_ += static_cast<std::int64_t>(taken);
+Task<int> consume(Session session, client::ConsumerConfig config, const ParsedOptions& options, StopSignal& signal) {
+  Consumer consumer(session.cluster, config);
+  const auto assigned = std::bind_front(print_rebalance, "partitions_assigned");
+  const auto revoked = std::bind_front(print_rebalance, "partitions_revoked");
+  consumer.subscribe(options.all("topic"), {.assigned = assigned, .revoked = revoked, .lost = revoked});
+  signal.handler = [&consumer] {
+    print_event("shutdown_requested");
+    consumer.wakeup();
+  };
+  print_event("startup_complete");
+  const std::int64_t max_messages = options.number("max-messages", -1);
+  for (std::size_t left = max_messages < 0 ? SIZE_MAX : max_messages; signal.number == 0 && left > 0;) {
+    const auto records = co_await consumer.poll(kPollMs);
+    if (!records) {
+      fmt::print(stderr, "Error during processing, terminating consumer process: {}\n",
+                 exception_text(records.error()));
+      break;
     }
-    event("records_consumed",
-          {{"count", static_cast<std::int64_t>(records.size())}, {"partitions", std::move(summaries)}});
-    return offsets;
+    if (records->empty()) continue;
+    const std::size_t count = std::min(left, records->size());
+    left -= count;
+    client::Offsets offsets = print_consumed(*records, count, options.has("verbose"));
+    if (!config.enable_auto_commit) co_await commit_and_print(consumer, std::move(offsets));
   }
-
-  Task<void> commit(client::Offsets offsets) {
-    Json places = Json::array();
-    for (const auto& [partition, offset] : offsets) {
-      EventFields place = place_of(partition.topic, partition.partition);
-      place.emplace_back("offset", offset.offset);
-      places.add(Json::object(std::move(place)));
-    }
-    const auto done = co_await consumer_.commit(std::move(offsets));
-    EventFields fields{{"offsets", std::move(places)}};
-    if (!done) fields.emplace_back("error", done.error().message);
-    fields.emplace_back("success", done.has_value());
-    event("offsets_committed", std::move(fields));
-  }
-
-  client::Cluster& cluster_;
-  const bool commits_;
-  const bool verbose_;
-  const std::int64_t most_;  // -1: no end
-  std::int64_t count_ = 0;
-  bool is_stopped_ = false;
-  Consumer consumer_;
-};
+  end_within(std::chrono::milliseconds(options.number("close-timeout", 30'000)), 0);
+  co_await consumer.close();
+  signal.handler = nullptr;
+  print_event("shutdown_complete");
+  if (signal.number == 0) print_event("shutdown_requested");  // Kafka's tool says so whenever it ends
+  co_return signal.exit_code();
+}
 
 Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto properties, properties_of(options));
   DOHLE_ASSIGN(const auto config, client::ConsumerConfig::from(properties));
-  Run* running = nullptr;
-  int signal = 0;
-  return with_cluster(
-      properties,
-      [&](Session session) -> Task<int> {
-        Run all(session.cluster, config, options);
-        running = &all;
-        co_await all.all(options.number("close-timeout", 30'000));
-        running = nullptr;
-        co_return signal == 0 ? 0 : kSignalExit + signal;
-      },
-      [&](int number) {
-        signal = number;
-        if (running != nullptr) running->stop();
-      });
+  StopSignal signal;
+  return with_cluster(properties, [&](Session session) { return consume(session, config, options, signal); }, &signal);
 }
 
 }  // namespace

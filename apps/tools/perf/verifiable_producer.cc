@@ -1,6 +1,5 @@
 // kafka-verifiable-producer: writes ascending numbers, and tells of each whether it was acknowledged.
 #include <algorithm>
-#include <limits>
 
 #include <client/producer.h>
 #include <fmt/core.h>
@@ -14,7 +13,6 @@ namespace dohle::app {
 
 using client::Producer;
 using client::Properties;
-using runtime::Task;
 
 namespace {
 
@@ -36,12 +34,13 @@ OptionParser parser() {
 }
 
 struct Job {
-  std::string topic;
-  std::int64_t messages = std::numeric_limits<std::int64_t>::max();
-  std::int64_t throughput = -1;
-  std::optional<std::int64_t> created_ms;
-  std::optional<std::int64_t> prefix;
-  std::optional<std::int64_t> keys;
+  const ParsedOptions& options;
+  std::string topic = options.text("topic", "");
+  std::int64_t messages = options.number("max-messages", -1);
+  std::int64_t throughput = options.number("throughput", -1);
+  std::int64_t created_ms = options.number("message-create-time", -1);
+  std::optional<std::int64_t> prefix = options.number("value-prefix");
+  std::optional<std::int64_t> keys = options.number("repeating-keys");
 };
 
 Checked<> check(const ParsedOptions& options) {
@@ -58,25 +57,12 @@ Checked<> check(const ParsedOptions& options) {
 
 Checked<Properties> properties_of(const ParsedOptions& options) {
   DOHLE_ASSIGN(const auto file_option, spelling(options, "command-config", "producer.config"));
-  auto loaded = file_properties(options, file_option);
-  if (!loaded) return loaded;
+  DOHLE_ASSIGN(Properties loaded, file_properties(options, file_option));
   // What the file says counts.
-  loaded->try_emplace("bootstrap.servers", options.text("bootstrap-server", ""));
-  loaded->try_emplace("acks", std::to_string(options.number("acks", -1)));
-  loaded->try_emplace("retries", "0");
+  loaded.try_emplace("bootstrap.servers", options.text("bootstrap-server", ""));
+  loaded.try_emplace("acks", std::to_string(options.number("acks", -1)));
+  loaded.try_emplace("retries", "0");
   return loaded;
-}
-
-Job job_of(const ParsedOptions& options) {
-  Job job{.topic = options.text("topic", "")};
-  if (const std::int64_t messages = options.number("max-messages", -1); messages >= 0) job.messages = messages;
-  job.throughput = options.number("throughput", -1);
-  if (const std::int64_t created_ms = options.number("message-create-time", -1); created_ms != -1) {
-    job.created_ms = created_ms;
-  }
-  job.prefix = options.number("value-prefix");
-  job.keys = options.number("repeating-keys");
-  return job;
 }
 
 class Run {
@@ -84,10 +70,10 @@ class Run {
   Run(client::Cluster& cluster, client::ProducerConfig config, const Job& job)
       : cluster_(cluster), producer_(cluster, std::move(config)), job_(job), started_ms_(now_ms()) {}
 
-  Task<void> all(const int& signal) {
+  Task<void> all(const StopSignal& signal) {
     const std::int64_t began_ms = cluster_.now().ms();
-    event("startup_complete");
-    for (std::int64_t i = 0; i < job_.messages && signal == 0; ++i) {
+    print_event("startup_complete");
+    for (std::int64_t i = 0; i != job_.messages && signal.number == 0; ++i) {
       co_await send(i);
       if (i % kRecordsPerTurn == 0) co_await runtime::yield();
       if (job_.throughput <= 0) continue;
@@ -95,19 +81,19 @@ class Run {
       if (ahead_ms > 0) co_await runtime::sleep_for(std::chrono::milliseconds(ahead_ms));
     }
     co_await producer_.close();
-    event("shutdown_complete");
+    print_event("shutdown_complete");
     const auto lasted_ms = static_cast<double>(std::max<std::int64_t>(cluster_.now().ms() - began_ms, 1));
-    event("tool_data", {{"sent", sent_},
-                        {"acked", acked_},
-                        {"target_throughput", job_.throughput},
-                        {"avg_throughput", protocol::json_of_double(1000 * static_cast<double>(acked_) / lasted_ms)}});
+    const Json throughput = protocol::json_of_double(1000 * static_cast<double>(acked_) / lasted_ms);
+    print_event("tool_data", {{"sent", sent_},
+                              {"acked", acked_},
+                              {"target_throughput", job_.throughput},
+                              {"avg_throughput", throughput}});
   }
 
  private:
   static constexpr std::int64_t kRecordsPerTurn = 64;
 
   [[nodiscard]] std::int64_t now_ms() const { return cluster_.shard().clock().wall_ms(); }
-  void event(std::string_view name, EventFields fields = {}) { print_event(now_ms(), name, std::move(fields)); }
 
   Task<void> send(std::int64_t index) {
     const std::string value = job_.prefix ? fmt::format("{}.{}", *job_.prefix, index) : std::to_string(index);
@@ -116,7 +102,7 @@ class Run {
     client::ProducerRecord record{.topic = job_.topic, .partition = {}, .timestamp_ms = {}, .value = as_bytes(value)};
     if (key) record.key = as_bytes(*key);
     // As Kafka's tool: the time that has passed is added with each record.
-    if (job_.created_ms) record.timestamp_ms = *job_.created_ms + created_ahead_ms_;
+    if (job_.created_ms != -1) record.timestamp_ms = job_.created_ms + created_ahead_ms_;
     created_ahead_ms_ += now_ms() - started_ms_;
     ++sent_;
     const auto taken = co_await producer_.send(
@@ -129,20 +115,20 @@ class Run {
                const client::Answer<client::RecordMetadata>& answer) {
     if (!answer) return failed(key, value, answer.error());
     ++acked_;
-    event("producer_send_success", {{"key", key ? Json(*key) : Json()},
-                                    {"value", value},
-                                    {"offset", answer->offset},
-                                    {"topic", answer->partition.topic},
-                                    {"partition", std::int64_t{answer->partition.partition}}});
+    print_event("producer_send_success", {{"key", key ? Json(*key) : Json()},
+                                          {"value", value},
+                                          {"offset", answer->offset},
+                                          {"topic", answer->partition.topic},
+                                          {"partition", std::int64_t{answer->partition.partition}}});
   }
 
   void failed(const std::optional<std::string>& key, const std::string& value, const client::KafkaError& error) {
     const std::string exception = exception_text(error);
-    event("producer_send_error", {{"topic", job_.topic},
-                                  {"key", key ? Json(*key) : Json()},
-                                  {"value", value},
-                                  {"exception", "class " + exception.substr(0, exception.find(':'))},
-                                  {"message", error.message}});
+    print_event("producer_send_error", {{"topic", job_.topic},
+                                        {"key", key ? Json(*key) : Json()},
+                                        {"value", value},
+                                        {"exception", "class " + exception.substr(0, exception.find(':'))},
+                                        {"message", error.message}});
   }
 
   client::Cluster& cluster_;
@@ -158,16 +144,14 @@ Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
   DOHLE_ASSIGN(const auto properties, properties_of(options));
   DOHLE_ASSIGN(const auto config, client::ProducerConfig::from(properties));
-  const Job job = job_of(options);
-  int signal = 0;
-  return with_cluster(
-      properties,
-      [&](Session session) -> Task<int> {
-        Run all(session.cluster, config, job);
-        co_await all.all(signal);
-        co_return signal == 0 ? 0 : kSignalExit + signal;
-      },
-      [&](int number) { signal = number; });
+  const Job job{options};
+  StopSignal signal;
+  const auto produce = [&](Session session) -> Task<int> {
+    Run all(session.cluster, config, job);
+    co_await all.all(signal);
+    co_return signal.exit_code();
+  };
+  return with_cluster(properties, produce, &signal);
 }
 
 }  // namespace

@@ -17,8 +17,6 @@
 namespace dohle::app::verifiable_share_tool {
 
 using client::AcknowledgeType;
-using client::Answer;
-using runtime::Task;
 
 namespace {
 
@@ -71,15 +69,15 @@ Checked<Plan> read_plan(const ParsedOptions& options) {
 }
 
 Json partition_summary(const TopicPartition& partition, const std::vector<std::int64_t>& offsets) {
-  EventFields out = place_of(partition.topic, partition.partition);
-  out.emplace_back("count", std::int64_t{std::ssize(offsets)});
-  out.emplace_back("offsets", Json::array(std::vector<Json>(offsets.begin(), offsets.end())));
-  return Json::object(std::move(out));
+  return partition_json(partition,
+                        {{"count", std::int64_t{std::ssize(offsets)}}, {"offsets", Json::array_of(offsets)}});
 }
 
 class Verifier {
  public:
   Verifier(const ParsedOptions& options, Plan plan) : options_(options), plan_(std::move(plan)) {}
+
+  StopSignal signal;
 
   // Returns the exit code.
   Task<int> run(client::Cluster& cluster, client::ShareConsumerConfig config) {
@@ -89,39 +87,32 @@ class Verifier {
     consumer.set_acknowledgement_callback([this](const auto& partition, const auto& offsets, const auto& outcome) {
       on_acknowledged(partition, offsets, outcome);
     });
-    event("startup_complete");
+    signal.handler = [&consumer] {
+      print_event("shutdown_requested");
+      consumer.wakeup();
+    };
+    print_event("startup_complete");
     if (const Answer<> done = co_await consume(); !done) {
       fmt::print(stderr, "ERROR Error during processing, terminating share consumer process: {}\n",
                  exception_text(done.error()));
     }
     end_within(kCloseTimeout, 0);
     co_await consumer.close();
-    consumer_ = nullptr;
-    event("shutdown_complete");
-    if (signal_ == 0) event("shutdown_requested");  // Kafka's tool prints it on every exit
-    co_return signal_ == 0 ? 0 : kSignalExit + signal_;
-  }
-
-  void on_signal(int signal) {
-    signal_ = signal;
-    if (consumer_ == nullptr) return;
-    event("shutdown_requested");
-    consumer_->wakeup();
+    signal.handler = nullptr;
+    print_event("shutdown_complete");
+    if (signal.number == 0) print_event("shutdown_requested");  // Kafka's tool prints it on every exit
+    co_return signal.exit_code();
   }
 
  private:
   using Place = std::pair<TopicPartition, std::int64_t>;
-
-  void event(std::string_view name, EventFields fields = {}) {
-    print_event(cluster_->shard().clock().wall_ms(), name, std::move(fields));
-  }
 
   Task<Answer<>> set_offset_reset(std::string strategy) {
     protocol::IncrementalAlterConfigsRequest request;
     add_updates(request, ConfigScope::kGroup, options_.text("group-id", ""), {{"share.auto.offset.reset", strategy}});
     client::Admin admin(*cluster_);
     DOHLE_CO_TRY(co_await alter_configs(admin, std::move(request)));
-    event("offset_reset_strategy_set", {{"offsetResetStrategy", Json(strategy)}});
+    print_event("offset_reset_strategy_set", {{"offsetResetStrategy", Json(strategy)}});
     co_return Answer<>{};
   }
 
@@ -130,7 +121,7 @@ class Verifier {
     if (!strategy.empty()) DOHLE_CO_TRY(co_await set_offset_reset(strategy));
     consumer_->subscribe({options_.text("topic", "")});
     const std::int64_t max_messages = options_.number("max-messages", -1);
-    while (signal_ == 0 && (max_messages < 0 || acknowledged_ < max_messages)) {
+    while (signal.number == 0 && (max_messages < 0 || acknowledged_ < max_messages)) {
       DOHLE_CO_ASSIGN(const auto records, co_await consumer_->poll(kPollTimeoutMs));
       if (records->empty()) continue;
       DOHLE_CO_TRY(on_records(*records));
@@ -151,11 +142,12 @@ class Verifier {
         DOHLE_TRY(consumer_->acknowledge(record.topic, record.partition, record.offset,
                                          next_type({partition, record.offset})));
       }
-      if (options_.has("verbose")) event("record_data", record_fields(record));
+      if (options_.has("verbose")) print_event("record_data", record_fields(record));
     }
     Json summaries = Json::array();
     for (const auto& [partition, some] : offsets) summaries.add(partition_summary(partition, some));
-    event("records_consumed", {{"count", std::int64_t{std::ssize(records)}}, {"partitions", std::move(summaries)}});
+    print_event("records_consumed",
+                {{"count", std::int64_t{std::ssize(records)}}, {"partitions", std::move(summaries)}});
     return {};
   }
 
@@ -177,10 +169,8 @@ class Verifier {
       ++counts[kTypeNames.at(static_cast<std::size_t>(oldest->second) - 1)];
       unconfirmed_.erase(oldest);
     }
-    Json partitions = Json::array();
-    partitions.add(partition_summary(partition, offsets));
     EventFields fields{{"count", std::int64_t{std::ssize(offsets)}},
-                       {"partitions", std::move(partitions)},
+                       {"partitions", Json::array({partition_summary(partition, offsets)})},
                        {"success", outcome.has_value()}};
     if (!outcome) fields.emplace_back("error", outcome.error().message);
     if (outcome && !plan_.pattern.empty()) {
@@ -188,7 +178,7 @@ class Verifier {
       for (const auto& [name, count] : counts) by_type.add(std::string(name), count);
       fields.emplace_back("ackTypeCounts", std::move(by_type));
     }
-    event("offsets_acknowledged", std::move(fields));
+    print_event("offsets_acknowledged", std::move(fields));
     if (outcome) acknowledged_ += std::ssize(offsets);
   }
 
@@ -199,7 +189,6 @@ class Verifier {
   std::map<Place, std::size_t> renewals_;
   std::multimap<Place, AcknowledgeType> unconfirmed_;
   std::int64_t acknowledged_ = 0;
-  int signal_ = 0;
 };
 
 Checked<int> run(const ParsedOptions& options) {
@@ -212,8 +201,7 @@ Checked<int> run(const ParsedOptions& options) {
   DOHLE_ASSIGN(const auto config, client::ShareConsumerConfig::from(properties));
   Verifier verifier(options, std::move(plan));
   return with_cluster(
-      properties, [&](Session session) { return verifier.run(session.cluster, config); },
-      [&](int signal) { verifier.on_signal(signal); });
+      properties, [&](Session session) { return verifier.run(session.cluster, config); }, &verifier.signal);
 }
 
 }  // namespace

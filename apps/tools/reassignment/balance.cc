@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <rebalance/balancer_client.h>
 #include <rebalance/cluster_reader.h>
@@ -19,9 +20,7 @@
 namespace dohle::app {
 namespace {
 
-using client::Admin;
 using rebalance::Command;
-using runtime::Task;
 
 constexpr std::chrono::seconds kBalancePollInterval{1};
 // For this long, --wait outlasts a cluster that does not respond.
@@ -131,11 +130,8 @@ class BalanceSession {
 
  private:
   [[nodiscard]] static const Json* broker_in(const Json& status, std::int32_t id) {
-    const Json* brokers = status.find("brokers");
-    if (brokers == nullptr) return nullptr;
-    const auto found =
-        std::ranges::find(brokers->items(), id, [](const Json& broker) { return broker.integer_of("id", -1); });
-    return found == brokers->items().end() ? nullptr : &*found;
+    const auto id_of = [](const Json& broker) { return broker.integer_of("id", -1); };
+    return find_by(status_member(status, "brokers").items(), id_of, id);
   }
 
   [[nodiscard]] Checked<> check_drained_brokers_exist(const Json& status) const {
@@ -162,8 +158,7 @@ class BalanceSession {
     if (task_.command == Command::kCancel) return 0;
     const auto is_empty = [&](std::int32_t id) {
       const Json* broker = broker_in(status, id);
-      return broker != nullptr && broker->find("now") != nullptr &&
-             broker->find("now")->integer_of("replicas", -1) == 0;
+      return broker != nullptr && status_member(*broker, "now").integer_of("replicas", -1) == 0;
     };
     const std::string state = status.text_of("state");
     if (!task_.drain.empty() && state != "unknown") return std::ranges::all_of(task_.drain, is_empty) ? 0 : 1;
@@ -197,9 +192,7 @@ class BalanceSession {
 
   Task<Checked<int>> control(Json status) {
     DOHLE_CO_TRY(check_drained_brokers_exist(status));
-    if (const auto changed = co_await change_settings(); !changed) {
-      co_return complain("Failed to change the balancer's settings: " + changed.error().message);
-    }
+    DOHLE_CO_TRY(with_context(co_await change_settings(), "Failed to change the balancer's settings"));
     for (bool is_first = true; !is_interrupted_; is_first = false) {
       if (!is_first) co_await runtime::sleep_for(kBalancePollInterval);
       auto latest = co_await rebalance::read_status(admin_);
@@ -225,7 +218,7 @@ class BalanceSession {
 
   void print_hint(const Json& status) const {
     if (task_.prints_json) return;
-    const bool is_paused = status.find("paused") != nullptr && status.find("paused")->as_bool();
+    const bool is_paused = status_member(status, "paused").as_bool();
     fmt::print(
         "Mode: {}{}.{}\n", status.text_of("mode"), is_paused ? ", paused until --resume or --apply" : "",
         status.text_of("state") == "unbalanced" ? " Nothing moves until you add --apply, or set --mode auto." : "");
@@ -270,8 +263,7 @@ class BalanceSession {
     settings.throttle = last_status.integer_of("throttle", settings.throttle);
     if (task_.command == Command::kCancel) settings.request = placement::Request::kCancel;
     const auto thread = session_.shards.make_io_thread("planner");
-    rebalance::LocalBalancer balancer(admin_, *thread);
-    co_return co_await drive(balancer, std::move(settings));
+    co_return co_await drive(*thread, std::move(settings));
   }
 
   Task<Checked<int>> run_here() {
@@ -304,8 +296,7 @@ class BalanceSession {
     if (!task_.command) co_return co_await watch(*thread, std::move(settings));
     settings.request = task_.command == Command::kApply ? placement::Request::kApply : placement::Request::kCancel;
     if (task_.command == Command::kApply) co_await warn_of_old_brokers();
-    rebalance::LocalBalancer balancer(admin_, *thread);
-    co_return co_await drive(balancer, std::move(settings));
+    co_return co_await drive(*thread, std::move(settings));
   }
 
   // DescribeQuorum 2 came with the same release.
@@ -338,17 +329,13 @@ class BalanceSession {
     co_return complain("Interrupted. Running moves continue.");
   }
 
-  Task<Checked<int>> drive(rebalance::LocalBalancer& balancer, placement::Settings settings) {
+  Task<Checked<int>> drive(runtime::IoThread& thread, placement::Settings settings) {
+    rebalance::LocalBalancer balancer(admin_, thread);
     for (;; co_await runtime::sleep_for(is_interrupted_ ? runtime::Duration(0) : kBalancePollInterval)) {
       if (is_interrupted_ && settings.request == placement::Request::kApply)
         settings.request = placement::Request::kCancel;
       const auto decision = co_await balancer.decide(settings, true);
-      client::Answer<> done;
-      if (decision) {
-        done = co_await balancer.carry_out(*decision);
-      } else {
-        done = std::unexpected(decision.error());
-      }
+      const Answer<> done = decision ? co_await balancer.carry_out(*decision) : std::unexpected(decision.error());
       if (!done && tolerates(done.error())) continue;
       if (!done)
         co_return complain("Stopped. If moves or throttles are left, --apply continues and --cancel removes them.");
@@ -386,9 +373,9 @@ int run_balance(const Arguments& arguments) {
     DOHLE_ASSIGN(const BalanceTask task, balance_task_of(options));
     DOHLE_ASSIGN(const auto properties, admin_properties(options));
     bool is_interrupted = false;
+    StopSignal signal{.handler = [&is_interrupted] { is_interrupted = true; }};
     return with_cluster(
-        properties, [&](Session session) { return run_balance_session(session, task, is_interrupted); },
-        [&is_interrupted](int /*signal*/) { is_interrupted = true; });
+        properties, [&](Session session) { return run_balance_session(session, task, is_interrupted); }, &signal);
   });
 }
 

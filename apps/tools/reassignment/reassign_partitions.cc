@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 #include <metadata/replica_placer.h>
@@ -12,11 +13,7 @@
 
 namespace dohle::app {
 
-using client::Admin;
 using client::Replica;
-using client::ReplicaDirectory;
-using protocol::ErrorCode;
-using runtime::Task;
 
 namespace {
 
@@ -107,11 +104,8 @@ Checked<const Action*> check(const ParsedOptions& options) {
   if (ways == 0) return complain_with_usage("Please specify either --bootstrap-server or --bootstrap-controller");
   DOHLE_TRY(require(options, action->required));
   for (const std::string& name : options.names()) {
-    const auto is_name = [&name](std::string_view other) { return other == name; };
-    if (name == action->name || name == "command-config" || std::ranges::any_of(action->required, is_name) ||
-        std::ranges::any_of(action->permitted, is_name)) {
-      continue;
-    }
+    if (name == action->name || name == "command-config") continue;
+    if (std::ranges::count(action->required, name) > 0 || std::ranges::count(action->permitted, name) > 0) continue;
     return complain_with_usage(fmt::format("Option \"[{}]\" can't be used with action \"[{}]\"", name, action->name));
   }
   return action;
@@ -126,6 +120,11 @@ Checked<T> parse_option(const ParsedOptions& options, std::string_view name, Che
   auto parsed = parse(*text);
   if (!parsed) return failed(parsed.error().message);
   return parsed;
+}
+
+// The partitions or replicas that are the keys of `map`.
+std::string key_names(const auto& map) {
+  return join(map, ",", [](const auto& entry) { return name_of(entry.first); });
 }
 
 // ---- --generate
@@ -221,34 +220,25 @@ Task<Checked<>> start_directories(Admin& admin, Directories wanted, std::int64_t
     if (admin.cluster().now().ms() >= deadline_ms) break;
     co_await runtime::sleep_for(kAskAgain, &admin.cluster().stop());
   }
-  std::vector<std::string> names;
-  for (const auto& [replica, directory] : wanted) names.push_back(name_of(replica));
   co_return complain(fmt::format("Timed out before log directory move{} could be started for: {}",
-                                 names.size() == 1 ? "" : "s", join(names, ",")));
+                                 plural_suffix(wanted.size()), key_names(wanted)));
 }
 
 // The current replicas of the partitions in `plan`, which must be there, as must its brokers.
-Task<Checked<Assignment>> replaced_by(Admin& admin, const Assignment& plan) {
-  std::set<std::string> topics;
-  std::set<std::int32_t> brokers;
-  for (const auto& [partition, replicas] : plan) {
-    topics.insert(partition.topic);
-    brokers.insert(replicas.begin(), replicas.end());
-  }
+Task<Checked<Assignment>> replaced_by(Admin& admin, const PlanFile& file, const Assignment& plan) {
   DOHLE_CO_ASSIGN(const auto there, co_await admin.brokers());
-  for (const std::int32_t broker : brokers) {
+  for (const std::int32_t broker : file.brokers) {
     if (std::ranges::find(there, broker) == there.end()) co_return failed(fmt::format("Unknown broker id {}", broker));
   }
-  auto current = co_await current_assignment(admin, topics);
-  if (!current) co_return current;
+  DOHLE_CO_ASSIGN(auto current, co_await current_assignment(admin, file.topics));
   std::vector<std::string> missing;
   for (const auto& [partition, replicas] : plan) {
-    if (!current->contains(partition)) missing.push_back(name_of(partition));
+    if (!current.contains(partition)) missing.push_back(name_of(partition));
   }
   if (!missing.empty()) {
     co_return client::failure(ErrorCode::kUnknownTopicOrPartition, "Unable to find partition: " + join(missing, ", "));
   }
-  std::erase_if(*current, [&plan](const auto& entry) { return !plan.contains(entry.first); });
+  std::erase_if(current, [&plan](const auto& entry) { return !plan.contains(entry.first); });
   co_return current;
 }
 
@@ -279,57 +269,36 @@ Task<Checked<>> execute(Admin& admin, const ParsedOptions& options) {
         "create a new partition assignment in addition to the existing one. The --additional flag can also be used to "
         "change the throttle by resubmitting the current reassignment.");
   }
-  DOHLE_CO_ASSIGN(const auto current, co_await replaced_by(admin, *plan));
+  DOHLE_CO_ASSIGN(const auto current, co_await replaced_by(admin, file, *plan));
   DOHLE_CO_ASSIGN(const auto directories, co_await directories_of(admin, current));
   print_rollback(current, directories);
   const Moves moves = moves_of(ongoing, *plan, current);
   DOHLE_CO_TRY(co_await throttle(admin, options, moves, file.directories));
   const bool may_change = !options.has("disallow-replication-factor-change");
   DOHLE_CO_TRY(co_await start_reassignment(admin, *plan, may_change));
-  std::vector<std::string> names;
-  for (const auto& [partition, replicas] : *plan) names.push_back(name_of(partition));
-  fmt::print("Successfully started partition reassignment{} for {}\n", names.size() == 1 ? "" : "s", join(names, ","));
+  fmt::print("Successfully started partition reassignment{} for {}\n", plural_suffix(plan->size()), key_names(*plan));
   if (file.directories.empty()) co_return Checked<>{};
   co_return co_await start_directories(admin, file.directories, options.number("timeout", kStartDirectoriesMs));
 }
 
 // ---- --verify, --cancel, --list
 
-Task<Checked<>> clear_throttles_of(Admin& admin, const PlanFile& file) {
-  std::set<std::int32_t> brokers;
-  std::set<std::string> topics;
-  for (const auto& [partition, replicas] : file.partitions) {
-    topics.insert(partition.topic);
-    brokers.insert(replicas.begin(), replicas.end());
-  }
-  return clear_throttles(admin, std::move(brokers), std::move(topics));
-}
-
-Task<Checked<std::map<Replica, ReplicaDirectory>>> find_directories(Admin& admin, const Directories& wanted) {
-  std::vector<Replica> replicas;
-  for (const auto& [replica, directory] : wanted) replicas.push_back(replica);
-  co_return co_await admin.replica_directories(std::move(replicas));
-}
-
 Task<Checked<>> verify(Admin& admin, const ParsedOptions& options) {
   DOHLE_CO_ASSIGN(const auto file, parse_option(options, "reassignment-json-file", parse_plan));
   DOHLE_CO_ASSIGN(const auto ongoing, co_await admin.list_reassignments());
-  std::set<std::string> topics;
-  for (const auto& [partition, replicas] : file.partitions) topics.insert(partition.topic);
-  DOHLE_CO_TRY(co_await admin.refresh_metadata(std::vector(topics.begin(), topics.end())));
+  DOHLE_CO_TRY(co_await admin.refresh_metadata(to_vector(file.topics)));
   std::map<TopicPartition, Arrival> arrivals;
   for (const auto& [partition, target] : file.partitions) {
-    const auto moving = ongoing.find(partition);
     const auto* there = admin.cluster().metadata().partition(partition.topic, partition.partition);
     arrivals[partition] = {there == nullptr ? std::vector<std::int32_t>{} : there->replicas, target,
-                           moving != ongoing.end()};
+                           ongoing.contains(partition)};
   }
   fmt::print("{}\n", arrivals_text(arrivals));
-  DOHLE_CO_ASSIGN(const auto found, co_await find_directories(admin, file.directories));
+  DOHLE_CO_ASSIGN(const auto found, co_await admin.replica_directories(map_keys(file.directories)));
   fmt::print("{}\n", directories_text(file.directories, found));
   const bool settled = std::ranges::all_of(found, [](const auto& entry) { return has_settled(entry.second); });
   if (!ongoing.empty() || !settled || options.has("preserve-throttles")) co_return Checked<>{};
-  co_return co_await clear_throttles_of(admin, file);
+  co_return co_await clear_throttles(admin, file.brokers, file.topics);
 }
 
 Task<Checked<>> cancel_moves(Admin& admin, const std::vector<TopicPartition>& partitions) {
@@ -339,19 +308,15 @@ Task<Checked<>> cancel_moves(Admin& admin, const std::vector<TopicPartition>& pa
     co_return Checked<>{};
   }
   std::map<TopicPartition, std::optional<std::vector<std::int32_t>>> nothing;
-  std::vector<std::string> names;
-  for (const auto& [partition, reassignment] : ongoing) {
-    nothing.try_emplace(partition);
-    names.push_back(name_of(partition));
-  }
+  for (const auto& [partition, reassignment] : ongoing) nothing.try_emplace(partition);
   DOHLE_CO_ASSIGN(const auto results, co_await admin.alter_reassignments(std::move(nothing)));
   const auto errors = error_lines(results);
   if (!errors.empty()) {
-    co_return complain(fmt::format("Error cancelling partition reassignment{} for:\n{}", errors.size() == 1 ? "" : "s",
+    co_return complain(fmt::format("Error cancelling partition reassignment{} for:\n{}", plural_suffix(errors.size()),
                                    join(errors, "\n")));
   }
-  fmt::print("Successfully cancelled partition reassignment{} for: {}\n", names.size() == 1 ? "" : "s",
-             join(names, ","));
+  fmt::print("Successfully cancelled partition reassignment{} for: {}\n", plural_suffix(ongoing.size()),
+             key_names(ongoing));
   co_return Checked<>{};
 }
 
@@ -360,7 +325,7 @@ Task<Checked<>> cancel(Admin& admin, const ParsedOptions& options) {
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, replicas] : file.partitions) partitions.push_back(partition);
   DOHLE_CO_TRY(co_await cancel_moves(admin, partitions));
-  DOHLE_CO_ASSIGN(const auto found, co_await find_directories(admin, file.directories));
+  DOHLE_CO_ASSIGN(const auto found, co_await admin.replica_directories(map_keys(file.directories)));
   Directories back;
   for (const auto& [replica, directory] : found) {
     if (!directory.future.empty()) back.emplace(replica, directory.current);
@@ -372,7 +337,7 @@ Task<Checked<>> cancel(Admin& admin, const ParsedOptions& options) {
     DOHLE_CO_TRY(co_await start_directories(admin, std::move(back), timeout_ms));
   }
   if (options.has("preserve-throttles")) co_return Checked<>{};
-  co_return co_await clear_throttles_of(admin, file);
+  co_return co_await clear_throttles(admin, file.brokers, file.topics);
 }
 
 Task<Checked<>> list(Admin& admin) {

@@ -12,10 +12,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using protocol::ErrorCode;
-using runtime::Task;
-
 namespace {
 
 using client::kLeaderRate;
@@ -42,11 +38,6 @@ Task<Checked<>> clear_broker_throttles(Admin& admin, std::int32_t broker, bool i
   if (!is_live)
     fmt::print("Warning: broker {} is down and keeps its throttles. Run --verify when it is back.\n", broker);
   co_return direct;
-}
-
-template <typename T>
-std::string_view plural(const T& items) {
-  return items.size() == 1 ? "" : "s";
 }
 
 }  // namespace
@@ -129,13 +120,14 @@ Task<Checked<>> clear_throttles(Admin& admin, std::set<std::int32_t> brokers, st
     brokers.insert(broker.broker_id);
     if (!broker.is_fenced) live.insert(broker.broker_id);
   }
-  fmt::print("Clearing broker-level throttles on broker{} {}\n", plural(brokers), fmt::join(brokers, ","));
+  fmt::print("Clearing broker-level throttles on broker{} {}\n", plural_suffix(brokers.size()),
+             fmt::join(brokers, ","));
   Checked<> outcome;
   for (const std::int32_t broker : brokers) {
     auto cleared = co_await clear_broker_throttles(admin, broker, to_controller || live.contains(broker));
     if (outcome) outcome = std::move(cleared);
   }
-  fmt::print("Clearing topic-level throttles on topic{} {}\n", plural(topics), fmt::join(topics, ","));
+  fmt::print("Clearing topic-level throttles on topic{} {}\n", plural_suffix(topics.size()), fmt::join(topics, ","));
   if (topics.empty()) co_return outcome;
   protocol::IncrementalAlterConfigsRequest replicas;
   for (const std::string& topic : topics) {

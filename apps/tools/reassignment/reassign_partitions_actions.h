@@ -21,6 +21,7 @@ namespace dohle::app {
 [[nodiscard]] std::unexpected<Complaint> failed(const std::string& message);
 // One for each partition that has failed.
 [[nodiscard]] std::vector<std::string> error_lines(const client::PerPartition<void>& results);
+[[nodiscard]] inline std::string_view plural_suffix(std::size_t count) { return count == 1 ? "" : "s"; }
 void print_rollback(const Assignment& current, const Directories& directories);
 
 // The brokers that are up, or those among `only`. With `rack_aware` all or none of them must have a rack.

@@ -11,9 +11,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using runtime::Task;
-
 namespace {
 
 struct DrainRound {
@@ -66,7 +63,7 @@ Task<Checked<>> start_drain(Admin& admin, const ParsedOptions& options, std::int
   print_rollback(assignment_of(round.plan, &placement::Move::from), {});
   DOHLE_CO_TRY(co_await start_moves(admin, round.plan, false));
   fmt::print("Successfully started to move {} partition{} off broker {}\n", round.plan.size(),
-             round.plan.size() == 1 ? "" : "s", broker);
+             plural_suffix(round.plan.size()), broker);
   co_return Checked<>{};
 }
 

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
@@ -13,17 +14,12 @@ namespace {
 
 constexpr std::string_view kAnyDirectory = "any";
 
-Checked<> check_version(const JsonPlace& root) {
-  DOHLE_ASSIGN(const auto found, root.find("version"));
-  if (!found) return {};
-  DOHLE_ASSIGN(const auto version, found->number());
+// Checks the file's version, and returns the members of its list, which may be missing.
+Checked<std::vector<JsonPlace>> list_of(const JsonPlace& root, std::string_view name) {
+  DOHLE_ASSIGN(const auto given, root.find("version"));
+  DOHLE_ASSIGN(const auto version, given ? given->number() : 1);
   if (version != 1) return complain(fmt::format("Not supported version field value {}", version));
-  return {};
-}
-
-// The members of a list, which may be missing.
-Checked<std::vector<JsonPlace>> list_of(const JsonPlace& object, std::string_view name) {
-  DOHLE_ASSIGN(const auto found, object.find(name));
+  DOHLE_ASSIGN(const auto found, root.find(name));
   return found ? found->elements() : std::vector<JsonPlace>{};
 }
 
@@ -43,6 +39,8 @@ Checked<> add_partition(const JsonPlace& object, PlanFile& out) {
       if (directories[i] != kAnyDirectory) out.directories[{replicas[i], key}] = directories[i];
     }
   }
+  out.topics.insert(key.topic);
+  out.brokers.insert(replicas.begin(), replicas.end());
   out.partitions.emplace_back(std::move(key), std::move(replicas));
   return {};
 }
@@ -62,9 +60,7 @@ std::vector<T> duplicates(const std::vector<T>& items) {
 
 Checked<PlanFile> parse_plan(std::string_view text) {
   DOHLE_ASSIGN(const auto json, parse_json_file(text));
-  const JsonPlace root(json);
-  DOHLE_TRY(check_version(root));
-  DOHLE_ASSIGN(const auto partitions, list_of(root, "partitions"));
+  DOHLE_ASSIGN(const auto partitions, list_of(JsonPlace(json), "partitions"));
   PlanFile out;
   for (const JsonPlace& partition : partitions) {
     DOHLE_TRY(add_partition(partition, out));
@@ -96,9 +92,7 @@ Checked<Assignment> carry_out(const PlanFile& plan) {
 
 Checked<std::vector<std::string>> parse_topics(std::string_view text) {
   DOHLE_ASSIGN(const auto json, parse_json_file(text));
-  const JsonPlace root(json);
-  DOHLE_TRY(check_version(root));
-  DOHLE_ASSIGN(const auto topics, list_of(root, "topics"));
+  DOHLE_ASSIGN(const auto topics, list_of(JsonPlace(json), "topics"));
   std::vector<std::string> out;
   for (const JsonPlace& topic : topics) {
     DOHLE_ASSIGN(const auto member, topic.member("topic"));
@@ -114,16 +108,11 @@ Checked<std::vector<std::string>> parse_topics(std::string_view text) {
 std::string plan_json(const Assignment& assignment, const Directories& directories) {
   Json partitions = Json::array();
   for (const auto& [partition, replicas] : assignment) {
-    Json brokers = Json::array();
     Json paths = Json::array();
-    for (const std::int32_t broker : replicas) {
-      brokers.add(broker);
-      const auto found = directories.find({broker, partition});
-      paths.add(found == directories.end() ? kAnyDirectory : std::string_view(found->second));
-    }
+    for (const auto broker : replicas) paths.add(find_or(directories, {broker, partition}, std::string(kAnyDirectory)));
     partitions.add(Json::object({{"topic", partition.topic},
                                  {"partition", partition.partition},
-                                 {"replicas", std::move(brokers)},
+                                 {"replicas", Json::array_of(replicas)},
                                  {"log_dirs", std::move(paths)}}));
   }
   return Json::object({{"version", std::int64_t{1}}, {"partitions", std::move(partitions)}}).dump();

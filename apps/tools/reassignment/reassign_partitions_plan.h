@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -31,6 +32,8 @@ using Directories = std::map<client::Replica, std::string>;
 struct PlanFile {
   std::vector<std::pair<TopicPartition, std::vector<std::int32_t>>> partitions;  // as written, even if written twice
   Directories directories;
+  std::set<std::string> topics;  // of `partitions`
+  std::set<std::int32_t> brokers;
 };
 
 // {"version":1,"partitions":[{"topic":"foo","partition":1,"replicas":[1,2],"log_dirs":["any","/data"]}]}

@@ -1,5 +1,6 @@
 // --set-replication-factor: for a cluster that grew, most of all from a single node, whose topics have one replica
 // each.
+#include <base/collections.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
@@ -9,9 +10,6 @@
 #include "reassignment/reassign_partitions_wait.h"
 
 namespace dohle::app {
-
-using client::Admin;
-using runtime::Task;
 
 namespace {
 
@@ -40,8 +38,7 @@ Checked<std::set<std::string>> chosen_topics(const ParsedOptions& options, const
   }
   if (!options.has("topics")) return out;
   out.clear();
-  for (const std::string& text : split(options.text("topics", ""), ',')) {
-    const std::string topic(trimmed_setting(text));
+  for (const std::string& topic : trimmed_items(options.text("topics", ""))) {
     if (!there.contains(topic)) return failed(fmt::format("Topic {} not found.", topic));
     out.insert(topic);
   }
@@ -55,8 +52,7 @@ Task<Checked<>> set_replication_factor(Admin& admin, const ParsedOptions& option
   DOHLE_CO_ASSIGN(const auto factor, check(options));
   DOHLE_CO_ASSIGN(const auto racks, co_await live_brokers(admin, !options.has("disable-rack-aware")));
   if (racks.size() < factor) {
-    std::vector<std::int32_t> ids;
-    for (const auto& [id, rack] : racks) ids.push_back(id);
+    const auto ids = map_keys(racks);
     co_return failed(fmt::format("{} replicas require as many brokers, and {} {} up: {}", factor, ids.size(),
                                  ids.size() == 1 ? "is" : "are", fmt::join(ids, ",")));
   }
@@ -92,8 +88,8 @@ Task<Checked<>> set_replication_factor(Admin& admin, const ParsedOptions& option
     fmt::print("No partition needs other replicas.\n");
   } else {
     DOHLE_CO_TRY(co_await start_moves(admin, planned, true));
-    fmt::print("Started reassigning {} partition{} to {} replica{} each\n", plan.size(), plan.size() == 1 ? "" : "s",
-               factor, factor == 1 ? "" : "s");
+    fmt::print("Started reassigning {} partition{} to {} replica{} each\n", plan.size(), plural_suffix(plan.size()),
+               factor, plural_suffix(factor));
   }
   if (!options.has("wait")) co_return Checked<>{};
   co_return co_await finish_reassignment(admin, options, topics, partitions);

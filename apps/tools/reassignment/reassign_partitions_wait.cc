@@ -12,9 +12,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using runtime::Task;
-
 namespace {
 
 constexpr std::int64_t kFirstLookMs = 250;

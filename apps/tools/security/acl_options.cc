@@ -1,13 +1,10 @@
 #include "security/acl_options.h"
 
-#include <algorithm>
 #include <initializer_list>
 
 #include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/core.h>
-
-#include "security/principals.h"
 
 namespace dohle::app {
 
@@ -15,8 +12,7 @@ namespace {
 
 using enum AclOperation;
 
-constexpr std::string_view kClusterName = "kafka-cluster";
-constexpr std::string_view kEverywhere = "*";
+const AclTarget kClusterTarget{AclResource::kCluster, std::string(security::kClusterResourceName)};
 
 // "DescribeConfigs", in any case.
 AclOperation operation_named(std::string_view text) {
@@ -50,26 +46,20 @@ std::set<AclOperation> allowed_on(AclResource resource) {
 std::vector<std::string> hosts(const ParsedOptions& options, std::string_view option) {
   std::vector<std::string> out;
   for (const std::string& host : options.all(option)) out.emplace_back(trimmed_setting(host));
-  if (out.empty()) out.emplace_back(kEverywhere);
+  if (out.empty()) out.emplace_back(security::kWildcard);
   return out;
 }
 
-struct Who {
-  std::vector<Principal> allowed;
-  std::vector<Principal> denied;
-};
-
-std::set<AclEntry> entries(const ParsedOptions& options, const Who& who, const std::set<AclOperation>& operations) {
-  std::set<AclEntry> out;
-  const auto add = [&](const std::vector<Principal>& principals, std::string_view host_option, AclPermission kind) {
-    for (const Principal& principal : principals) {
-      for (const std::string& host : hosts(options, host_option)) {
-        for (const AclOperation operation : operations) out.insert({principal.text(), host, operation, kind});
-      }
+// An entry for each principal and host, whose operation is still to be set.
+Checked<std::vector<AclEntry>> grantees_of(const ParsedOptions& options) {
+  std::vector<AclEntry> out;
+  for (const AclPermission permission : {AclPermission::kAllow, AclPermission::kDeny}) {
+    const std::string prefix = ascii_lower(acl_name(permission));
+    for (const std::string& text : options.all(prefix + "-principal")) {
+      DOHLE_ASSIGN(const std::string principal, parse_principal(text));
+      for (const auto& host : hosts(options, prefix + "-host")) out.push_back({principal, host, kUnknown, permission});
     }
-  };
-  add(who.allowed, "allow-host", AclPermission::kAllow);
-  add(who.denied, "deny-host", AclPermission::kDeny);
+  }
   return out;
 }
 
@@ -80,22 +70,19 @@ std::set<AclOperation> operations_of(const ParsedOptions& options) {
   return out;
 }
 
-// What --producer and --consumer stand for.
-Acls by_role(const ParsedOptions& options, const Who& who, const std::set<AclTarget>& targets) {
-  Acls out;
-  const auto add = [&](const AclTarget& target, const std::set<AclOperation>& operations) {
-    out[target].merge(entries(options, who, operations));
-  };
-  for (const AclTarget& target : targets) {
-    const bool is_topic = target.type == AclResource::kTopic;
-    if (options.has("producer") && is_topic) add(target, {kWrite, kDescribe, kCreate});
-    if (options.has("producer") && target.type == AclResource::kTransactionalId) add(target, {kWrite, kDescribe});
-    if (options.has("consumer") && is_topic) add(target, {kRead, kDescribe});
-    if (options.has("consumer") && target.type == AclResource::kGroup) add(target, {kRead});
+// Those of --operation, or those that --producer and --consumer stand for.
+std::map<AclTarget, std::set<AclOperation>> operations_by_target(const ParsedOptions& options, AclPattern pattern) {
+  std::map<AclTarget, std::set<AclOperation>> out;
+  const bool produces = options.has("producer");
+  const bool consumes = options.has("consumer");
+  for (const AclTarget& target : acl_targets(options, pattern)) {
+    if (!produces && !consumes) out[target] = operations_of(options);
+    if (produces && target.type == AclResource::kTopic) out[target].insert({kWrite, kDescribe, kCreate});
+    if (produces && target.type == AclResource::kTransactionalId) out[target].insert({kWrite, kDescribe});
+    if (consumes && target.type == AclResource::kTopic) out[target].insert({kRead, kDescribe});
+    if (consumes && target.type == AclResource::kGroup) out[target].insert(kRead);
   }
-  if (options.has("idempotent")) {
-    add({AclResource::kCluster, std::string(kClusterName), AclPattern::kLiteral}, {kIdempotentWrite});
-  }
+  if (options.has("idempotent")) out[kClusterTarget].insert(kIdempotentWrite);
   return out;
 }
 
@@ -109,6 +96,12 @@ std::string AclTarget::text() const {
 std::string AclEntry::text() const {
   return fmt::format("(principal={}, host={}, operation={}, permissionType={})", principal, host, acl_name(operation),
                      acl_name(permission));
+}
+
+Checked<std::string> parse_principal(std::string_view text) {
+  const std::string principal(trimmed_setting(text));
+  if (principal.contains(':')) return principal;
+  return complain("expected a string in format principalType:principalName but got " + principal);
 }
 
 Checked<AclPattern> acl_pattern(const ParsedOptions& options) {
@@ -131,39 +124,31 @@ std::set<AclTarget> acl_targets(const ParsedOptions& options, AclPattern pattern
     for (const std::string& name : options.all(option)) out.insert({type, std::string(trimmed_setting(name)), pattern});
   }
   if (pattern == AclPattern::kLiteral && options.count({"cluster", "idempotent"}) > 0) {
-    out.insert({AclResource::kCluster, std::string(kClusterName), AclPattern::kLiteral});
+    out.insert(kClusterTarget);
   }
   return out;
 }
 
 Checked<Acls> acls_of(const ParsedOptions& options, AclPattern pattern) {
-  DOHLE_ASSIGN(const auto allowed, parse_principals(options.all("allow-principal")));
-  DOHLE_ASSIGN(const auto denied, parse_principals(options.all("deny-principal")));
-  const Who who{allowed, denied};
-  const auto targets = acl_targets(options, pattern);
+  DOHLE_ASSIGN(const auto grantees, grantees_of(options));
+  const auto targets = operations_by_target(options, pattern);
   if (targets.empty()) {
     return complain_with_usage(
         "You must provide at least one resource: --topic <topic> or --cluster or --group <group> or "
         "--delegation-token <Delegation Token ID>");
   }
   Acls out;
-  if (options.count({"producer", "consumer"}) > 0) {
-    out = by_role(options, who, targets);
-  } else {
-    for (const AclTarget& target : targets) out[target] = entries(options, who, operations_of(options));
-  }
-  for (const auto& [target, acls] : out) {
+  for (const auto& [target, operations] : targets) {
+    std::set<AclEntry>& entries = out[target];
     const auto valid = allowed_on(target.type);
-    const auto is_valid = [&, type = target.type](const AclEntry& entry) {
+    for (const AclOperation operation : operations) {
+      for (const AclEntry& each : grantees) entries.insert({each.principal, each.host, operation, each.permission});
       // On a topic, CLUSTER_ACTION lets a mirror append at given offsets.
-      return valid.contains(entry.operation) ||
-             (type == decltype(type)::kTopic && entry.operation == AclOperation::kClusterAction);
-    };
-    if (std::ranges::all_of(acls, is_valid)) continue;
-    std::vector<std::string> names;
-    for (const AclOperation operation : valid) names.emplace_back(acl_name(operation));
-    return complain_with_usage(
-        fmt::format("ResourceType {} only supports operations [{}]", acl_name(target.type), join(names, ", ")));
+      const bool is_for_mirror = target.type == AclResource::kTopic && operation == kClusterAction;
+      if (grantees.empty() || valid.contains(operation) || is_for_mirror) continue;
+      return complain_with_usage(fmt::format("ResourceType {} only supports operations [{}]", acl_name(target.type),
+                                             join(valid, ", ", [](AclOperation one) { return acl_name(one); })));
+    }
   }
   return out;
 }

@@ -41,6 +41,8 @@ struct AclEntry {
 
 using Acls = std::map<AclTarget, std::set<AclEntry>>;
 
+// Trims a principal such as "User:alice", and checks its form.
+[[nodiscard]] Checked<std::string> parse_principal(std::string_view text);
 [[nodiscard]] Checked<AclPattern> acl_pattern(const ParsedOptions& options);
 // What the options name; it may be nothing.
 [[nodiscard]] std::set<AclTarget> acl_targets(const ParsedOptions& options, AclPattern pattern);

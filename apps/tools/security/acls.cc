@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <iostream>
-#include <iterator>
 
 #include <fmt/core.h>
 #include <protocol/messages/create_acls_request.h>
@@ -14,18 +13,13 @@
 
 #include "cli/admin_calls.h"
 #include "security/acl_options.h"
-#include "security/principals.h"
 #include "tools.h"
 
 namespace dohle::app {
 
-using client::Admin;
-using client::Answer;
-using runtime::Task;
-
 namespace {
 
-constexpr std::int8_t kMatchAny = 1;  // of every kind of filter
+const AclTarget kAnyTarget{AclResource::kAny, "", AclPattern::kAny};
 
 OptionParser parser() {
   return {"This tool helps to manage acls on kafka.",
@@ -58,18 +52,21 @@ OptionParser parser() {
            {"force", Takes::kNothing, "", "Do not ask for confirmation."}}};
 }
 
-Task<Answer<Acls>> describe(Admin& admin, const AclTarget* target) {
-  protocol::DescribeAclsRequest request;
-  request.resource_type_filter = target == nullptr ? kMatchAny : static_cast<std::int8_t>(target->type);
-  request.pattern_type_filter = target == nullptr ? kMatchAny : static_cast<std::int8_t>(target->pattern);
-  request.resource_name_filter.reset();
-  if (target != nullptr) request.resource_name_filter = target->name;
-  request.principal_filter.reset();
-  request.host_filter.reset();
-  request.operation = kMatchAny;
-  request.permission_type = kMatchAny;
-  DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
-  DOHLE_CO_TRY(check_item(answer.body));
+// DescribeAcls and DeleteAcls have the same filter. Without `entry` it matches all entries of the target.
+template <typename Filter>
+Filter filter_of(const AclTarget& target, const AclEntry* entry = nullptr) {
+  return {.resource_type_filter = std::to_underlying(target.type),
+          .resource_name_filter = target == kAnyTarget ? std::nullopt : std::optional(target.name),
+          .pattern_type_filter = std::to_underlying(target.pattern),
+          .principal_filter = entry == nullptr ? std::nullopt : std::optional(entry->principal),
+          .host_filter = entry == nullptr ? std::nullopt : std::optional(entry->host),
+          .operation = std::to_underlying(entry == nullptr ? AclOperation::kAny : entry->operation),
+          .permission_type = std::to_underlying(entry == nullptr ? AclPermission::kAny : entry->permission)};
+}
+
+Task<Answer<Acls>> describe(Admin& admin, const AclTarget& target) {
+  auto request = filter_of<protocol::DescribeAclsRequest>(target);
+  DOHLE_CO_ASSIGN(const auto answer, check_reply(co_await admin.call(std::move(request))));
   Acls out;
   for (const auto& resource : answer.body.resources) {
     auto& entries = out[{static_cast<AclResource>(resource.resource_type), resource.resource_name.str(),
@@ -82,20 +79,15 @@ Task<Answer<Acls>> describe(Admin& admin, const AclTarget* target) {
   co_return out;
 }
 
-std::string lines(const std::set<AclEntry>& entries) {
-  std::vector<std::string> out;
-  for (const AclEntry& entry : entries) out.push_back("\t" + entry.text());
-  return join(out, "\n");
-}
+std::string lines(const std::set<AclEntry>& entries) { return "\t" + join(entries, "\n\t", &AclEntry::text); }
 
 Task<Checked<>> add(Admin& admin, const Acls& acls) {
   for (const auto& [target, entries] : acls) {
-    DOHLE_CO_ASSIGN(const auto existing, co_await describe(admin, &target));
-    const auto known = existing.find(target);
+    DOHLE_CO_ASSIGN(auto existing, co_await describe(admin, target));
     protocol::CreateAclsRequest request;
     std::set<AclEntry> fresh;
     for (const AclEntry& entry : entries) {
-      if (known != existing.end() && known->second.contains(entry)) {
+      if (existing[target].contains(entry)) {
         fmt::print("Acl (pattern={}, entry={}) already exists.\n", target.text(), entry.text());
         continue;
       }
@@ -125,23 +117,6 @@ bool confirmed(const ParsedOptions& options, const std::string& question) {
   return std::getline(std::cin, line) && (line == "y" || line == "Y");
 }
 
-protocol::DeleteAclsRequest::DeleteAclsFilter filter_of(const AclTarget& target, const AclEntry* entry) {
-  protocol::DeleteAclsRequest::DeleteAclsFilter out;
-  out.resource_type_filter = static_cast<std::int8_t>(target.type);
-  out.resource_name_filter = target.name;
-  out.pattern_type_filter = static_cast<std::int8_t>(target.pattern);
-  out.principal_filter.reset();
-  out.host_filter.reset();
-  out.operation = kMatchAny;
-  out.permission_type = kMatchAny;
-  if (entry == nullptr) return out;
-  out.principal_filter = entry->principal;
-  out.host_filter = entry->host;
-  out.operation = static_cast<std::int8_t>(entry->operation);
-  out.permission_type = static_cast<std::int8_t>(entry->permission);
-  return out;
-}
-
 Task<Checked<>> remove(Admin& admin, const ParsedOptions& options, const Acls& acls) {
   for (const auto& [target, entries] : acls) {
     const std::string question =
@@ -151,36 +126,33 @@ Task<Checked<>> remove(Admin& admin, const ParsedOptions& options, const Acls& a
                           lines(entries), target.text());
     if (!confirmed(options, question)) continue;
     protocol::DeleteAclsRequest request;
-    for (const AclEntry& entry : entries) request.filters.push_back(filter_of(target, &entry));
-    if (entries.empty()) request.filters.push_back(filter_of(target, nullptr));
+    using Filter = protocol::DeleteAclsRequest::DeleteAclsFilter;
+    for (const AclEntry& entry : entries) request.filters.push_back(filter_of<Filter>(target, &entry));
+    if (entries.empty()) request.filters.push_back(filter_of<Filter>(target));
     DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
     DOHLE_CO_TRY(check_items(answer.body.filter_results));
   }
   co_return Checked<>();
 }
 
-void print(const Acls& acls, const Principal* only) {
-  for (const auto& [target, entries] : acls) {
-    std::set<AclEntry> shown;
-    std::ranges::copy_if(entries, std::inserter(shown, shown.end()),
-                         [&](const AclEntry& entry) { return only == nullptr || entry.principal == only->text(); });
+void print(const Acls& acls, const std::string* only) {
+  for (auto [target, shown] : acls) {
+    std::erase_if(shown, [&](const AclEntry& entry) { return only != nullptr && entry.principal != *only; });
     if (shown.empty()) continue;
     fmt::print("Current ACLs for resource `{}`:\n{}\n\n", target.text(), lines(shown));
   }
 }
 
-Task<Checked<>> list(Admin& admin, const std::set<AclTarget>& targets, const std::vector<Principal>& principals) {
+Task<Checked<>> list(Admin& admin, std::set<AclTarget> targets, const Names& principals) {
   Acls all;
-  std::vector<const AclTarget*> asked;
-  for (const AclTarget& target : targets) asked.push_back(&target);
-  if (asked.empty()) asked.push_back(nullptr);
-  for (const AclTarget* target : asked) {
+  if (targets.empty()) targets.insert(kAnyTarget);
+  for (const AclTarget& target : targets) {
     DOHLE_CO_ASSIGN(auto found, co_await describe(admin, target));
     for (auto& [resource, entries] : found) all[resource].merge(entries);
   }
   if (principals.empty()) print(all, nullptr);
-  for (const Principal& principal : principals) {
-    fmt::print("ACLs for principal `{}`\n", principal.text());
+  for (const std::string& principal : principals) {
+    fmt::print("ACLs for principal `{}`\n", principal);
     print(all, &principal);
   }
   co_return Checked<>();
@@ -215,13 +187,9 @@ Checked<> check(const ParsedOptions& options) {
   return {};
 }
 
-int fail_with(std::string_view why) {
-  fmt::print("Error while executing ACL command: {}\n", why);
+int fail_with(const Complaint& failure) {
+  fmt::print("Error while executing ACL command: {}\n", failure.message);
   return 1;
-}
-Checked<int> fail_with(const Complaint& why) {
-  if (why.with_usage) return std::unexpected(why);
-  return fail_with(why.message);
 }
 
 Checked<int> run(const ParsedOptions& options) {
@@ -231,25 +199,21 @@ Checked<int> run(const ParsedOptions& options) {
     return complain_with_usage(fmt::format("A '--resource-pattern-type' value of '{}' is not valid when adding acls.",
                                            pattern == AclPattern::kAny ? "ANY" : "MATCH"));
   }
-  Acls acls;
-  if (!options.has("list")) {
-    auto asked = acls_of(options, pattern);
-    if (!asked) return fail_with(asked.error());
-    acls = std::move(*asked);
-    if (options.has("add") && std::ranges::any_of(acls, [](const auto& row) { return row.second.empty(); })) {
-      return complain_with_usage(
-          "You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
-    }
+  const auto acls = options.has("list") ? Acls() : acls_of(options, pattern);
+  if (!acls && acls.error().with_usage) return std::unexpected(acls.error());
+  if (!acls) return fail_with(acls.error());
+  if (options.has("add") && std::ranges::any_of(*acls, [](const auto& row) { return row.second.empty(); })) {
+    return complain_with_usage("You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.");
   }
-  const auto principals = parse_principals(options.all("principal"));
+  const auto principals = parse_each(options.all("principal"), parse_principal);
   if (!principals) return fail_with(principals.error());
   DOHLE_ASSIGN(const auto properties, admin_properties(options));
   const auto targets = acl_targets(options, pattern);
   const auto act = [&](Admin& admin) {
-    if (options.has("add")) return add(admin, acls);
-    return options.has("remove") ? remove(admin, options, acls) : list(admin, targets, *principals);
+    if (options.has("add")) return add(admin, *acls);
+    return options.has("remove") ? remove(admin, options, *acls) : list(admin, targets, *principals);
   };
-  return run_admin(properties, act, [](const Complaint& failure) { return fail_with(failure.message); });
+  return run_admin(properties, act, fail_with);
 }
 
 }  // namespace

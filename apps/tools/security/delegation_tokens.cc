@@ -1,7 +1,6 @@
 // kafka-delegation-tokens: makes, renews, ends and shows delegation tokens.
-#include <array>
-
 #include <base/base64.h>
+#include <base/collections.h>
 #include <fmt/chrono.h>
 #include <fmt/core.h>
 #include <protocol/messages/create_delegation_token_request.h>
@@ -14,13 +13,10 @@
 #include <protocol/messages/renew_delegation_token_response.h>
 
 #include "cli/admin_calls.h"
-#include "security/principals.h"
+#include "security/acl_options.h"
 #include "tools.h"
 
 namespace dohle::app {
-
-using client::Admin;
-using runtime::Task;
 
 namespace {
 
@@ -45,19 +41,29 @@ std::string date(std::int64_t ms) {
   return fmt::format("{:%Y-%m-%dT%H:%M}", fmt::localtime(static_cast<std::time_t>(ms / 1000)));
 }
 
-void print_row(const std::array<std::string, 8>& row) {
-  constexpr std::array<int, 8> kWidths = {15, 30, 15, 15, 25, 15, 15, 15};
-  fmt::print("\n");
-  for (std::size_t i = 0; i < row.size(); ++i) fmt::print("{}{:<{}}", i == 0 ? "" : " ", row.at(i), kWidths.at(i));
-  fmt::print("\n");
+std::string shown(const Names& principals) { return "[" + join(principals, ", ") + "]"; }
+
+constexpr auto kPrincipalText = [](const auto& of) { return of.principal_type.str() + ":" + of.principal_name.str(); };
+
+void add_principals(auto& rows, const Names& principals) {
+  for (const auto& [type, name] : to_vector(principals, security::split_principal)) rows.push_back({type, name});
+}
+
+void print_row(const auto&... cells) {
+  fmt::print("\n{:<15} {:<30} {:<15} {:<15} {:<25} {:<15} {:<15} {:<15}\n", cells...);
 }
 
 void print_header() {
-  print_row({"TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE"});
+  print_row("TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE");
 }
 
-Task<Checked<>> create(Admin& admin, const ParsedOptions& options, const std::vector<Principal>& owners,
-                       const std::vector<Principal>& renewers) {
+void print_token(const auto& token, const Names& renewers, auto... timestamps_ms) {
+  print_row(token.token_id.get(), base64_encode(token.hmac.get()), kPrincipalText(token),
+            token.token_requester_principal_type.str() + ":" + token.token_requester_principal_name.str(),
+            shown(renewers), date(timestamps_ms)...);
+}
+
+Task<Checked<>> create(Admin& admin, const ParsedOptions& options, const Names& owners, const Names& renewers) {
   const std::int64_t lifetime_ms = options.number("max-life-time-period", -1);
   fmt::print("Calling create token operation with renewers :{} , max-life-time-period :{}\n", shown(renewers),
              lifetime_ms);
@@ -66,19 +72,15 @@ Task<Checked<>> create(Admin& admin, const ParsedOptions& options, const std::ve
   request.owner_principal_type.reset();
   request.owner_principal_name.reset();
   if (!owners.empty()) {
-    request.owner_principal_type = owners.front().type;
-    request.owner_principal_name = owners.front().name;
+    request.owner_principal_type = security::split_principal(owners.front()).type;
+    request.owner_principal_name = security::split_principal(owners.front()).name;
   }
-  for (const Principal& renewer : renewers) request.renewers.push_back({Text(renewer.type), Text(renewer.name), {}});
+  add_principals(request.renewers, renewers);
   DOHLE_CO_ASSIGN(const auto answer, check_reply(co_await admin.call(std::move(request))));
   const auto& token = answer.body;
-  const std::string owner = fmt::format("{}:{}", token.principal_type.get(), token.principal_name.get());
-  const std::string requester =
-      fmt::format("{}:{}", token.token_requester_principal_type.get(), token.token_requester_principal_name.get());
   fmt::print("Created delegation token with tokenId : {}\n", token.token_id.get());
   print_header();
-  print_row({token.token_id.str(), base64_encode(token.hmac.get()), owner, requester, shown(renewers),
-             date(token.issue_timestamp_ms), date(token.expiry_timestamp_ms), date(token.max_timestamp_ms)});
+  print_token(token, renewers, token.issue_timestamp_ms, token.expiry_timestamp_ms, token.max_timestamp_ms);
   co_return Checked<>{};
 }
 
@@ -89,26 +91,21 @@ Task<Checked<>> change_expiry(Admin& admin, std::string_view verb, Request reque
   co_return Checked<>{};
 }
 
-Task<Checked<>> describe(Admin& admin, const std::vector<Principal>& owners) {
+Task<Checked<>> describe(Admin& admin, const Names& owners) {
   if (owners.empty()) {
     fmt::print("Calling describe token operation for current user.\n");
   } else {
     fmt::print("Calling describe token operation for owners: {}\n", shown(owners));
   }
   protocol::DescribeDelegationTokenRequest request;
+  add_principals(*request.owners, owners);
   if (owners.empty()) request.owners.reset();
-  for (const Principal& owner : owners) request.owners->push_back({Text(owner.type), Text(owner.name), {}});
   DOHLE_CO_ASSIGN(const auto answer, check_reply(co_await admin.call(std::move(request))));
   fmt::print("Total number of tokens : {}", answer->tokens.size());
   print_header();
   for (const auto& token : answer->tokens) {
-    std::vector<Principal> renewers;
-    for (const auto& one : token.renewers) renewers.push_back({one.principal_type.str(), one.principal_name.str()});
-    print_row(
-        {token.token_id.str(), base64_encode(token.hmac.get()),
-         fmt::format("{}:{}", token.principal_type.get(), token.principal_name.get()),
-         fmt::format("{}:{}", token.token_requester_principal_type.get(), token.token_requester_principal_name.get()),
-         shown(renewers), date(token.issue_timestamp), date(token.expiry_timestamp), date(token.max_timestamp)});
+    const Names renewers = to_vector(token.renewers, kPrincipalText);
+    print_token(token, renewers, token.issue_timestamp, token.expiry_timestamp, token.max_timestamp);
   }
   co_return Checked<>{};
 }
@@ -117,30 +114,21 @@ Checked<> check(const ParsedOptions& options) {
   if (options.count({"create", "renew", "expire", "describe"}) != 1) {
     return complain_with_usage("Command must include exactly one action: --create, --renew, --expire or --describe");
   }
-  using Names = std::vector<std::string_view>;
-  const std::array<std::pair<std::string_view, Names>, 3> needed = {{{"create", {"max-life-time-period"}},
-                                                                     {"renew", {"hmac", "renew-time-period"}},
-                                                                     {"expire", {"hmac", "expiry-time-period"}}}};
-  const std::array<std::pair<std::string_view, Names>, 4> forbidden = {
-      {{"create", {"hmac", "renew-time-period", "expiry-time-period"}},
-       {"renew", {"renewer-principal", "max-life-time-period", "expiry-time-period", "owner-principal"}},
-       {"expire", {"renew", "max-life-time-period", "renew-time-period", "owner-principal"}},
-       {"describe", {"renew-time-period", "max-life-time-period", "hmac", "expiry-time-period"}}}};
-  if (auto there = require(options, {"bootstrap-server", "command-config"}); !there) return there;
-  for (const auto& [action, names] : needed) {
-    if (!options.has(action)) continue;
-    if (auto there = require(options, names); !there) return there;
-  }
-  for (const auto& [action, names] : forbidden) {
-    if (auto alone = forbid(options, action, names); !alone) return alone;
-  }
-  return {};
+  DOHLE_TRY(require(options, {"bootstrap-server", "command-config"}));
+  if (options.has("create")) DOHLE_TRY(require(options, {"max-life-time-period"}));
+  if (options.has("renew")) DOHLE_TRY(require(options, {"hmac", "renew-time-period"}));
+  if (options.has("expire")) DOHLE_TRY(require(options, {"hmac", "expiry-time-period"}));
+  DOHLE_TRY(forbid(options, "create", {"hmac", "renew-time-period", "expiry-time-period"}));
+  DOHLE_TRY(
+      forbid(options, "renew", {"renewer-principal", "max-life-time-period", "expiry-time-period", "owner-principal"}));
+  DOHLE_TRY(forbid(options, "expire", {"max-life-time-period", "renew-time-period", "owner-principal"}));
+  return forbid(options, "describe", {"renew-time-period", "max-life-time-period", "hmac", "expiry-time-period"});
 }
 
 Checked<int> run(const ParsedOptions& options) {
   DOHLE_TRY(check(options));
-  DOHLE_ASSIGN(const auto owners, parse_principals(options.all("owner-principal")));
-  DOHLE_ASSIGN(const auto renewers, parse_principals(options.all("renewer-principal")));
+  DOHLE_ASSIGN(const auto owners, parse_each(options.all("owner-principal"), parse_principal));
+  DOHLE_ASSIGN(const auto renewers, parse_each(options.all("renewer-principal"), parse_principal));
   DOHLE_ASSIGN(const auto properties, admin_properties(options));
   const std::string hmac_text = options.text("hmac", "");
   const auto hmac = base64_decode(hmac_text);
@@ -148,20 +136,12 @@ Checked<int> run(const ParsedOptions& options) {
   return run_admin(properties, [&](Admin& admin) {
     if (options.has("create")) return create(admin, options, owners, renewers);
     if (options.has("describe")) return describe(admin, owners);
-    if (options.has("renew")) {
-      const std::int64_t period_ms = options.number("renew-time-period", -1);
-      fmt::print("Calling renew token operation with hmac :{} , renew-time-period :{}\n", hmac_text, period_ms);
-      protocol::RenewDelegationTokenRequest request;
-      request.hmac = *hmac;
-      request.renew_period_ms = period_ms;
-      return change_expiry(admin, "renew", std::move(request));
-    }
-    const std::int64_t period_ms = options.number("expiry-time-period", -1);
-    fmt::print("Calling expire token operation with hmac :{} , expire-time-period :{}\n", hmac_text, period_ms);
-    protocol::ExpireDelegationTokenRequest request;
-    request.hmac = *hmac;
-    request.expiry_time_period_ms = period_ms;
-    return change_expiry(admin, "expire", std::move(request));
+    const bool renews = options.has("renew");
+    const std::string_view verb = renews ? "renew" : "expire";
+    const std::int64_t period_ms = options.number(renews ? "renew-time-period" : "expiry-time-period", -1);
+    fmt::print("Calling {0} token operation with hmac :{1} , {0}-time-period :{2}\n", verb, hmac_text, period_ms);
+    if (renews) return change_expiry(admin, verb, protocol::RenewDelegationTokenRequest{*hmac, period_ms});
+    return change_expiry(admin, verb, protocol::ExpireDelegationTokenRequest{*hmac, period_ms});
   });
 }
 

@@ -45,11 +45,11 @@ OptionParser parser() {
 }
 
 Checked<RecordDecoder> decoder_of(const ParsedOptions& options) {
-  if (options.has("offsets-decoder")) return offsets_decoder();
-  if (options.has("transaction-log-decoder")) return transaction_log_decoder();
-  if (options.has("cluster-metadata-decoder")) return cluster_metadata_decoder();
-  if (options.has("remote-log-metadata-decoder")) return remote_log_metadata_decoder();
-  if (options.has("share-group-state-decoder")) return share_group_state_decoder();
+  if (options.has("offsets-decoder")) return offsets_decoder;
+  if (options.has("transaction-log-decoder")) return transaction_log_decoder;
+  if (options.has("cluster-metadata-decoder")) return cluster_metadata_decoder;
+  if (options.has("remote-log-metadata-decoder")) return remote_log_metadata_decoder;
+  if (options.has("share-group-state-decoder")) return share_group_state_decoder;
   return decoder_of_classes(options.text("key-decoder-class", kStringDecoder),
                             options.text("value-decoder-class", kStringDecoder));
 }

@@ -59,7 +59,7 @@ Checked<> LogDumper::dump_offset_index(const std::string& path) {
                       "which is less than the base offset {}",
                       absolute_path(path), entries.back().offset.value(), base));
     }
-    if (auto whole = whole_entries(path, content.size(), storage::kOffsetIndexEntryBytes); !whole) return whole;
+    DOHLE_TRY(whole_entries(path, content.size(), storage::kOffsetIndexEntryBytes));
     fmt::print("{} passed sanity check.\n", path);
     return {};
   }
@@ -125,7 +125,7 @@ Checked<> LogDumper::dump_time_index(const std::string& path) {
   const auto index = storage::decode_offset_index(as_bytes(index_content), Offset(base));
   const auto entries = storage::decode_time_index(as_bytes(content), Offset(base));
   if (options_.sanity_only) {
-    if (auto sane = check_time_index(path, content.size(), Offset(base), entries); !sane) return sane;
+    DOHLE_TRY(check_time_index(path, content.size(), Offset(base), entries));
     fmt::print("{} passed sanity check.\n", path);
     return {};
   }
@@ -161,9 +161,8 @@ Checked<> LogDumper::dump_time_index(const std::string& path) {
 
 Checked<> LogDumper::dump_transaction_index(const std::string& path) {
   DOHLE_ASSIGN(const auto content, load_text(path));
-  const auto entries = storage::decode_transaction_index(as_bytes(content));
-  if (!entries) return complain(fmt::format("{}: {}", path, entries.error().message));
-  for (const auto& entry : *entries) {
+  DOHLE_ASSIGN(const auto entries, with_context(storage::decode_transaction_index(as_bytes(content)), path));
+  for (const auto& entry : entries) {
     fmt::print("version: 0 producerId: {} firstOffset: {} lastOffset: {} lastStableOffset: {}\n",
                entry.producer_id.value(), entry.first_offset.value(), entry.last_offset.value(),
                entry.last_stable_offset.value());

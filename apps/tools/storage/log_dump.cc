@@ -18,18 +18,6 @@ namespace {
 constexpr std::string_view kSnapshotSuffix = ".checkpoint";
 constexpr std::string_view kBootstrapName = "bootstrap.checkpoint";
 
-std::string_view timestamp_name(records::TimestampType type) {
-  switch (type) {
-    case records::TimestampType::kNone:
-      return "NoTimestampType";
-    case records::TimestampType::kCreateTime:
-      return "CreateTime";
-    case records::TimestampType::kLogAppendTime:
-      return "LogAppendTime";
-  }
-  return "";
-}
-
 std::string codec_name(const BatchView& batch) {
   static constexpr std::array<std::string_view, 5> kNames = {"none", "gzip", "snappy", "lz4", "zstd"};
   const auto id = batch.compression_id();
@@ -49,7 +37,7 @@ std::string batch_text(const BatchView& batch, std::uint64_t position) {
         horizon ? fmt::format("OptionalLong[{}]", *horizon) : "OptionalLong.empty");
   }
   return fmt::format("{} position: {} {}: {} size: {} magic: {} compresscodec: {} crc: {} isvalid: {}", out, position,
-                     timestamp_name(batch.timestamp_type()), batch.max_timestamp(), batch.size_bytes(),
+                     timestamp_type_name(batch.timestamp_type()), batch.max_timestamp(), batch.size_bytes(),
                      static_cast<int>(batch.magic()), codec_name(batch), batch.stored_crc(), batch.crc_ok());
 }
 
@@ -67,7 +55,7 @@ std::string header_keys(const RecordView& record) {
 std::string record_text(const BatchView& batch, const RecordView& record,
                         const std::vector<records::MessageChecksum>& checksums, std::size_t index) {
   std::string out = fmt::format("| offset: {} {}: {} keySize: {} valueSize: {}", record.offset.value(),
-                                timestamp_name(batch.timestamp_type()), record.timestamp_ms, size_of(record.key),
+                                timestamp_type_name(batch.timestamp_type()), record.timestamp_ms, size_of(record.key),
                                 size_of(record.value));
   if (batch.is_v2()) {
     out += fmt::format(" sequence: {} headerKeys: {}", record.sequence, header_keys(record));
@@ -139,7 +127,7 @@ Checked<LogDumper::Segment> LogDumper::open(const std::string& path) {
 }
 
 Checked<> LogDumper::dump_log(const std::string& path, const RecordDecoder& decoder) {
-  if (auto title = print_title(path); !title) return title;
+  DOHLE_TRY(print_title(path));
   DOHLE_ASSIGN(const auto log, open(path));
   if (options_.max_bytes < 0) return complain(fmt::format("Invalid size: {}", options_.max_bytes));
   const auto end = std::min<std::uint64_t>(log.size, static_cast<std::uint64_t>(options_.max_bytes));
@@ -152,7 +140,7 @@ Checked<> LogDumper::dump_log(const std::string& path, const RecordDecoder& deco
     if (!*batch) break;
     fmt::print("{}\n", batch_text(**batch, position));
     if (!options_.deep) continue;
-    if (auto dumped = dump_records(path, **batch, decoder, last_offset); !dumped) return dumped;
+    DOHLE_TRY(dump_records(path, **batch, decoder, last_offset));
   }
   if (reader.position() < end && options_.max_bytes == INT32_MAX) {
     fmt::print("Found {} invalid bytes at the end of {}\n", end - reader.position(), name_of_file(path));

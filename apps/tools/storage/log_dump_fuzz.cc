@@ -22,15 +22,15 @@ namespace {
 RecordDecoder decoder(unsigned which) {
   switch (which % 6) {
     case 0:
-      return offsets_decoder();
+      return offsets_decoder;
     case 1:
-      return transaction_log_decoder();
+      return transaction_log_decoder;
     case 2:
-      return share_group_state_decoder();
+      return share_group_state_decoder;
     case 3:
-      return cluster_metadata_decoder();
+      return cluster_metadata_decoder;
     case 4:
-      return remote_log_metadata_decoder();
+      return remote_log_metadata_decoder;
     default:
       return *decoder_of_classes("org.apache.kafka.tools.api.IntegerDecoder",
                                  "org.apache.kafka.tools.api.StringDecoder");

@@ -4,9 +4,9 @@
 #include <fmt/core.h>
 #include <runtime/live/system.h>
 
-#include "storage/directory_lock.h"
 #include "storage/metadata_reading.h"
 #include "storage/metadata_shell_commands.h"
+#include "storage/storage.h"
 #include "tools.h"
 
 namespace dohle::app {
@@ -88,17 +88,11 @@ int run_metadata_shell(const Arguments& arguments) {
   const std::string directory = log_directory_of(*line.snapshot);
   const auto held = hold_directory(*files, directory);
   if (!held) {
-    fmt::print(stderr,
-               "Unexpected error: Unable to lock {}. Please ensure that no broker or controller process is using this "
-               "directory before proceeding.\n",
-               directory);
-    return 1;
+    return exit_with("Unexpected error: Unable to lock " + directory +
+                     ". Please ensure that no broker or controller process is using this directory before proceeding.");
   }
   const auto image = read_metadata_file(*files, *line.snapshot);
-  if (!image) {
-    fmt::print(stderr, "Unexpected error: {}\n", image.error().message);
-    return 1;
-  }
+  if (!image) return exit_with("Unexpected error: " + image.error().message);
   MetadataShell shell(metadata_tree(**image), line.command.empty());
   if (line.command.empty()) {
     run_interactively(shell);

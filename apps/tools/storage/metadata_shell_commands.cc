@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 
 #include "cli/options.h"
@@ -31,11 +32,6 @@ constexpr std::array<ShellCommand, 10> kCommands{{
     {"tree", "targets [targets ...]", "Show the contents of metadata nodes in a tree structure.", false, 1},
 }};
 
-const ShellCommand* command_of(std::string_view name) {
-  const auto* const at = std::ranges::find(kCommands, name, &ShellCommand::name);
-  return at == kCommands.end() ? nullptr : at;
-}
-
 std::string help() {
   std::string out = "Welcome to the Apache Kafka metadata shell.\n\n";
   for (const ShellCommand& each : kCommands) out += fmt::format("    {:<19}{}\n", each.name, each.description);
@@ -43,15 +39,9 @@ std::string help() {
 }
 
 std::string manual_of(const std::string& name) {
-  const ShellCommand* const command = command_of(name);
+  const ShellCommand* const command = find_by(kCommands, &ShellCommand::name, name);
   if (command == nullptr) return fmt::format("man: unknown command {}. Type help to get a list of commands.\n", name);
   return fmt::format("{0}: {1}\n\nusage: {0} {2}\n", command->name, command->description, command->arguments);
-}
-
-std::vector<std::string> names_in(const MetadataNode& directory) {
-  std::vector<std::string> out;
-  for (const auto& [name, child] : directory.children) out.push_back(name);
-  return out;
 }
 
 void list_below(const std::string& path, const MetadataNode& node, std::string& out) {
@@ -74,7 +64,7 @@ std::string MetadataShell::run(const Words& words, std::optional<std::size_t> sc
   if (rest.empty()) return "";
   const std::string name = rest.front();
   rest.erase(rest.begin());
-  const ShellCommand* const command = command_of(name);
+  const ShellCommand* const command = find_by(kCommands, &ShellCommand::name, name);
   if (command == nullptr || (command->is_interactive && !is_interactive_)) {
     std::vector<std::string> known;
     for (const ShellCommand& each : kCommands) {
@@ -83,7 +73,7 @@ std::string MetadataShell::run(const Words& words, std::optional<std::size_t> sc
     return fmt::format("invalid choice: '{}' (choose from {})\n", name, join(known, ", "));
   }
   if (rest.size() < command->least) return "too few arguments\n";
-  if (name == "cat") return cat(rest);
+  if (name == "cat" || name == "tree") return print_nodes(name, rest);
   if (name == "cd") return cd(rest);
   if (name == "find") return find(rest);
   if (name == "help") return help();
@@ -91,18 +81,18 @@ std::string MetadataShell::run(const Words& words, std::optional<std::size_t> sc
   if (name == "ls") return ls(rest, screen_width);
   if (name == "man") return manual_of(rest.front());
   if (name == "pwd") return directory_ + "\n";
-  if (name == "tree") return tree(rest);
   has_ended_ = true;
   return "";
 }
 
-std::string MetadataShell::cat(const Words& targets) {
+std::string MetadataShell::print_nodes(std::string_view command, const Words& targets) {
   std::string out;
   for (const std::string& target : targets) {
     const auto found = find_nodes(root_, directory_, target);
-    if (found.empty()) out += fmt::format("cat: {}: No such file or directory.\n", target);
+    if (found.empty()) out += fmt::format("{}: {}: No such file or directory.\n", command, target);
     for (const FoundNode& each : found) {
-      out += each.node->is_directory() ? fmt::format("cat: {}: Is a directory\n", target) : printed(*each.node);
+      const bool is_rejected = command == "cat" && each.node->is_directory();
+      out += is_rejected ? fmt::format("cat: {}: Is a directory\n", target) : printed(*each.node);
     }
   }
   return out;
@@ -164,17 +154,7 @@ std::string MetadataShell::ls(const Words& targets, std::optional<std::size_t> s
   for (const FoundNode& each : directories) {
     if (needs_titles && !each.node->children.empty()) out += fmt::format("{}{}:\n", is_first ? "" : "\n", each.name());
     if (needs_titles) is_first = false;
-    out += in_columns(names_in(*each.node), screen_width);
-  }
-  return out;
-}
-
-std::string MetadataShell::tree(const Words& targets) {
-  std::string out;
-  for (const std::string& target : targets) {
-    const auto found = find_nodes(root_, directory_, target);
-    if (found.empty()) out += fmt::format("tree: {}: No such file or directory.\n", target);
-    for (const FoundNode& each : found) out += printed(*each.node);
+    out += in_columns(map_keys(each.node->children), screen_width);
   }
   return out;
 }

@@ -24,12 +24,11 @@ class MetadataShell {
 
  private:
   using Words = std::vector<std::string>;
-  [[nodiscard]] std::string cat(const Words& targets);
+  [[nodiscard]] std::string print_nodes(std::string_view command, const Words& targets);  // cat and tree
   [[nodiscard]] std::string cd(const Words& targets);
   [[nodiscard]] std::string find(const Words& targets);
   [[nodiscard]] std::string history(const Words& arguments) const;
   [[nodiscard]] std::string ls(const Words& targets, std::optional<std::size_t> screen_width);
-  [[nodiscard]] std::string tree(const Words& targets);
 
   MetadataNode root_;
   bool is_interactive_;

@@ -2,8 +2,10 @@
 
 #include <array>
 
+#include <base/collections.h>
 #include <fmt/chrono.h>
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 #include <metadata/features.h>
 
 #include "cli/options.h"
@@ -17,18 +19,9 @@ using metadata::PartitionRegistration;
 
 namespace {
 
-template <typename Items, typename Text>
-std::string list_text(const Items& items, Text text) {
-  std::vector<std::string> out;
-  for (const auto& item : items) out.push_back(text(item));
-  return "[" + join(out, ", ") + "]";
-}
-std::string numbers(const std::vector<std::int32_t>& list) {
-  return list_text(list, [](std::int32_t number) { return std::to_string(number); });
-}
-std::string uuids(const std::vector<Uuid>& list) {
-  return list_text(list, [](const Uuid& id) { return id.to_string(); });
-}
+std::string list_text(const auto& items, auto text) { return "[" + join(items, ", ", text) + "]"; }
+std::string numbers(const std::vector<std::int32_t>& list) { return fmt::format("[{}]", fmt::join(list, ", ")); }
+std::string uuids(const std::vector<Uuid>& list) { return list_text(list, &Uuid::to_string); }
 
 std::string_view protocol_name(std::int16_t id) {
   constexpr std::array<std::string_view, 4> kNames{"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
@@ -100,25 +93,15 @@ MetadataNode topics_node(const MetadataImage& image) {
 
 MetadataNode configs_node(const MetadataImage& image) {
   using enum metadata::ConfigResourceType;
-  const auto type_name = [](metadata::ConfigResourceType type) -> std::string {
-    switch (type) {
-      case kTopic:
-        return "TOPIC";
-      case kBroker:
-        return "BROKER";
-      case kBrokerLogger:
-        return "BROKER_LOGGER";
-      case kClientMetrics:
-        return "CLIENT_METRICS";
-      case kGroup:
-        return "GROUP";
-      default:
-        return "UNKNOWN";
-    }
-  };
+  const std::map<metadata::ConfigResourceType, std::string> type_names{{kTopic, "TOPIC"},
+                                                                       {kBroker, "BROKER"},
+                                                                       {kBrokerLogger, "BROKER_LOGGER"},
+                                                                       {kClientMetrics, "CLIENT_METRICS"},
+                                                                       {kGroup, "GROUP"}};
   MetadataNode out;
   for (const auto& [resource, configs] : image.configs().all()) {
-    MetadataNode& node = out.children[type_name(resource.type) + (resource.name.empty() ? "" : ":" + resource.name)];
+    const std::string type = find_or(type_names, resource.type, "UNKNOWN");
+    MetadataNode& node = out.children[type + (resource.name.empty() ? "" : ":" + resource.name)];
     for (const auto& [key, value] : *configs) node.children[key] = MetadataNode::file(value);
   }
   return out;
@@ -141,18 +124,6 @@ MetadataNode features_node(const MetadataImage& image) {
     out.children["finalized_" + name] = MetadataNode::file(std::to_string(finalized));
   }
   return out;
-}
-
-void print(const MetadataNode& node, std::size_t depth, std::string& out) {
-  const std::string indentation(2 * depth, ' ');
-  if (!node.is_directory()) {
-    out += indentation + *node.text + "\n";
-    return;
-  }
-  for (const auto& [name, child] : node.children) {
-    out += indentation + name + ":\n";
-    print(child, depth + 1, out);
-  }
 }
 
 // `pattern` has its groups in braces already written out.
@@ -184,22 +155,6 @@ std::vector<std::string> alternatives(const std::string& pattern) {
   return out;
 }
 
-void find(const MetadataNode& node, std::span<const std::string> rest, std::vector<std::string> path,
-          std::vector<FoundNode>& out) {
-  if (rest.empty()) {
-    out.push_back({std::move(path), &node});
-    return;
-  }
-  const auto patterns = alternatives(rest.front());
-  for (const auto& [name, child] : node.children) {
-    const auto fits = [&name](const std::string& pattern) { return matches(pattern, name); };
-    if (std::ranges::none_of(patterns, fits)) continue;
-    auto longer = path;
-    longer.push_back(name);
-    find(child, rest.subspan(1), std::move(longer), out);
-  }
-}
-
 }  // namespace
 
 MetadataNode metadata_tree(const MetadataImage& image) {
@@ -226,9 +181,10 @@ MetadataNode metadata_tree(const MetadataImage& image) {
   return root;
 }
 
-std::string printed(const MetadataNode& node) {
+std::string printed(const MetadataNode& node, const std::string& indent) {
+  if (!node.is_directory()) return indent + *node.text + "\n";
   std::string out;
-  print(node, 0, out);
+  for (const auto& [name, child] : node.children) out += indent + name + ":\n" + printed(child, indent + "  ");
   return out;
 }
 
@@ -243,8 +199,16 @@ std::vector<FoundNode> find_nodes(const MetadataNode& root, const std::string& d
       components.push_back(each);
     }
   }
-  std::vector<FoundNode> out;
-  find(root, components, {}, out);
+  std::vector<FoundNode> out{FoundNode{.node = &root}};
+  for (const std::string& component : components) {
+    const auto patterns = alternatives(component);
+    for (const FoundNode& parent : std::exchange(out, {})) {
+      for (const auto& [name, child] : parent.node->children) {
+        const auto fits = [&name](const std::string& pattern) { return matches(pattern, name); };
+        if (std::ranges::any_of(patterns, fits)) out.emplace_back(parent.path, &child).path.push_back(name);
+      }
+    }
+  }
   return out;
 }
 

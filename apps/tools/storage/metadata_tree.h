@@ -25,7 +25,7 @@ struct MetadataNode {
 [[nodiscard]] std::map<std::string, MetadataNode> security_nodes(const metadata::SecurityImage& security);
 
 // A file's text; a directory's names with what is in them, two blanks further in.
-[[nodiscard]] std::string printed(const MetadataNode& node);
+[[nodiscard]] std::string printed(const MetadataNode& node, const std::string& indent = "");
 
 struct FoundNode {
   std::vector<std::string> path;

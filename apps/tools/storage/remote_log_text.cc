@@ -100,13 +100,10 @@ Result<std::string> decode_framed(Bytes value) {
 
 }  // namespace
 
-RecordDecoder remote_log_metadata_decoder() {
-  return [](const records::RecordView& record) -> Checked<DecodedRecord> {
-    const auto text = record.value ? decode_framed(*record.value) : fail(Errc::kMalformed, "the record has no value");
-    if (text) return DecodedRecord{std::nullopt, *text};
-    return DecodedRecord{std::nullopt,
-                         fmt::format("Error at offset {}, skipping. {}", record.offset.value(), text.error().message)};
-  };
+DecodedRecord remote_log_metadata_decoder(const records::RecordView& record) {
+  const auto text = record.value ? decode_framed(*record.value) : fail(Errc::kMalformed, "the record has no value");
+  if (text) return {.value = *text};
+  return {.value = fmt::format("Error at offset {}, skipping. {}", record.offset.value(), text.error().message)};
 }
 
 }  // namespace dohle::app

@@ -7,9 +7,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using runtime::Task;
-
 namespace {
 
 OptionParser parser() {

@@ -10,9 +10,6 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kTimes =
@@ -47,10 +44,7 @@ Checked<std::int64_t> timestamp_of(const std::string& text) {
       "Error occurred: Malformed time argument {}. Please use {}, or a specified long format timestamp", text, kTimes));
 }
 
-int fail_with(std::string_view message) {
-  fmt::print(stderr, "Error occurred: {}\n", message);
-  return 1;
-}
+int fail_with(const std::string& message) { return exit_with("Error occurred: " + message); }
 
 Task<int> show(Admin& admin, PartitionFilter filter, std::int64_t time, bool internal_too) {
   if (const auto refreshed = co_await admin.refresh_metadata(); !refreshed) {
@@ -66,7 +60,7 @@ Task<int> show(Admin& admin, PartitionFilter filter, std::int64_t time, bool int
   if (wanted.empty()) co_return fail_with("Could not match any topic-partitions with the specified filters");
   std::map<std::string, std::string> lines;  // by "topic-partition", as Kafka sorts them
   for (const auto& [partition, listed] : co_await admin.list_offsets(std::move(wanted))) {
-    const std::string name = fmt::format("{}-{}", partition.topic, partition.partition);
+    const std::string name = name_of(partition);
     if (!listed) {
       fmt::print(stderr, "Skip getting offsets for topic-partition {} due to error: {}\n", name,
                  listed.error().message);

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <set>
 
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/core.h>
 #include <protocol/messages/create_partitions_request.h>
@@ -20,15 +21,12 @@
 
 namespace dohle::app {
 
-using client::Admin;
-using client::Answer;
-using protocol::ErrorCode;
-using runtime::Task;
-
 namespace {
 
 constexpr std::int8_t kDefaultConfigSource = 5;
 constexpr std::int64_t kPartitionsPerResponse = 2000;
+const std::vector<std::string_view> kPartitionReports = {"under-replicated-partitions", "under-min-isr-partitions",
+                                                         "at-min-isr-partitions", "unavailable-partitions"};
 constexpr std::string_view kUseConfigs = " (To alter topic configurations, the kafka-configs tool can be used.)";
 
 OptionParser parser() {
@@ -62,8 +60,7 @@ OptionParser parser() {
 }
 
 Checked<> check(const ParsedOptions& options) {
-  const std::vector<std::string_view> actions = {"create", "list", "alter", "describe", "delete"};
-  if (options.count(actions) != 1) {
+  if (options.count({"create", "list", "alter", "describe", "delete"}) != 1) {
     return complain_with_usage(
         "Command must include exactly one action: --list, --describe, --create, --alter or --delete");
   }
@@ -77,43 +74,26 @@ Checked<> check(const ParsedOptions& options) {
   if (options.has("describe") && options.has("if-exists") && options.count({"topic", "topic-id"}) == 0) {
     return complain_with_usage("--topic or --topic-id is required to describe a topic");
   }
-  if (!options.has("list") && !options.has("describe")) {
-    if (auto checked = require(options, {"topic"}); !checked) return checked;
-  }
+  if (options.count({"list", "describe"}) == 0) DOHLE_TRY(require(options, {"topic"}));
   if (options.has("alter")) {
     if (options.has("config")) {
       return complain_with_usage(
           fmt::format("Option combination \"[[config], [bootstrap-server]]\" can't be used with option \"[alter]\"{}",
                       kUseConfigs));
     }
-    if (auto checked = require(options, {"partitions"}); !checked) return checked;
+    DOHLE_TRY(require(options, {"partitions"}));
   }
-  // Each option with the actions it goes with; the last ones also exclude each other.
-  struct Rule {
-    std::string_view option;
-    std::set<std::string_view> allowed;
-    std::vector<std::string_view> excludes;
-  };
-  const std::vector<std::string_view> reports = {"under-replicated-partitions", "under-min-isr-partitions",
-                                                 "at-min-isr-partitions", "unavailable-partitions"};
-  std::vector<Rule> rules = {{"config", {"alter", "create"}, {}},
-                             {"partitions", {"alter", "create"}, {}},
-                             {"replication-factor", {"create"}, {}},
-                             {"replica-assignment", {"alter", "create"}, {}},
-                             {"topics-with-overrides", {"describe"}, reports},
-                             {"if-exists", {"alter", "delete", "describe"}, {}},
-                             {"if-not-exists", {"create"}, {}},
-                             {"exclude-internal", {"list", "describe"}, {}}};
-  for (const auto report : reports) rules.push_back({report, {"describe"}, {"topics-with-overrides"}});
-  if (options.has("create")) {
-    rules.push_back({"replica-assignment", {"alter", "create"}, {"partitions", "replication-factor"}});
-  }
-  for (Rule& rule : rules) {
-    for (const auto action : actions) {
-      if (!rule.allowed.contains(action)) rule.excludes.push_back(action);
-    }
-    if (auto checked = forbid(options, rule.option, rule.excludes); !checked) return checked;
-  }
+  DOHLE_TRY(forbid(options, "config", {"list", "describe", "delete"}));
+  DOHLE_TRY(forbid(options, "partitions", {"list", "describe", "delete"}));
+  DOHLE_TRY(forbid(options, "replication-factor", {"list", "alter", "describe", "delete"}));
+  DOHLE_TRY(forbid(options, "replica-assignment", {"list", "describe", "delete"}));
+  DOHLE_TRY(forbid(options, "topics-with-overrides", kPartitionReports));
+  DOHLE_TRY(forbid(options, "topics-with-overrides", {"create", "list", "alter", "delete"}));
+  DOHLE_TRY(forbid(options, "if-exists", {"create", "list"}));
+  DOHLE_TRY(forbid(options, "if-not-exists", {"list", "alter", "describe", "delete"}));
+  DOHLE_TRY(forbid(options, "exclude-internal", {"create", "alter", "delete"}));
+  for (const auto report : kPartitionReports) DOHLE_TRY(forbid(options, report, {"create", "list", "alter", "delete"}));
+  if (options.has("create")) DOHLE_TRY(forbid(options, "replica-assignment", {"partitions", "replication-factor"}));
   return {};
 }
 
@@ -179,12 +159,9 @@ Task<Checked<>> create(Admin& admin, const ParsedOptions& options) {
   }
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
   for (const auto& topic : answer->topics) {
-    if (topic.error_code == 0) {
-      fmt::print("Created topic {}.\n", name);
-    } else if (protocol::error_code_from(topic.error_code) != ErrorCode::kTopicAlreadyExists ||
-               !options.has("if-not-exists")) {
-      co_return check_item(topic);
-    }
+    if (topic.error_code == number(ErrorCode::kTopicAlreadyExists) && options.has("if-not-exists")) continue;
+    DOHLE_CO_TRY(check_item(topic));
+    fmt::print("Created topic {}.\n", name);
   }
   co_return Checked<>{};
 }
@@ -270,9 +247,7 @@ Task<Answer<>> describe_partitions(Admin& admin, const ParsedOptions& options, s
     }
     const auto& next = answer->body.next_cursor;
     if (!next) co_return Answer<>{};
-    request.cursor.emplace();
-    request.cursor->topic_name = Text(next->topic_name.str());
-    request.cursor->partition_index = next->partition_index;
+    request.cursor = {.topic_name = next->topic_name.str(), .partition_index = next->partition_index};
     std::erase_if(request.topics, [&](const auto& topic) { return topic.name.get() < next->topic_name.get(); });
   }
 }
@@ -314,16 +289,14 @@ Task<Answer<>> describe_reassignments(Admin& admin, std::map<std::string, TopicT
   }
   for (auto& [name, topic] : topics) {
     for (auto& partition : topic.partitions) {
-      const auto found = ongoing->find({name, partition.index});
-      if (found != ongoing->end()) partition.reassignment = found->second;
+      if (const auto* found = find_or_null(*ongoing, {name, partition.index})) partition.reassignment = *found;
     }
   }
   co_return Answer<>{};
 }
 
 void print_topic(const ParsedOptions& options, const TopicText& topic) {
-  const bool reports = options.count({"under-replicated-partitions", "under-min-isr-partitions",
-                                      "at-min-isr-partitions", "unavailable-partitions"}) > 0;
+  const bool reports = options.count(kPartitionReports) > 0;
   const bool only_overrides = options.has("topics-with-overrides");
   if (!reports && (!only_overrides || !topic.configs.empty())) fmt::print("{}\n", topic.line());
   if (only_overrides) return;
