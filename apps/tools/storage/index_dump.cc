@@ -46,7 +46,7 @@ std::int32_t first_sequence(std::int32_t last, std::int32_t delta) {
 Checked<> LogDumper::dump_offset_index(const std::string& path) {
   DOHLE_ASSIGN(const auto base, offset_of_file(path));
   DOHLE_ASSIGN(const auto log, open(sibling(path, ".log")));
-  DOHLE_ASSIGN(const auto content, load_text(path));
+  DOHLE_ASSIGN(const auto content, runtime::read_file(files_, path));
   const auto entries = storage::decode_offset_index(as_bytes(content), Offset(base));
   if (entries.empty()) {
     fmt::print("{} is empty.\n", path);
@@ -120,8 +120,8 @@ Checked<> check_time_index(const std::string& path, std::size_t bytes, Offset ba
 Checked<> LogDumper::dump_time_index(const std::string& path) {
   DOHLE_ASSIGN(const auto base, offset_of_file(path));
   DOHLE_ASSIGN(const auto log, open(sibling(path, ".log")));
-  DOHLE_ASSIGN(const auto index_content, load_text(sibling(path, ".index")));
-  DOHLE_ASSIGN(const auto content, load_text(path));
+  DOHLE_ASSIGN(const auto index_content, runtime::read_file(files_, sibling(path, ".index")));
+  DOHLE_ASSIGN(const auto content, runtime::read_file(files_, path));
   const auto index = storage::decode_offset_index(as_bytes(index_content), Offset(base));
   const auto entries = storage::decode_time_index(as_bytes(content), Offset(base));
   if (options_.sanity_only) {
@@ -160,7 +160,7 @@ Checked<> LogDumper::dump_time_index(const std::string& path) {
 }
 
 Checked<> LogDumper::dump_transaction_index(const std::string& path) {
-  DOHLE_ASSIGN(const auto content, load_text(path));
+  DOHLE_ASSIGN(const auto content, runtime::read_file(files_, path));
   DOHLE_ASSIGN(const auto entries, with_context(storage::decode_transaction_index(as_bytes(content)), path));
   for (const auto& entry : entries) {
     fmt::print("version: 0 producerId: {} firstOffset: {} lastOffset: {} lastStableOffset: {}\n",
@@ -171,7 +171,7 @@ Checked<> LogDumper::dump_transaction_index(const std::string& path) {
 }
 
 Checked<> LogDumper::dump_producer_snapshot(const std::string& path) {
-  DOHLE_ASSIGN(const auto content, load_text(path));
+  DOHLE_ASSIGN(const auto content, runtime::read_file(files_, path));
   const auto producers = storage::decode_producer_snapshot(as_bytes(content));
   if (!producers) {  // told, and no failure
     fmt::print(stderr, "{}\n", producers.error().message);
