@@ -93,8 +93,7 @@ Checked<int> with_archive(const ParsedOptions& options, const ArchiveOptions& na
     return shards.run([&] { return run_on_archive(shards, nullptr, options, names, work); });
   }
   DOHLE_TRY(require(options, {names.cluster}));
-  DOHLE_ASSIGN(PropertyMap file, file_properties(options, fmt::format("{}-config", names.cluster)));
-  DOHLE_ASSIGN(PropertyMap settings, resolve_variables(std::move(file)));
+  DOHLE_ASSIGN(PropertyMap settings, file_properties(options, fmt::format("{}-config", names.cluster)));
   settings["bootstrap.servers"] = options.text(names.cluster, "");
   return with_cluster(settings, [&](Session session) {
     return run_on_archive(session.shards, &session.cluster, options, names, work);

@@ -146,8 +146,7 @@ bool is_transport_setting(std::string_view key) {
 
 // The settings of --from-config or --to-config, as those of a cluster in a MirrorMaker file.
 Checked<PropertyMap> cluster_options(const ParsedOptions& options, const std::string& side) {
-  DOHLE_ASSIGN(PropertyMap file, file_properties(options, side + "-config"));
-  DOHLE_ASSIGN(PropertyMap settings, resolve_variables(std::move(file)));
+  DOHLE_ASSIGN(PropertyMap settings, file_properties(options, side + "-config"));
   std::erase_if(settings, [&side](const auto& entry) {
     if (entry.first == "bootstrap.servers" || entry.first.starts_with("config.providers")) return true;
     if (is_transport_setting(entry.first)) return false;

@@ -187,26 +187,27 @@ Checked<std::string> load_text(const std::string& path) {
   return runtime::read_file(*runtime::make_system_files(), path);
 }
 
-Checked<client::Properties> load_properties(const std::string& path) {
-  DOHLE_ASSIGN(const auto text, load_text(path));
-  return with_context(parse_java_properties(text), path);
+Checked<client::Properties> unresolved_properties(const ParsedOptions& options, std::string_view file_option) {
+  const auto path = options.text(file_option);
+  if (!path) return client::Properties{};
+  DOHLE_ASSIGN(const auto text, load_text(*path));
+  return with_context(parse_java_properties(text), *path);
 }
 
 Checked<client::Properties> file_properties(const ParsedOptions& options, std::string_view file_option) {
-  const auto path = options.text(file_option);
-  return path ? load_properties(*path) : client::Properties{};
+  DOHLE_ASSIGN(auto properties, unresolved_properties(options, file_option));
+  return resolve_variables(std::move(properties));
 }
 
 Checked<client::Properties> merged_properties(const ParsedOptions& options, std::string_view file_option,
                                               std::string_view option) {
-  DOHLE_ASSIGN(auto out, file_properties(options, file_option));
+  DOHLE_ASSIGN(auto out, unresolved_properties(options, file_option));
   for (const auto& [key, value] : key_values(options.all(option))) out[key] = value;
   return resolve_variables(std::move(out));
 }
 
 Checked<client::Properties> admin_properties(const ParsedOptions& options, std::string_view file_option) {
-  DOHLE_ASSIGN(auto loaded, file_properties(options, file_option));
-  DOHLE_ASSIGN(auto properties, resolve_variables(std::move(loaded)));
+  DOHLE_ASSIGN(auto properties, file_properties(options, file_option));
   const bool controllers = options.has("bootstrap-controller");
   if (controllers && options.has("bootstrap-server")) {
     return complain_with_usage("You cannot specify both --bootstrap-controller and --bootstrap-server.");

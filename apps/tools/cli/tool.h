@@ -91,8 +91,10 @@ int run_dohle_tool(const OptionParser& parser, const Arguments& arguments,
 
 // key=value each; a missing value is an empty one.
 [[nodiscard]] client::Properties key_values(const std::vector<std::string>& texts);
-[[nodiscard]] Checked<client::Properties> load_properties(const std::string& path);
-// The file that an option names, none without it; and with the key=value texts of another option laid over it.
+// The file that an option names, as written. Empty without the option.
+[[nodiscard]] Checked<client::Properties> unresolved_properties(const ParsedOptions& options,
+                                                                std::string_view file_option);
+// These two resolve the variables of config providers. The key=value texts of `option` override the file.
 [[nodiscard]] Checked<client::Properties> file_properties(const ParsedOptions& options, std::string_view file_option);
 [[nodiscard]] Checked<client::Properties> merged_properties(const ParsedOptions& options, std::string_view file_option,
                                                             std::string_view option);

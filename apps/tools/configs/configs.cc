@@ -164,7 +164,7 @@ std::vector<std::string> split_outside_brackets(std::string_view text) {
 }
 
 Checked<client::Properties> additions(const ParsedOptions& options, const std::string& error_heading) {
-  auto loaded = file_properties(options, "add-config-file");
+  auto loaded = unresolved_properties(options, "add-config-file");
   if (!loaded) return complain(error_heading + loaded.error().message);
   client::Properties out = std::move(*loaded);
   if (options.has("add-config")) {

@@ -34,7 +34,7 @@ std::vector<Option> consumer_options(std::string_view more_properties) {
 
 Checked<Properties> client_properties(const ParsedOptions& options, std::string_view config_option,
                                       std::string_view property_option, std::string_view old_config_option) {
-  DOHLE_ASSIGN(Properties out, file_properties(options, config_option));
+  DOHLE_ASSIGN(Properties out, unresolved_properties(options, config_option));
   std::set<std::string> groups;
   if (const auto group = options.text("group")) groups.insert(*group);
   for (const Properties& source : {out, key_values(options.all(property_option))}) {
@@ -53,7 +53,7 @@ Checked<Properties> client_properties(const ParsedOptions& options, std::string_
 }
 
 Checked<Properties> formatter_properties(const ParsedOptions& options, std::string_view property_option) {
-  DOHLE_ASSIGN(Properties properties, file_properties(options, "formatter-config"));
+  DOHLE_ASSIGN(Properties properties, unresolved_properties(options, "formatter-config"));
   for (const auto& [key, option] :
        {std::pair{"key.deserializer", "key-deserializer"}, std::pair{"value.deserializer", "value-deserializer"}}) {
     if (const auto name = options.text(option, ""); !name.empty()) properties[key] = name;
