@@ -15,7 +15,6 @@
 #include <runtime/live/allocator.h>
 #include <runtime/live/live_shards.h>
 
-#include "tools/cli/config_providers.h"
 #include "tools/cli/name_matcher.h"
 
 namespace dohle::app {

@@ -50,6 +50,12 @@ const Json* Json::find(std::string_view name) const {
   return found == members_.end() ? nullptr : &found->value;
 }
 
+const Json& Json::member(std::string_view name) const {
+  static const Json kMissing;
+  const Json* found = find(name);
+  return found == nullptr ? kMissing : *found;
+}
+
 std::string Json::text_of(std::string_view name, std::string_view otherwise) const {
   const Json* found = find(name);
   return found != nullptr && found->is_string() ? found->text_ : std::string(otherwise);

@@ -40,12 +40,6 @@ Json merged_items(const Json& older, const Json& newer) {
 
 }  // namespace
 
-const Json& member_or_null(const Json& json, std::string_view name) {
-  static const Json kNull;
-  const Json* found = json.find(name);
-  return found == nullptr ? kNull : *found;
-}
-
 Json with_string_values(const Json& metadata) {
   if (metadata.is_null() || metadata.is_string()) return metadata;
   if (!metadata.is_array() && !metadata.is_object()) return metadata.dump();
@@ -59,8 +53,8 @@ Json merged(const Json& older, const Json& newer) {
   if (older.is_null() || newer.is_null()) return older.is_null() ? newer : older;
   Json out = Json::object();
   const auto add = [&](const std::string& name) {
-    const Json& before = member_or_null(older, name);
-    const Json& after = member_or_null(newer, name);
+    const Json& before = older.member(name);
+    const Json& after = newer.member(name);
     if (out.find(name) != nullptr) return;
     if (is_empty(before) || is_empty(after)) {
       out.add(name, after.is_null() || (is_empty(after) && !is_empty(before)) ? before : after);
@@ -80,7 +74,7 @@ void complete(SchemaContent& content, const SchemaVersion* previous, const Json*
   }
   if (config == nullptr) return;
   const auto configured = [&](const std::string& name, const Json& own) {
-    return merged(merged(member_or_null(*config, "default" + name), own), member_or_null(*config, "override" + name));
+    return merged(merged(config->member("default" + name), own), config->member("override" + name));
   };
   content.metadata = with_string_values(configured("Metadata", content.metadata));
   content.rule_set = configured("RuleSet", content.rule_set);
@@ -122,12 +116,12 @@ Json canonical(const Json& json) {
 }
 
 std::optional<std::int64_t> expected_version(const Json& metadata) {
-  return parse_number<std::int64_t>(member_or_null(metadata, "properties").text_of(kVersionProperty));
+  return parse_number<std::int64_t>(metadata.member("properties").text_of(kVersionProperty));
 }
 
 Json with_expected_version(const Json& metadata, std::optional<std::int64_t> version) {
   Json properties = Json::object();
-  for (const Json::Member& one : member_or_null(metadata, "properties").members()) {
+  for (const Json::Member& one : metadata.member("properties").members()) {
     if (one.name != kVersionProperty) properties.add(one.name, one.value);
   }
   if (version) properties.add(kVersionProperty, std::to_string(*version));
@@ -141,7 +135,7 @@ Json with_expected_version(const Json& metadata, std::optional<std::int64_t> ver
 
 std::set<std::string> reserved_fields(const Json& metadata) {
   std::set<std::string> out;
-  const std::string text = member_or_null(metadata, "properties").text_of("confluent:reserved");
+  const std::string text = metadata.member("properties").text_of("confluent:reserved");
   for (const auto part : std::views::split(text, ',')) {
     if (const std::string_view name = trimmed(std::string_view(part), " "); !name.empty()) out.emplace(name);
   }

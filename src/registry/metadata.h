@@ -14,9 +14,6 @@
 
 namespace dohle::registry {
 
-// A null Json if the member is absent.
-[[nodiscard]] const Json& member_or_null(const Json& json, std::string_view name);
-
 // Metadata holds only strings: returns it with numbers and booleans converted, as Confluent's registry reads them.
 [[nodiscard]] Json with_string_values(const Json& metadata);
 

@@ -169,8 +169,8 @@ Checked<Decision> store_version(const Catalog& catalog, const Subject& subject, 
 
 // The rules of the previous version with those of the request merged in or removed.
 Json changed_rules(const Json& previous, const Json& request) {
-  const std::vector<Json>& to_remove = member_or_null(request, "rulesToRemove").items();
-  Json rules = merged(previous, member_or_null(request, "rulesToMerge"));
+  const std::vector<Json>& to_remove = request.member("rulesToRemove").items();
+  Json rules = merged(previous, request.member("rulesToMerge"));
   if (request.find("rulesToRemove") == nullptr || rules.is_null()) return rules;
   Json out = Json::object();
   for (const Json::Member& kind : rules.members()) {
@@ -237,9 +237,9 @@ Checked<Decision> modify_tags(const Catalog& catalog, const Subject& subject, st
                               const Json& request, const Defaults& defaults) {
   DOHLE_ASSIGN(const SchemaVersion* found, find_version_in_contexts(catalog, subject, version));
   SchemaContent content = found->content;
-  if (const Json& metadata = member_or_null(request, "metadata"); !metadata.is_null()) content.metadata = metadata;
-  content.rule_set = member_or_null(request, "ruleSet");
-  if (!member_or_null(request, "rulesToMerge").is_null() || !member_or_null(request, "rulesToRemove").is_null()) {
+  if (const Json& metadata = request.member("metadata"); !metadata.is_null()) content.metadata = metadata;
+  content.rule_set = request.member("ruleSet");
+  if (!request.member("rulesToMerge").is_null() || !request.member("rulesToRemove").is_null()) {
     if (!content.rule_set.is_null()) {
       return refuse(kInvalidRuleSet, "ruleSet should be omitted if specifying rulesToMerge or rulesToRemove");
     }
@@ -249,8 +249,8 @@ Checked<Decision> modify_tags(const Catalog& catalog, const Subject& subject, st
   add_content(registration, content);
   DOHLE_ASSIGN(const std::int64_t new_version, read_integer_member(request, "newVersion", kLatest));
   registration.add("version", new_version);
-  registration.add("schemaTagsToAdd", member_or_null(request, "tagsToAdd"));
-  registration.add("schemaTagsToRemove", member_or_null(request, "tagsToRemove"));
+  registration.add("schemaTagsToAdd", request.member("tagsToAdd"));
+  registration.add("schemaTagsToRemove", request.member("tagsToRemove"));
   return register_schema(catalog, Subject::parse(found->subject), registration, {}, defaults);
 }
 

@@ -169,7 +169,7 @@ std::vector<const SchemaVersion*> to_compare(const Catalog::Versions* versions, 
                                              const CheckedSchema& schema, const Compatibility& compatibility) {
   const auto group_of = [&](const SchemaContent& content) {
     if (compatibility.group.empty()) return std::string();
-    return member_or_null(content.metadata, "properties").text_of(compatibility.group);
+    return content.metadata.member("properties").text_of(compatibility.group);
   };
   std::vector<const SchemaVersion*> out;
   if (versions == nullptr || (!compatibility.is_backward() && !compatibility.is_forward())) return out;

@@ -82,7 +82,7 @@ TopicRecord retained_ids_record(const IdsByContext& ids) {
 
 IdsByContext read_retained_ids(const Json& value) {
   IdsByContext out;
-  for (const auto& [context, id] : member_or_null(value, "highestIds").members()) {
+  for (const auto& [context, id] : value.member("highestIds").members()) {
     if (id.is_integer() && is_int32(id.as_integer())) out[context] = static_cast<std::int32_t>(id.as_integer());
   }
   return out;
@@ -102,9 +102,9 @@ std::optional<SchemaVersion> read_schema(const Json& key, const Json& value) {
   out.content.type = value.text_of("schemaType", "AVRO");
   out.content.text = text->as_string();
   out.content.references = std::move(*references);
-  out.content.metadata = member_or_null(value, "metadata");
-  out.content.rule_set = member_or_null(value, "ruleSet");
-  out.deleted = member_or_null(value, "deleted").as_bool();
+  out.content.metadata = value.member("metadata");
+  out.content.rule_set = value.member("ruleSet");
+  out.deleted = value.member("deleted").as_bool();
   static constexpr std::array<std::string_view, 9> kKnown = {
       "subject", "version", "id", "schemaType", "references", "metadata", "ruleSet", "schema", "deleted"};
   for (const Json::Member& member : value.members()) {

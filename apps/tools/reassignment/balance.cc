@@ -131,7 +131,7 @@ class BalanceSession {
  private:
   [[nodiscard]] static const Json* broker_in(const Json& status, std::int32_t id) {
     const auto id_of = [](const Json& broker) { return broker.integer_of("id", -1); };
-    return find_by(status_member(status, "brokers").items(), id_of, id);
+    return find_by(status.member("brokers").items(), id_of, id);
   }
 
   [[nodiscard]] Checked<> check_drained_brokers_exist(const Json& status) const {
@@ -158,7 +158,7 @@ class BalanceSession {
     if (task_.command == Command::kCancel) return 0;
     const auto is_empty = [&](std::int32_t id) {
       const Json* broker = broker_in(status, id);
-      return broker != nullptr && status_member(*broker, "now").integer_of("replicas", -1) == 0;
+      return broker != nullptr && broker->member("now").integer_of("replicas", -1) == 0;
     };
     const std::string state = status.text_of("state");
     if (!task_.drain.empty() && state != "unknown") return std::ranges::all_of(task_.drain, is_empty) ? 0 : 1;
@@ -218,7 +218,7 @@ class BalanceSession {
 
   void print_hint(const Json& status) const {
     if (task_.prints_json) return;
-    const bool is_paused = status_member(status, "paused").as_bool();
+    const bool is_paused = status.member("paused").as_bool();
     fmt::print(
         "Mode: {}{}.{}\n", status.text_of("mode"), is_paused ? ", paused until --resume or --apply" : "",
         status.text_of("state") == "unbalanced" ? " Nothing moves until you add --apply, or set --mode auto." : "");

@@ -51,9 +51,9 @@ std::string balance_table(const std::vector<BalanceRow>& rows) {
 
 std::string brokers_table(const Json& status) {
   std::vector<BalanceRow> rows{{"BROKER", "RACK", "BYTES", "REPLICAS", "LEADERS", "DISK", "NOTE"}};
-  for (const Json& broker : status_member(status, "brokers").items()) {
+  for (const Json& broker : status.member("brokers").items()) {
     const auto cell = [&](auto text, std::string_view name) {
-      return change_cell(text(status_member(broker, "now"), name), text(status_member(broker, "after"), name));
+      return change_cell(text(broker.member("now"), name), text(broker.member("after"), name));
     };
     rows.push_back({number_cell(broker, "id"), broker.text_of("rack", "-"), cell(bytes_cell, "bytes"),
                     cell(number_cell, "replicas"), cell(number_cell, "leaders"), cell(number_cell, "diskPercent"),
@@ -64,9 +64,9 @@ std::string brokers_table(const Json& status) {
 
 std::string moves_table(const Json& status) {
   std::vector<BalanceRow> rows{{"PARTITION", "REPLICAS", "TO COPY", "STATE", "REASON"}};
-  for (const Json& move : status_member(status, "moves").items()) {
-    std::string replicas = change_cell(ids_cell(status_member(move, "from")), ids_cell(status_member(move, "to")));
-    for (const Json& disk : status_member(move, "disks").items()) {
+  for (const Json& move : status.member("moves").items()) {
+    std::string replicas = change_cell(ids_cell(move.member("from")), ids_cell(move.member("to")));
+    for (const Json& disk : move.member("disks").items()) {
       replicas += fmt::format(" ({}:{})", number_cell(disk, "broker"), disk.text_of("path"));
     }
     std::string state = move.text_of("state");
@@ -96,23 +96,17 @@ std::string verdict_line(const Json& status) {
   line += fmt::format(" Time left: {}.", time);
   if (status.integer_of("throttle", 0) > 0) {
     line += fmt::format(" Throttle: {}/s{}.", bytes_cell(status, "throttle"),
-                        status_member(status, "slowed").as_bool() ? ", lowered for the producers' latency" : "");
+                        status.member("slowed").as_bool() ? ", lowered for the producers' latency" : "");
   }
   return line + '\n';
 }
 
 }  // namespace
 
-const Json& status_member(const Json& json, std::string_view name) {
-  static const Json kMissing;
-  const Json* found = json.find(name);
-  return found == nullptr ? kMissing : *found;
-}
-
 std::string balance_report(const Json& status) {
   std::string text = brokers_table(status) + moves_table(status);
   const std::string verdict = verdict_line(status);
-  for (const Json& issue : status_member(status, "issues").items()) {
+  for (const Json& issue : status.member("issues").items()) {
     if (!verdict.contains(issue.as_string())) text += fmt::format("Note: {}\n", issue.as_string());
   }
   return text + verdict;
@@ -122,7 +116,7 @@ std::string balance_progress(const Json& status) {
   constexpr int kMaxStuckLines = 5;
   std::string text = verdict_line(status);
   int lines = 0;
-  for (const Json& move : status_member(status, "moves").items()) {
+  for (const Json& move : status.member("moves").items()) {
     if (move.text_of("stuckCause").empty() || ++lines > kMaxStuckLines) break;
     text += fmt::format("  {} is stuck: {}\n", moved_partition(move), move.text_of("stuckCause"));
   }

@@ -7,8 +7,6 @@
 
 namespace dohle::app {
 
-// A JSON null if it is missing.
-[[nodiscard]] const Json& status_member(const Json& json, std::string_view name);
 // The brokers before and after, each move with its reason, the issues, and the verdict.
 [[nodiscard]] std::string balance_report(const Json& status);
 // One line with the progress, and then one for each of the first stuck moves.

@@ -60,7 +60,7 @@ Answer<> check_shape(const Json& body, const Json& shape) { return check_value(b
 
 Answer<bool> selects_all(const Json& from, std::string_view name) {
   if (from.text_of(name) == "all") return true;
-  if (!member_of(from, name).items().empty()) return false;
+  if (!from.member(name).items().empty()) return false;
   return bad_request(fmt::format(R"({} must be "all" or an array that is not empty.)", name));
 }
 
@@ -68,15 +68,9 @@ std::unexpected<client::KafkaError> bad_request(std::string message) {
   return client::failure(protocol::ErrorCode::kInvalidRequest, std::move(message));
 }
 
-const Json& member_of(const Json& from, std::string_view name) {
-  static const Json kNull;
-  const Json* found = from.find(name);
-  return found == nullptr ? kNull : *found;
-}
+bool has(const Json& from, std::string_view name) { return !from.member(name).is_null(); }
 
-bool has(const Json& from, std::string_view name) { return !member_of(from, name).is_null(); }
-
-bool flag(const Json& from, std::string_view name) { return member_of(from, name).as_bool(); }
+bool flag(const Json& from, std::string_view name) { return from.member(name).as_bool(); }
 
 Answer<std::string> read_name(const Json& from, std::string_view name) {
   if (has(from, name) && is_name(*from.find(name))) return from.find(name)->as_string();
@@ -84,7 +78,7 @@ Answer<std::string> read_name(const Json& from, std::string_view name) {
 }
 
 Answer<std::span<const Json>> read_array(const Json& from, std::string_view name) {
-  if (!has(from, name) || member_of(from, name).is_array()) return member_of(from, name).items();
+  if (!has(from, name) || from.member(name).is_array()) return from.member(name).items();
   return bad_request(fmt::format("{} must be an array.", name));
 }
 
@@ -97,7 +91,7 @@ Answer<std::vector<std::string>> read_names(const Json& from, std::string_view n
 Answer<std::int64_t> read_integer(const Json& from, std::string_view name, std::int64_t min, std::int64_t max,
                                   std::optional<std::int64_t> default_value) {
   if (!has(from, name) && default_value) return *default_value;
-  const Json& member = member_of(from, name);
+  const Json& member = from.member(name);
   const auto value = member.is_integer() ? member.as_integer() : parse_number<std::int64_t>(member.as_string());
   if (value && *value >= min && *value <= max) return *value;
   return bad_request(fmt::format("{} must be an integer from {} to {}.", name, min, max));

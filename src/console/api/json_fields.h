@@ -26,8 +26,6 @@ namespace dohle::console {
 // members.
 [[nodiscard]] client::Answer<> check_shape(const Json& body, const Json& shape);
 
-// Null if it is missing.
-[[nodiscard]] const Json& member_of(const Json& from, std::string_view name);
 // All fail with kInvalidRequest, naming the member. A null member counts as missing.
 [[nodiscard]] bool has(const Json& from, std::string_view name);
 [[nodiscard]] bool flag(const Json& from, std::string_view name);

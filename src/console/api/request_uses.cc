@@ -121,7 +121,7 @@ class UseFinder {
 
  private:
   [[nodiscard]] std::string parameter(const std::string& name) const { return find_or(request_.parameters, name); }
-  [[nodiscard]] const Json& member(std::string_view name) const { return member_of(body_, name); }
+  [[nodiscard]] const Json& member(std::string_view name) const { return body_.member(name); }
 
   // The reference is valid until the next use is added.
   ResourceUse& add_target(std::string_view type, std::string name) {
@@ -152,7 +152,7 @@ class UseFinder {
     add_configs(use);
     if (is_change_ && has(body_, "partitions"))
       use.details.add(path_ == "/topics" ? "partition_count" : "partitions", member("partitions"));
-    if (!is_change_ && result_ != nullptr) use.details.add("partitions", member_of(*result_, "partitions"));
+    if (!is_change_ && result_ != nullptr) use.details.add("partitions", result_->member("partitions"));
     if (result_ != nullptr && has(*result_, "offset")) use.details.add("written", *result_);
     if (body_.find("value") != nullptr && member("value").is_null()) use.details.add("tombstone", true);
     if (!is_resend) return;
@@ -185,7 +185,7 @@ class UseFinder {
     ResourceUse& use = add_target(kSubjectType, subject);
     // It skips the compatibility check, as a change of the level would.
     if (is_change_ && ascii_lower(request_.find_query("force").value_or("")) == "true") use.role = Role::kAdministrator;
-    if (result_ != nullptr && has(*result_, "id")) use.details.add("id", member_of(*result_, "id"));
+    if (result_ != nullptr && has(*result_, "id")) use.details.add("id", result_->member("id"));
     if (result_ != nullptr && result_->is_array()) use.details.add("versions", *result_);
     for (const Json& reference : member("references").items())
       uses_.push_back({kSubjectType, qualified_subject(reference.text_of("subject"), subject)});
@@ -236,7 +236,7 @@ class UseFinder {
       for (const char* field : {"principal", "host", "operation", "permission"}) details.add(field, acl.text_of(field));
     }
     const bool has_rows = result_ != nullptr && has(*result_, "partitions");
-    for (auto& [topic, partitions] : partitions_by_topic(member_of(has_rows ? *result_ : body_, "partitions")))
+    for (auto& [topic, partitions] : partitions_by_topic((has_rows ? *result_ : body_).member("partitions")))
       uses_.push_back({kTopicType, topic, role_, Scope::kName, object({{"partitions", std::move(partitions)}})});
   }
 

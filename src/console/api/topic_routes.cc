@@ -220,7 +220,7 @@ Reply create_topic(Call& call) {
   if (!call.administers(name) && has_service_topic_name(name, call.monitor.config())) co_return service_topic_denial();
   protocol::CreateTopicsRequest request{.timeout_ms = call.controller_timeout_ms()};
   request.topics.push_back({name, static_cast<std::int32_t>(partitions), static_cast<std::int16_t>(factor)});
-  for (const auto& [key, value] : member_of(call.body, "configs").members()) {
+  for (const auto& [key, value] : call.body.member("configs").members()) {
     if (!value.is_string() || std::max(key.size(), value.as_string().size()) > INT16_MAX) {
       co_return bad_request("Each setting must be a string of at most 32,767 bytes.");
     }

@@ -15,8 +15,7 @@ bool read_task(const Json& task, ConnectorState& connector) {
   const std::string state = task.text_of("state");
   if (state == "FAILED") connector.has_failed = true;
   if (state == "FAILED" || state == "PAUSED") return true;
-  const Json* found = task.find("progress");
-  const Json progress = found == nullptr ? Json() : *found;
+  const Json& progress = task.member("progress");
   const std::string health = progress.text_of("health");
   std::string obstacle = progress.text_of("waits_for");
   if (obstacle.empty() && (health == "STALLED" || health == "WAITING" || health == "FAILING")) {

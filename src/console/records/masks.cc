@@ -167,8 +167,7 @@ Json with_masked_errors(const Json& response, const Json& config, std::span<cons
   if (!response.is_object()) return with_hidden_errors(response);
   Json out = Json::object();
   for (const auto& [name, entry] : response.members()) {
-    const Json* info = entry.find("info");
-    const Json* own = info == nullptr ? nullptr : info->find("config");
+    const Json* own = entry.member("info").find("config");
     const bool is_settings = name == "config" && entry.find("status") == nullptr;  // a connector may have that name
     const bool is_shown = is_settings || (own != nullptr && reads_only_unmasked_topics(*own, masks));
     out.add(name, is_shown ? entry : with_hidden_errors(entry));

@@ -85,8 +85,7 @@ Json print_submessages(const pb::Message& message, const pb::FieldDescriptor& fi
     Json item = print_in_parts(reflection.GetRepeatedMessage(message, &field, at));
     const Json* key = field.is_map() ? item.find("key") : nullptr;
     if (key != nullptr) {
-      const Json* value = item.find("value");
-      out.add(key->is_string() ? key->as_string() : key->dump(), value == nullptr ? Json() : *value);
+      out.add(key->is_string() ? key->as_string() : key->dump(), item.member("value"));
     } else if (field.is_map()) {
       out.add(fmt::format("@{}", at), std::move(item));
     } else {

@@ -169,8 +169,7 @@ class Parser {
       schema.name = text.substr(dot + 1);
     } else {
       schema.name = text;
-      const Json* own = json.find("namespace");
-      schema.space = own != nullptr && own->is_string() ? own->as_string() : space;
+      schema.space = json.text_of("namespace", space);
     }
     if (!is_allowed(schema.name)) {
       return refuse(
@@ -240,9 +239,7 @@ class Parser {
       }
       if (field.order == "ascending") field.order.clear();
     }
-    if (const Json* aliases = json.find("aliases"); aliases != nullptr) {
-      for (const Json& alias : aliases->items()) field.aliases.push_back(alias.as_string());
-    }
+    for (const Json& alias : json.member("aliases").items()) field.aliases.push_back(alias.as_string());
     field.properties = other_members(json, {"name", "type", "doc", "default", "order", "aliases"});
     return field;
   }

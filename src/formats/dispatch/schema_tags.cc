@@ -34,9 +34,7 @@ Json map_items(const Json& array, Change change) {
 Json visit_entity(const Json& object, const SchemaEntity& entity, const TagVisitor& visit) {
   if (!object.is_object()) return object;
   std::vector<std::string> before;
-  if (const Json* found = object.find(kTagsProperty)) {
-    for (const Json& tag : found->items()) before.push_back(tag.as_string());
-  }
+  for (const Json& tag : object.member(kTagsProperty).items()) before.push_back(tag.as_string());
   std::vector<std::string> after = before;
   visit(entity, after);
   if (after == before) return object;

@@ -297,8 +297,7 @@ class SchemaReader {
     ArrayRules rules;
     DOHLE_TRY(read_count(json, "minItems", rules.min_items));
     DOHLE_TRY(read_count(json, "maxItems", rules.max_items));
-    const Json* unique = json.find("uniqueItems");
-    rules.is_unique = unique != nullptr && unique->as_bool();
+    rules.is_unique = json.member("uniqueItems").as_bool();
     const Json* items = json.find("items");
     const bool has_places =
         draft_ == Draft::k2020 ? json.find("prefixItems") != nullptr : items != nullptr && items->is_array();

@@ -181,9 +181,7 @@ std::optional<ListPage> parse_gcs_listing(std::string_view text) {
   const Json page = parse_json(text).value_or(Json());
   if (page.text_of("kind") != "storage#objects") return std::nullopt;
   ListPage out{.next_page_token = page.text_of("nextPageToken")};
-  const Json* const items = page.find("items");
-  if (items == nullptr) return out;
-  for (const Json& item : items->items()) {
+  for (const Json& item : page.member("items").items()) {
     auto object = parse_gcs_object(item);
     if (!object) return std::nullopt;
     out.objects.push_back(std::move(*object));

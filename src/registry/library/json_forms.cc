@@ -194,9 +194,7 @@ class Subschemas {
     parts_.push_back({document, schema});
     if (const std::string target = schema->text_of("$ref"); !target.empty()) add_reference(document, target);
     for (const char* keyword : {"allOf", "anyOf", "oneOf"}) {
-      const Json* list = schema->find(keyword);
-      if (list == nullptr) continue;
-      for (const Json& item : list->items()) add(document, &item);
+      for (const Json& item : schema->member(keyword).items()) add(document, &item);
     }
   }
 

@@ -45,11 +45,11 @@ ResourceUse topic_or_broker_change(const Call& call, bool is_accepted) {
   if (call.route.path.ends_with("/topics")) use.name = call.body.text_of("topic_name");
   if (config_scope(call) == ConfigScope::kBroker) use = {"BROKER", call.parameter("broker"), {}, {}, Json::object()};
   const auto add_number = [&](const char* member, const char* detail) {
-    if (const Json& number = member_of(call.body, member); number.is_integer()) use.details.add(detail, number);
+    if (const Json& number = call.body.member(member); number.is_integer()) use.details.add(detail, number);
   };
   add_number("partitions_count", "partition_count");
   add_number("replication_factor", "replication_factor");
-  const Json& assignments = member_of(call.body, "replicas_assignments");
+  const Json& assignments = call.body.member("replicas_assignments");
   if (is_accepted && !assignments.is_null()) use.details.add("assignments", assignments);
   Json configs = audited_configs(call, is_accepted);
   if (!configs.items().empty()) use.details.add("configs", std::move(configs));
@@ -60,7 +60,7 @@ ResourceUse topic_or_broker_change(const Call& call, bool is_accepted) {
 security::ResourceUses acl_changes(const Call& call, const Payload& response) {
   const bool is_deletion = call.route.method == "DELETE";
   const Json list = is_deletion ? parse_json(response.text).value_or(Json()) : call.body;
-  std::vector<Json> acls = member_of(list, "data").items();
+  std::vector<Json> acls = list.member("data").items();
   if (acls.empty()) acls.push_back(is_deletion ? call.query : call.body);
   security::ResourceUses uses;
   for (const Json& acl : acls) {
@@ -80,7 +80,7 @@ security::ResourceUses acl_changes(const Call& call, const Payload& response) {
 void audit_call(security::AuditLog& log, const Call& call, const Payload& response) {
   const Route& route = call.route;
   const bool is_change = !route.is_v2() && route.method != "GET" && route.body_use != BodyUse::kUnparsed &&
-                         !member_of(call.body, "validate_only").as_bool();
+                         !call.body.member("validate_only").as_bool();
   if (!is_change && response.status != 401 && response.status != 403) return;
   security::RestOutcome outcome{is_change ? security::AuditCategory::kChange : security::AuditCategory::kDenial,
                                 response.status};

@@ -19,13 +19,13 @@ ConfigScope config_scope(const Call& call) {
 std::vector<protocol::ConfigUpdate> config_changes(const Call& call) {
   const auto change = [](std::string_view name, std::string_view operation, const Json& item) {
     if (ascii_upper(operation) == "DELETE") return protocol::ConfigUpdate{name};
-    return protocol::ConfigUpdate{name, scalar_text(member_of(item, "value")), ConfigEditType::kSet};
+    return protocol::ConfigUpdate{name, scalar_text(item.member("value")), ConfigEditType::kSet};
   };
   const Route& route = call.route;
   if (route.path.ends_with("/{name}")) return {change(call.request.parameters.at("name"), route.method, call.body)};
-  const Json& list = member_of(call.body, route.path.ends_with(":alter") ? "data" : "configs");
+  const Json& list = call.body.member(route.path.ends_with(":alter") ? "data" : "configs");
   return to_vector(list.items(), [&change](const Json& item) {
-    const Json& name = member_of(item, "name");
+    const Json& name = item.member("name");
     return change(name.is_string() ? name.as_string() : std::string_view(), item.text_of("operation"), item);
   });
 }

@@ -44,8 +44,8 @@ Handled create_consumer(Call& call) {
 
 Handled subscribe_consumer(Call& call, ConsumerInstance& instance) {
   DOHLE_CO_ASSIGN(std::vector<std::string> topics, topics_in_body(call));
-  const Json& pattern = member_of(call.body, "topic_pattern");
-  if (!call.body.is_null() && pattern.is_null() == member_of(call.body, "topics").is_null()) {
+  const Json& pattern = call.body.member("topic_pattern");
+  if (!call.body.is_null() && pattern.is_null() == call.body.member("topics").is_null()) {
     co_return reject(pattern.is_null() ? kInvalidBody : kIllegalState, "Set either topics or topic_pattern");
   }
   std::optional<JavaRegex> regex;
@@ -65,7 +65,7 @@ Handled get_subscription(Call& /*call*/, ConsumerInstance& instance) {
 // The body's `partitions`, which must exist.
 Task<Outcome<std::vector<TopicPartition>>> existing_partitions(const Call& call) {
   std::vector<TopicPartition> partitions;
-  for (const Json& item : member_of(call.body, "partitions").items()) {
+  for (const Json& item : call.body.member("partitions").items()) {
     DOHLE_CO_TRY(co_await call.identity->check_partition(partitions.emplace_back(partition_in(item))));
   }
   co_return partitions;
@@ -101,13 +101,13 @@ Handled seek_consumer(ConsumerInstance& instance, PartitionValues offsets, Parti
 
 Handled seek_to_positions(Call& call, ConsumerInstance& instance) {
   PartitionValues offsets;
-  for (const Json& item : member_of(call.body, "offsets").items()) {
+  for (const Json& item : call.body.member("offsets").items()) {
     const std::int64_t offset = offsets[partition_in(item)] = item.integer_of("offset", -1);
     if (offset < 0) co_return reject(kInvalidBody, "An offset must not be negative");
   }
   PartitionValues timestamps;
-  for (const Json& item : member_of(call.body, "timestamps").items()) {
-    const auto timestamp_ms = parse_timestamp_ms(member_of(item, "timestamp"));
+  for (const Json& item : call.body.member("timestamps").items()) {
+    const auto timestamp_ms = parse_timestamp_ms(item.member("timestamp"));
     if (!timestamp_ms)
       co_return reject(kInvalidBody, "A timestamp must be an RFC 3339 time or milliseconds since 1970");
     timestamps[partition_in(item)] = *timestamp_ms;
@@ -118,7 +118,7 @@ Handled seek_to_positions(Call& call, ConsumerInstance& instance) {
 Handled seek_to_either_end(Call& call, ConsumerInstance& instance) {
   const std::int64_t end = call.route.path.ends_with("/end") ? client::kLatestTimestamp : client::kEarliestTimestamp;
   PartitionValues timestamps;
-  for (const Json& item : member_of(call.body, "partitions").items()) timestamps[partition_in(item)] = end;
+  for (const Json& item : call.body.member("partitions").items()) timestamps[partition_in(item)] = end;
   if (timestamps.empty()) {
     for (const TopicPartition& partition : instance.assignment()) timestamps[partition] = end;
   }
@@ -127,7 +127,7 @@ Handled seek_to_either_end(Call& call, ConsumerInstance& instance) {
 
 // As in Confluent's proxy, the body has the offset of the last processed record, and the next one is committed.
 Handled commit_offsets(Call& call, ConsumerInstance& instance) {
-  const Json& given = member_of(call.body, "offsets");
+  const Json& given = call.body.member("offsets");
   std::optional<client::Offsets> offsets;
   if (!given.is_null()) offsets.emplace();
   for (const Json& item : given.items()) {

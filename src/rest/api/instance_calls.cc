@@ -93,7 +93,7 @@ Json partition_json(const TopicPartition& partition) {
 
 Outcome<std::vector<std::string>> topics_in_body(const Call& call) {
   std::vector<std::string> topics;
-  for (const Json& topic : member_of(call.body, "topics").items()) {
+  for (const Json& topic : call.body.member("topics").items()) {
     if (const auto valid = validate_topic_name(topic.as_string()); !valid)
       return reject(kInvalidBody, valid.error().message);
     topics.push_back(topic.as_string());

@@ -173,7 +173,7 @@ Handled receive_records(Call& call, ShareInstance& instance) {
 Handled acknowledge_records(Call& call, ShareInstance& instance) {
   using enum client::AcknowledgeType;
   std::vector<Acknowledgement> acknowledgements;
-  for (const Json& item : member_of(call.body, "acknowledgements").items()) {
+  for (const Json& item : call.body.member("acknowledgements").items()) {
     const std::string type = ascii_lower(item.text_of("type", "accept"));
     acknowledgements.push_back({partition_in(item), item.integer_of("offset", -1),
                                 type == "accept" ? kAccept : (type == "release" ? kRelease : kReject)});

@@ -24,10 +24,10 @@ using security::AclResource;
 template <typename Filter>
 Outcome<> fill_acl_filter(Filter& filter, const Json& query) {
   filter.resource_type_filter = acl_code<AclResource>(query, "resource_type");
-  filter.resource_name_filter = scalar_text(member_of(query, "resource_name"));
+  filter.resource_name_filter = scalar_text(query.member("resource_name"));
   filter.pattern_type_filter = acl_code<AclPattern>(query, "pattern_type");
-  filter.principal_filter = scalar_text(member_of(query, "principal"));
-  filter.host_filter = scalar_text(member_of(query, "host"));
+  filter.principal_filter = scalar_text(query.member("principal"));
+  filter.host_filter = scalar_text(query.member("host"));
   filter.operation = acl_code<AclOperation>(query, "operation");
   filter.permission_type = acl_code<AclPermission>(query, "permission");
   // A broker closes the connection of a request with an unknown value.
@@ -72,7 +72,7 @@ const Resource& acl_resource() {
 Handled create_acls(Call& call) {
   protocol::CreateAclsRequest request;
   const bool is_batch = call.route.path.ends_with(":batch");
-  for (const Json& given : is_batch ? member_of(call.body, "data").items() : std::vector{call.body}) {
+  for (const Json& given : is_batch ? call.body.member("data").items() : std::vector{call.body}) {
     auto& acl = request.creations.emplace_back();
     acl.resource_type = acl_code<AclResource>(given, "resource_type");
     acl.resource_name = given.text_of("resource_name");

@@ -79,7 +79,7 @@ Items list_configs(const Call& call) {
 Handled alter_configs(Call& call) {
   DOHLE_CO_ASSIGN(const std::vector<std::string> names, co_await config_resources(call));
   protocol::IncrementalAlterConfigsRequest request;
-  request.validate_only = member_of(call.body, "validate_only").as_bool();
+  request.validate_only = call.body.member("validate_only").as_bool();
   add_updates(request, config_scope(call), names.front(), config_changes(call));
   DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().incremental_alter_configs(std::move(request)));
   for (const auto& reply : replies) {

@@ -193,9 +193,9 @@ Items list_lag_summary(const Call& call) {
   std::int64_t total = 0;
   for (const Json& lag : lags) total += lag.integer_of("lag", 0);
   Json item = Json::object(
-      {{"consumer_group_id", call.parameter("group")}, {"max_lag", member_of(largest, "lag")}, {"total_lag", total}});
+      {{"consumer_group_id", call.parameter("group")}, {"max_lag", largest.member("lag")}, {"total_lag", total}});
   for (const std::string name : {"consumer_id", "instance_id", "client_id", "topic_name", "partition_id"}) {
-    item.add("max_lag_" + name, member_of(largest, name));
+    item.add("max_lag_" + name, largest.member(name));
   }
   co_return std::vector{std::move(item)};
 }

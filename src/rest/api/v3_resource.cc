@@ -16,7 +16,7 @@ std::optional<std::string> expand_pattern(std::string_view pattern, const Json& 
   std::string out;
   for (std::size_t open = 0; (open = pattern.find('{')) != std::string_view::npos;) {
     const std::size_t close = pattern.find('}');
-    const auto value = scalar_text(member_of(item, pattern.substr(open + 1, close - open - 1)));
+    const auto value = scalar_text(item.member(pattern.substr(open + 1, close - open - 1)));
     if (!value) return std::nullopt;
     out.append(pattern.substr(0, open)).append(http::encode_percent(*value));
     pattern.remove_prefix(close + 1);

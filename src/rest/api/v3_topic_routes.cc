@@ -33,8 +33,8 @@ Json topic_item(const Json& name, bool is_internal, std::int64_t replicas, std::
 
 Items list_topics(const Call& call) {
   DOHLE_CO_ASSIGN(const auto metadata, co_await describe_topics(call, kUnknownTopicOrPartition));
-  const bool has_operations = member_of(call.query, "include_authorized_operations").as_bool() ||
-                              member_of(call.query, "includeAuthorizedOperations").as_bool();
+  const bool has_operations = call.query.member("include_authorized_operations").as_bool() ||
+                              call.query.member("includeAuthorizedOperations").as_bool();
   std::vector<Json> items;
   for (const auto& topic : metadata->topics) {
     if (topic.is_internal && call.topic.empty()) continue;
@@ -74,7 +74,7 @@ runtime::Task<Outcome<client::Reply<typename Request::Response>>> change_topic(
 
 // Confluent's proxy takes an object with a member for each partition, and its Go client sends a list. Returns the list.
 Outcome<Json> replica_assignments(const Json& body) {
-  const Json& given = member_of(body, "replicas_assignments");
+  const Json& given = body.member("replicas_assignments");
   Json list = given.is_null() || given.is_object() ? Json::array() : given;
   for (const auto& [partition, brokers] : given.members()) {
     list.add(
@@ -87,7 +87,7 @@ Outcome<Json> replica_assignments(const Json& body) {
 
 Handled create_topic(Call& call) {
   protocol::CreateTopicsRequest request;
-  request.validate_only = member_of(call.body, "validate_only").as_bool();
+  request.validate_only = call.body.member("validate_only").as_bool();
   auto& topic = request.topics.emplace_back();
   topic.name = call.body.text_of("topic_name");
   topic.num_partitions = static_cast<std::int32_t>(call.body.integer_of("partitions_count", -1));
@@ -96,7 +96,7 @@ Handled create_topic(Call& call) {
   for (const Json& given : assignments.items()) {
     auto& assignment = topic.assignments.emplace_back();
     assignment.partition_index = static_cast<std::int32_t>(given.integer_of("partition_id", -1));
-    for (const Json& broker : member_of(given, "broker_ids").items())
+    for (const Json& broker : given.member("broker_ids").items())
       assignment.broker_ids.push_back(static_cast<std::int32_t>(broker.as_integer()));
   }
   for (const auto& change : config_changes(call)) topic.configs.push_back({.name = change.key, .value = change.value});
@@ -115,7 +115,7 @@ Handled add_partitions(Call& call) {
   request.topics.push_back({.name = call.topic, .count = count, .assignments = std::nullopt});
   DOHLE_CO_TRY(co_await change_topic(call, std::move(request), &protocol::CreatePartitionsResponse::results));
   const Json& old = before.front();
-  const Json item = topic_item(call.topic, member_of(old, "is_internal").as_bool(),
+  const Json item = topic_item(call.topic, old.member("is_internal").as_bool(),
                                old.integer_of("replication_factor", 0), count, 0);
   co_return resource_json(call, topic_resource(), item);
 }

@@ -82,7 +82,7 @@ Outcome<> read_headers_member(std::string_view json, std::vector<RecordHeader>& 
   DOHLE_TRY(check_shape(headers, shape, "headers"));
   for (const Json& header : headers.items()) {
     out.push_back({header.text_of("name"), std::nullopt});
-    const Json& value = member_of(header, "value");
+    const Json& value = header.member("value");
     if (value.is_null()) continue;
     const auto bytes = base64_decode(value.as_string());
     if (!value.is_string() || !bytes) return invalid_member("The value of a header", "base64");

@@ -80,7 +80,7 @@ Outcome<> check_shape(const Json& value, const Json& shape, const std::string& p
     return reject(kInvalidBody, fmt::format("{} has the unknown member {:.100}", path, name));
   }
   for (const Json::Member& member : shape.members()) {
-    const Json& given = member_of(value, member_name(member));
+    const Json& given = value.member(member_name(member));
     if (given.is_null() && member.name.ends_with('?')) continue;
     const std::string member_path = fmt::format("{}.{}", path, member_name(member));
     if (given.is_null()) return reject(kInvalidBody, member_path + " is missing");
@@ -106,12 +106,6 @@ Json openapi_schema(const Json& shape, bool is_request) {
 
 std::string_view member_name(const Json::Member& member) {
   return std::string_view(member.name).substr(0, member.name.find('?'));
-}
-
-const Json& member_of(const Json& object, std::string_view name) {
-  static const Json missing;
-  const Json* found = object.find(name);
-  return found == nullptr ? missing : *found;
 }
 
 std::optional<std::string> scalar_text(const Json& value) {

@@ -26,8 +26,6 @@ namespace dohle::rest {
 
 // Without the question mark.
 [[nodiscard]] std::string_view member_name(const Json::Member& member);
-// A member of an object; null if it is missing.
-[[nodiscard]] const Json& member_of(const Json& object, std::string_view name);
 // A "scalar" as text; nothing for null.
 [[nodiscard]] std::optional<std::string> scalar_text(const Json& value);
 

@@ -61,6 +61,8 @@ class Json {
 
   // Null where there is none, or this is no object.
   [[nodiscard]] const Json* find(std::string_view name) const;
+  // A JSON null if the member is missing.
+  [[nodiscard]] const Json& member(std::string_view name) const;
   // The text or number of a member; the default where it is missing or of another kind.
   [[nodiscard]] std::string text_of(std::string_view name, std::string_view otherwise = "") const;
   [[nodiscard]] std::int64_t integer_of(std::string_view name, std::int64_t otherwise) const;
