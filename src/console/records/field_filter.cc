@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/exact_number.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
 #include <fmt/format.h>
@@ -36,7 +37,7 @@ struct FieldFilter::Node {
   FieldPath path;
   std::string literal;  // a string's contents, or the text of another value
   bool is_string = false;
-  std::optional<DecimalNumber> number;
+  std::optional<ExactNumber> number;
   std::shared_ptr<const re2::RE2> pattern;
 };
 
@@ -130,11 +131,11 @@ class FilterParser {
     node.is_string = rest_.starts_with('"') || rest_.starts_with('\'');
     if (node.is_string) {
       DOHLE_ASSIGN(node.literal, take_quoted(rest_));
-      node.number = DecimalNumber::parse(node.literal);
+      node.number = ExactNumber::parse(node.literal);
       return {};
     }
     node.literal = ascii_lower(rest_.substr(0, rest_.find_first_of(" \t\r\n)")));
-    node.number = DecimalNumber::parse(node.literal);
+    node.number = ExactNumber::parse(node.literal);
     if (!node.number && node.literal != "true" && node.literal != "false" && node.literal != "null")
       return fail(Errc::kMalformed, "expected a quoted string, a number, true, false or null");
     rest_.remove_prefix(node.literal.size());
@@ -150,7 +151,7 @@ std::partial_ordering order_to_literal(const FilterNode& node, std::string_view 
   const bool are_strings = node.is_string && token.starts_with('"');
   // Two strings are equal only as text: "007" is another id than "7".
   if (node.number && (!are_strings || node.op >= FilterOperator::kLess)) {
-    if (const auto number = DecimalNumber::parse(text)) return number->compare(*node.number);
+    if (const auto number = ExactNumber::parse(text)) return number->compare(*node.number);
     if (!are_strings) return std::partial_ordering::unordered;
   }
   if (are_strings) return text <=> node.literal;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include <base/ascii.h>
 #include <base/json.h>
 #include <base/text_encoding.h>
 
@@ -186,43 +185,6 @@ std::string indented_json(std::string_view json) {
     previous = token.front();
   }
   return out;
-}
-
-std::optional<DecimalNumber> DecimalNumber::parse(std::string_view text) {
-  DecimalNumber number{.is_negative = text.starts_with('-')};
-  text.remove_prefix(number.is_negative ? 1 : 0);
-  bool is_fraction = false;
-  bool has_digits = false;
-  for (; !text.empty() && text.front() != 'e' && text.front() != 'E'; text.remove_prefix(1)) {
-    const char c = text.front();
-    if (c == '.' && !is_fraction) {
-      is_fraction = true;
-      continue;
-    }
-    if (c < '0' || c > '9') return std::nullopt;
-    has_digits = true;
-    if (c == '0' && number.digits.empty()) {
-      number.exponent -= is_fraction ? 1 : 0;
-    } else {
-      number.digits += c;
-      number.exponent += is_fraction ? 0 : 1;
-    }
-  }
-  if (!text.empty()) {
-    const auto exponent = parse_number<std::int32_t>(text.substr(text.size() > 1 && text[1] == '+' ? 2 : 1));
-    if (!exponent) return std::nullopt;
-    number.exponent += *exponent;
-  }
-  if (!has_digits) return std::nullopt;
-  number.digits.erase(number.digits.find_last_not_of('0') + 1);
-  return number.digits.empty() ? DecimalNumber() : number;
-}
-
-std::strong_ordering DecimalNumber::compare(const DecimalNumber& other) const {
-  if (is_negative != other.is_negative) return other.is_negative <=> is_negative;
-  if (digits.empty() || other.digits.empty()) return digits.size() <=> other.digits.size();
-  const auto magnitude = exponent == other.exponent ? digits <=> other.digits : exponent <=> other.exponent;
-  return is_negative ? 0 <=> magnitude : magnitude;
 }
 
 }  // namespace dohle::console

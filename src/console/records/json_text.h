@@ -2,10 +2,7 @@
 // linear time, and do not validate. No I/O.
 #pragma once
 
-#include <compare>
-#include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -27,15 +24,5 @@ bool visit_json_path(std::string_view json, PathSteps steps, const JsonVisitor& 
 [[nodiscard]] std::string unescaped_json(std::string_view json);
 // The layout of the page: indentTokens() in web/src/lib/json.ts.
 [[nodiscard]] std::string indented_json(std::string_view json);
-
-// A number of any precision: 0.DIGITS times 10 to the power of `exponent`.
-struct DecimalNumber {
-  bool is_negative = false;
-  std::string digits;  // without leading and trailing zeros; empty for 0
-  std::int64_t exponent = 0;
-
-  [[nodiscard]] static std::optional<DecimalNumber> parse(std::string_view text);
-  [[nodiscard]] std::strong_ordering compare(const DecimalNumber& other) const;
-};
 
 }  // namespace dohle::console

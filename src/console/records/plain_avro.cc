@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/exact_number.h>
 #include <fmt/format.h>
 #include <formats/avro/binary.h>
 #include <formats/avro/codec.h>
@@ -19,7 +20,6 @@
 
 #include "records/field_text.h"
 #include "records/item_pairs.h"
-#include "records/json_text.h"
 
 namespace dohle::console {
 namespace {
@@ -125,10 +125,10 @@ std::unexpected<Error> mismatch(const Json& value, std::string_view expected) {
   return fail(Errc::kMalformed, fmt::format("{} is not {}", valid_utf8(value.dump().substr(0, 100)), expected));
 }
 
-Result<Json> encode_decimal(const avro::Schema& schema, const Json& value, const DecimalNumber& number) {
+Result<Json> encode_decimal(const avro::Schema& schema, const Json& value, const ExactNumber& number) {
   const std::int64_t precision = integer_property(schema, "precision");
   const std::int64_t scale = integer_property(schema, "scale");
-  const std::int64_t length = number.digits.empty() ? 0 : number.exponent + std::min<std::int64_t>(scale, INT32_MAX);
+  const std::int64_t length = number.digits.empty() ? 0 : number.magnitude() + std::min<std::int64_t>(scale, INT32_MAX);
   if (length < std::ssize(number.digits) || length > std::min<std::int64_t>(precision, 3 * kMaxDecimalBytes))
     return mismatch(value, fmt::format("a decimal with precision {} and scale {}", precision, scale));
   std::string bytes(1, '\0');  // the least significant first
@@ -197,7 +197,7 @@ std::optional<std::int64_t> parse_ticks(std::string_view type, const std::string
 Result<Json> encode_logical(const avro::Schema& schema, const Json& value) {
   const std::string_view type = avro::logical_type(schema);
   if (type == "decimal") {
-    const auto number = DecimalNumber::parse(value.is_string() ? value.as_string() : value.dump());
+    const auto number = ExactNumber::parse(value.is_string() ? value.as_string() : value.dump());
     if (number) return encode_decimal(schema, value, *number);
     // Bytes are accepted for defaults, but "12,50" is a typing error.
     if (is_text(as_bytes(value.as_string()), SIZE_MAX)) return mismatch(value, "a decimal number");

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include <base/exact_number.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
-#include "exact_number.h"
 #include "json_schema/patterns.h"
 
 namespace dohle::registry::json_schema {
@@ -18,7 +18,7 @@ namespace {
 
 // 1 and 1.0 are one number.
 bool is_same(const Json& a, const Json& b) {
-  if (ExactNumber::is_number(a) && ExactNumber::is_number(b)) return ExactNumber(a).compare(ExactNumber(b)) == 0;
+  if (a.is_number() && b.is_number()) return ExactNumber::of(a) == ExactNumber::of(b);
   if (a.kind() != b.kind()) return false;
   if (a.is_array()) return std::ranges::equal(a.items(), b.items(), is_same);
   if (!a.is_object()) return a == b;
@@ -33,7 +33,7 @@ std::string_view type_of(const Json& value) {
   if (value.is_string()) return "string";
   if (value.is_array()) return "array";
   if (value.is_object()) return "object";
-  return ExactNumber::is_number(value) ? "number" : "boolean";
+  return value.is_number() ? "number" : "boolean";
 }
 
 constexpr std::size_t kShownBytes = 100;
@@ -160,7 +160,7 @@ class Validator {
       case Kind::kNull:
         return value.is_null() ? Result<>() : wrong_type("null", value);
       case Kind::kNumber:
-        if (!ExactNumber::is_number(value)) return schema.is_typed ? wrong_type(described(schema), value) : Result<>();
+        if (!value.is_number()) return schema.is_typed ? wrong_type(described(schema), value) : Result<>();
         if (schema.number->is_integer && !is_integer(value)) return wrong_type("integer", value);
         return check_number(*schema.number, value);
       case Kind::kString:
@@ -175,7 +175,7 @@ class Validator {
       case Kind::kEnum: {
         const Json& allowed = *schema.values;
         const std::size_t count = allowed.items().size();
-        if (ExactNumber::is_number(value)) charge(0, count * (16 + value.as_string().size()));
+        if (value.is_number()) charge(0, count * (16 + value.as_string().size()));
         const bool is_one = std::ranges::any_of(allowed.items(), [&](const Json& one) { return is_same(one, value); });
         return is_one ? Result<>() : refuse(fmt::format("{} is not one of {}", shown(value), shown(allowed)));
       }
@@ -200,8 +200,7 @@ class Validator {
   }
   [[nodiscard]] bool is_integer(const Json& number) const {
     if (number.is_integer() || number.dump().find_first_of(".eE") == std::string::npos) return true;
-    return integers_ == Integers::kByValue &&
-           ExactNumber(number).is_multiple_of(ExactNumber(Json(std::int64_t{1}))).value_or(false);
+    return integers_ == Integers::kByValue && ExactNumber::of(number).exponent >= 0;
   }
   static std::string shown(const Json& value) {
     std::string text;
@@ -211,31 +210,31 @@ class Validator {
 
   // The rules hold the limits as doubles, so the exact ones are read from the keywords.
   Result<> check_number(const NumberRules& rules, const Json& value) const {
-    const ExactNumber number(value);
+    const auto number = ExactNumber::of(value);
     // In draft 4 the exclusive keyword is a boolean that qualifies the inclusive one.
     const auto limit = [&](std::string_view keyword, std::string_view draft4_keyword = "") -> const Json& {
       const Json& own = *scope_->keywords->find(keyword);
-      return ExactNumber::is_number(own) ? own : *scope_->keywords->find(draft4_keyword);
+      return own.is_number() ? own : *scope_->keywords->find(draft4_keyword);
     };
     const auto violates = [&](std::string_view relation, const Json& bound) {
       return refuse(fmt::format("{} is {} {}", shown(value), relation, shown(bound)));
     };
-    if (rules.minimum && number.compare(ExactNumber(limit("minimum"))) < 0) {
+    if (rules.minimum && number.compare(ExactNumber::of(limit("minimum"))) < 0) {
       return violates("less than", limit("minimum"));
     }
-    if (rules.maximum && number.compare(ExactNumber(limit("maximum"))) > 0) {
+    if (rules.maximum && number.compare(ExactNumber::of(limit("maximum"))) > 0) {
       return violates("more than", limit("maximum"));
     }
     if (rules.exclusive_minimum) {
       const Json& bound = limit("exclusiveMinimum", "minimum");
-      if (number.compare(ExactNumber(bound)) <= 0) return violates("not more than", bound);
+      if (number.compare(ExactNumber::of(bound)) <= 0) return violates("not more than", bound);
     }
     if (rules.exclusive_maximum) {
       const Json& bound = limit("exclusiveMaximum", "maximum");
-      if (number.compare(ExactNumber(bound)) >= 0) return violates("not less than", bound);
+      if (number.compare(ExactNumber::of(bound)) >= 0) return violates("not less than", bound);
     }
     if (!rules.multiple_of) return {};
-    const auto is_multiple = number.is_multiple_of(ExactNumber(limit("multipleOf")));
+    const auto is_multiple = number.is_multiple_of(ExactNumber::of(limit("multipleOf")));
     if (!is_multiple) return refuse("multipleOf has too many digits to be checked");
     return *is_multiple ? Result<>() : violates("not a multiple of", limit("multipleOf"));
   }

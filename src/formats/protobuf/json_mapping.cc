@@ -4,11 +4,10 @@
 #include <utility>
 #include <vector>
 
+#include <base/exact_number.h>
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
-
-#include "exact_number.h"
 
 namespace dohle::registry::protobuf {
 
@@ -32,7 +31,7 @@ const pb::FieldDescriptor* field_for_member(const pb::Descriptor& type, const st
 Result<Json> exact_integer(const pb::FieldDescriptor& field, const Json& value) {
   const Json number = value.is_string() ? parse_json(value.as_string()).value_or(Json()) : value;
   if (number.kind() != Json::Kind::kNumber) return value;
-  if (auto text = ExactNumber(number).integer_text()) return Json(std::move(*text));
+  if (auto text = ExactNumber::of(number).integer_text()) return Json(std::move(*text));
   return fail(Errc::kMalformed, fmt::format("{}: {} is not a valid {}", field.full_name(), value.dump().substr(0, 100),
                                             field.type_name()));
 }

@@ -49,6 +49,7 @@ class Json {
   [[nodiscard]] bool is_null() const { return kind_ == Kind::kNull; }
   [[nodiscard]] bool is_string() const { return kind_ == Kind::kString; }
   [[nodiscard]] bool is_integer() const { return kind_ == Kind::kInteger; }
+  [[nodiscard]] bool is_number() const { return is_integer() || kind_ == Kind::kNumber; }
   [[nodiscard]] bool is_array() const { return kind_ == Kind::kArray; }
   [[nodiscard]] bool is_object() const { return kind_ == Kind::kObject; }
   [[nodiscard]] bool as_bool() const { return kind_ == Kind::kBool && integer_ != 0; }

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cfloat>
-#include <charconv>
 #include <cmath>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/exact_number.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
 #include <fmt/format.h>
@@ -25,55 +25,20 @@ bool holds_numbers(const ColumnType& column) {
 }
 bool holds_times(const ColumnType& column) { return column.kind >= ColumnKind::kDate; }
 
-// A number in a form that is the same for all its spellings: digits * 10^exponent.
-struct ExactNumber {
-  bool is_negative = false;
-  std::string digits;  // without leading and trailing zeros; empty for 0
-  std::int64_t exponent = 0;
-  friend bool operator==(const ExactNumber&, const ExactNumber&) = default;
-
-  static std::optional<ExactNumber> parse(std::string_view text) {
-    ExactNumber out{.is_negative = text.starts_with('-'), .digits = ""};
-    if (out.is_negative || text.starts_with('+')) text.remove_prefix(1);
-    if (const auto e = text.find_first_of("eE"); e != std::string_view::npos) {
-      const std::string_view power = text.substr(e + (text.substr(e + 1).starts_with('+') ? 2 : 1));
-      const auto exponent = parse_number<std::int32_t>(power);
-      if (!exponent) return std::nullopt;
-      out.exponent = *exponent;
-      text = text.substr(0, e);
-    }
-    out.digits = text;
-    if (const auto point = text.find('.'); point != std::string_view::npos) {
-      out.digits.erase(point, 1);
-      out.exponent -= static_cast<std::int64_t>(text.size() - point - 1);
-    }
-    if (out.digits.empty() || out.digits.find_first_not_of("0123456789") != std::string::npos) return std::nullopt;
-    out.digits.erase(0, out.digits.find_first_not_of('0'));
-    for (; out.digits.ends_with('0'); ++out.exponent) out.digits.pop_back();
-    return out.digits.empty() ? ExactNumber{} : out;
-  }
-
-  // Nothing for a fraction, and for more digits than any integer column has.
-  [[nodiscard]] std::optional<std::string> integer_text() const {
-    if (exponent < 0 || static_cast<std::int64_t>(digits.size()) + exponent > 20) return std::nullopt;
-    if (digits.empty()) return "0";
-    return (is_negative ? "-" : "") + digits + std::string(static_cast<std::size_t>(exponent), '0');
-  }
-
-  // The nearest Float, if it equals this number or is printed as it.
-  template <typename Float>
-  [[nodiscard]] std::optional<Float> to_float() const {
-    const std::string text = fmt::format("{}0{}e{}", is_negative ? "-" : "", digits, exponent);
-    Float out = 0;
-    if (std::from_chars(text.data(), text.data() + text.size(), out).ec != std::errc()) return std::nullopt;
-    if (parse(fmt::format("{}", out)) == *this || parse(fmt::format("{:.120e}", out)) == *this) return out;
-    return std::nullopt;
-  }
-};
+// The nearest Float, if it equals the number or is printed as it.
+template <typename Float>
+std::optional<Float> exact_float(const ExactNumber& number) {
+  const auto out =
+      parse_number<Float>(fmt::format("{}0{}e{}", number.is_negative ? "-" : "", number.digits, number.exponent));
+  if (!out || ExactNumber::parse(fmt::format("{}", *out)) == number) return out;
+  return ExactNumber::parse(fmt::format("{:.120e}", *out)) == number ? out : std::nullopt;
+}
 
 // For a column that holds numbers. Text that is not a number is left to the database.
 Fitted fit_number_text(std::string_view text, const ColumnType& column) {
-  const auto number = ExactNumber::parse(trimmed(text));
+  std::string_view literal = trimmed(text);
+  if (take_prefix(literal, "+") && literal.starts_with('-')) return std::nullopt;
+  const auto number = ExactNumber::parse(literal);
   if (!number) return std::nullopt;
   const bool is_whole = column.kind == ColumnKind::kInteger || column.kind == ColumnKind::kYear;
   const auto scale = is_whole ? std::optional(0) : column.scale;
@@ -90,13 +55,13 @@ Fitted fit_number_text(std::string_view text, const ColumnType& column) {
       if (!whole_text) return does_not_fit(column, "the value is out of range");
       return whole ? Value(*whole) : Value(*whole_text);
     case ColumnKind::kFloat32:
-      if (const auto single = number->to_float<float>()) return Value(static_cast<double>(*single));
+      if (const auto single = exact_float<float>(*number)) return Value(static_cast<double>(*single));
       break;
     case ColumnKind::kIntegerOrDouble:
       if (whole) return Value(*whole);
       [[fallthrough]];
     case ColumnKind::kFloat64:
-      if (const auto nearest = number->to_float<double>()) return Value(*nearest);
+      if (const auto nearest = exact_float<double>(*number)) return Value(*nearest);
       break;
     default:
       return Value(text);
@@ -183,7 +148,7 @@ Fitted fit_json_numbers(std::string_view json, const ColumnType& column) {
     if (parse_number<std::int64_t>(text) || parse_number<std::uint64_t>(text)) continue;
     const auto number = ExactNumber::parse(text);
     // The server shows the shortest text of a double.
-    if (number && ExactNumber::parse(fmt::format("{}", number->to_float<double>().value_or(0))) != number) {
+    if (number && ExactNumber::parse(fmt::format("{}", exact_float<double>(*number).value_or(0))) != number) {
       return does_not_fit(column, "a number in the document has too many digits");
     }
   }
