@@ -7,6 +7,7 @@
 
 #include <base/collections.h>
 #include <base/percent.h>
+#include <base/tokens.h>
 #include <fmt/format.h>
 
 #include "text.h"
@@ -81,8 +82,7 @@ const std::string* Request::find_header(std::string_view name) const {
 
 std::optional<std::string> Request::find_query(std::string_view name) const {
   for (std::string_view left = query; !left.empty();) {
-    const std::string_view one = left.substr(0, left.find('&'));
-    left.remove_prefix(std::min(one.size() + 1, left.size()));
+    const std::string_view one = take_until(left, '&');
     const std::size_t equals = std::min(one.find('='), one.size());
     if (decode_percent(one.substr(0, equals), PercentForm::kQuery) != name) continue;
     return decode_percent(one.substr(std::min(equals + 1, one.size())), PercentForm::kQuery);

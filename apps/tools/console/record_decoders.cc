@@ -3,9 +3,11 @@
 #include <array>
 #include <vector>
 
+#include <base/ascii.h>
 #include <base/base64.h>
 #include <base/reader.h>
 #include <base/text_encoding.h>
+#include <base/tokens.h>
 #include <fmt/core.h>
 #include <protocol/coordinator_record.h>
 #include <protocol/json.h>
@@ -122,17 +124,6 @@ Checked<DecodedRecord> coordinator_decoder(const records::RecordView& record, au
   return out;
 }
 
-// RegisterBrokerRecord: REGISTER_BROKER_RECORD.
-std::string record_type_name(std::string_view name) {
-  std::string out;
-  for (const char c : name) {
-    const bool upper = c >= 'A' && c <= 'Z';
-    if (upper && !out.empty()) out += '_';
-    out += upper ? c : static_cast<char>(c - 'a' + 'A');
-  }
-  return out;
-}
-
 std::string metadata_text(const records::RecordView& record) {
   const auto skip = [&](const std::string& why) {
     return fmt::format("Error at {}, skipping. {}", record.offset.value(), why);
@@ -142,7 +133,7 @@ std::string metadata_text(const records::RecordView& record) {
   if (!framed) return skip(framed.error().message);
   return std::visit(
       [&]<typename Record>(const Record& one) {
-        return Json::object({{"type", record_type_name(Record::kName)},
+        return Json::object({{"type", ascii_upper(underscore_words(Record::kName))},
                              {"version", std::int64_t{framed->version}},
                              {"data", protocol::to_json(one, framed->version)}})
             .dump();

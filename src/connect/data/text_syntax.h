@@ -9,20 +9,9 @@
 #include <string>
 #include <string_view>
 
+#include <base/tokens.h>
+
 namespace dohle::connect {
-
-inline bool take_prefix(std::string_view& text, std::string_view prefix) {
-  if (!text.starts_with(prefix)) return false;
-  text.remove_prefix(prefix.size());
-  return true;
-}
-
-// Also consumes the separator. Takes the whole text if there is none.
-inline std::string_view take_until(std::string_view& text, char separator) {
-  const std::string_view out = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), out.size() + 1));
-  return out;
-}
 
 // Consumes nothing unless there is a decimal number that fits.
 template <typename Integer>

@@ -26,19 +26,16 @@ class AvroFormat final : public SchemaFormat {
                 parsed.error().message + "; scrub.invalid.names=true replaces what Avro's names cannot have");
   }
   Result<SchemaRef> from_format(const registry::ParsedSchema& schema, Bytes /*head*/, std::int32_t version) override {
-    return from_avro_schema(root_of(schema), version, options_);
+    return from_avro_schema(avro_root(schema), version, options_);
   }
   Result<> append(std::string& to, const registry::ParsedSchema& as, const SchemaAndValue& data) override {
-    return append_avro(to, root_of(as), data, options_);
+    return append_avro(to, avro_root(as), data, options_);
   }
   Result<Value> read(const registry::ParsedSchema& as, const SchemaRef& schema, Bytes bytes) override {
-    return read_avro(root_of(as), schema, bytes, options_);
+    return read_avro(avro_root(as), schema, bytes, options_);
   }
 
  private:
-  static const avro::Schema& root_of(const registry::ParsedSchema& schema) {
-    return static_cast<const registry::AvroSchema&>(schema).document().root();
-  }
   AvroOptions options_;
 };
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/tokens.h>
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/message.h>
@@ -400,13 +401,7 @@ class FromProto {
   static std::string field_of_entry(std::string_view name) {
     name.remove_suffix(std::string_view("Entry").size());
     const std::size_t around = name.rfind('.') + 1;  // 0 without a dot
-    std::string out(name.substr(0, around));
-    for (const char c : name.substr(around)) {
-      const bool is_large = c >= 'A' && c <= 'Z';
-      if (is_large && out.size() > around) out += '_';
-      out += is_large ? static_cast<char>(c - 'A' + 'a') : c;
-    }
-    return out;
+    return std::string(name.substr(0, around)) + ascii_lower(underscore_words(name.substr(around)));
   }
 
   static Schema read_decimal(const pb::FieldDescriptor& field) {

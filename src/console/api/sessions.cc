@@ -7,6 +7,7 @@
 
 #include <base/ascii.h>
 #include <base/log.h>
+#include <base/tokens.h>
 #include <base/trim.h>
 #include <client/security_config.h>
 #include <fmt/format.h>
@@ -65,8 +66,7 @@ std::string_view cookie_value(const http::Request& request, std::string_view nam
   const std::string prefix = std::string(name) + "=";
   const std::string* header = request.find_header("Cookie");
   for (std::string_view left = header == nullptr ? std::string_view() : *header; !left.empty();) {
-    const std::string_view cookie = left.substr(0, left.find(';'));
-    left.remove_prefix(std::min(cookie.size() + 1, left.size()));
+    const std::string_view cookie = take_until(left, ';');
     if (trimmed(cookie).starts_with(prefix)) return trimmed(cookie).substr(prefix.size());
   }
   return {};

@@ -4,6 +4,7 @@
 #include <array>
 
 #include <base/ascii.h>
+#include <base/tokens.h>
 #include <base/trim.h>
 
 namespace dohle::console {
@@ -35,8 +36,7 @@ std::string_view topic_label(std::string_view labels) {
 std::map<std::string, Counters, std::less<>> parse_metrics_page(std::string_view page) {
   std::map<std::string, Counters, std::less<>> topics;
   while (!page.empty()) {
-    std::string_view line = page.substr(0, page.find('\n'));
-    page.remove_prefix(std::min(line.size() + 1, page.size()));
+    std::string_view line = take_until(page, '\n');
     if (line.starts_with(kMetricPrefix)) {
       line.remove_prefix(kMetricPrefix.size());
     } else if (!line.starts_with(kViolationsMetric)) {
@@ -58,8 +58,7 @@ std::map<std::string, Counters, std::less<>> parse_metrics_page(std::string_view
 double sum_of_metric(std::string_view page, std::string_view name) {
   double sum = 0;
   while (!page.empty()) {
-    const std::string_view line = page.substr(0, page.find('\n'));
-    page.remove_prefix(std::min(line.size() + 1, page.size()));
+    const std::string_view line = take_until(page, '\n');
     if (!line.starts_with(name) || !line.substr(name.size()).starts_with('{')) continue;
     const std::string_view sample = trimmed(line.substr(line.rfind('}') + 1));
     sum += parse_number<double>(sample.substr(0, sample.find(' '))).value_or(0);

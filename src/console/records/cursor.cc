@@ -4,16 +4,11 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/tokens.h>
 #include <fmt/format.h>
 
 namespace dohle::console {
 namespace {
-
-std::string_view next_item(std::string_view& text, char separator) {
-  const std::string_view item = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(item.size() + 1, text.size()));
-  return item;
-}
 
 bool is_tailed(const PartitionScan& scan) { return scan.unread.to == OffsetRange::kNoEnd; }
 
@@ -31,15 +26,15 @@ std::string to_text(const SavedCursor& cursor) {
 }
 
 std::optional<SavedCursor> parse_cursor(std::string_view text) {
-  const auto topic_id = Uuid::parse(next_item(text, ':'));
-  const auto partitions = parse_number<std::int32_t>(next_item(text, ','));
+  const auto topic_id = Uuid::parse(take_until(text, ':'));
+  const auto partitions = parse_number<std::int32_t>(take_until(text, ','));
   if (!topic_id || !partitions || *partitions < 0) return std::nullopt;
   Cursor cursor;
   while (!text.empty()) {
-    std::string_view item = next_item(text, ',');
-    const auto partition = parse_number<std::int32_t>(next_item(item, ':'));
-    const auto from = parse_number<std::int64_t>(next_item(item, ':'));
-    const auto to = parse_number<std::int64_t>(next_item(item, ':'));
+    std::string_view item = take_until(text, ',');
+    const auto partition = parse_number<std::int32_t>(take_until(item, ':'));
+    const auto from = parse_number<std::int64_t>(take_until(item, ':'));
+    const auto to = parse_number<std::int64_t>(take_until(item, ':'));
     const auto timestamp = parse_number<std::int64_t>(item);
     if (!timestamp && !item.empty()) return std::nullopt;
     if (!partition || !from || !to || *partition < 0 || *from < 0 || *to < *from) return std::nullopt;

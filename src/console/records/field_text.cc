@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <charconv>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -78,13 +77,9 @@ std::string valid_utf8(std::string_view text) { return replace_invalid_utf8(text
 
 std::optional<std::vector<std::uint8_t>> parse_hex(std::string hex) {
   std::erase_if(hex, [](char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; });
-  if (hex.size() % 2 != 0) return std::nullopt;
-  std::vector<std::uint8_t> bytes(hex.size() / 2);
-  for (std::size_t at = 0; at < bytes.size(); ++at) {
-    const char* const digits = hex.data() + (2 * at);
-    if (std::from_chars(digits, digits + 2, bytes[at], 16).ptr != digits + 2) return std::nullopt;
-  }
-  return bytes;
+  const auto bytes = hex_decode(hex);
+  if (!bytes) return std::nullopt;
+  return std::vector<std::uint8_t>(bytes->begin(), bytes->end());
 }
 
 std::optional<FieldFormat> parse_field_format(std::string_view name) {

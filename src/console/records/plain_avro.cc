@@ -13,6 +13,7 @@
 
 #include <base/ascii.h>
 #include <base/exact_number.h>
+#include <base/hex.h>
 #include <fmt/format.h>
 #include <formats/avro/binary.h>
 #include <formats/avro/codec.h>
@@ -30,11 +31,6 @@ constexpr std::int64_t kSecondsPerDay = 86'400;
 constexpr std::size_t kMaxDecimalBytes = 64;
 constexpr std::string_view kTypeMember = "@type";  // no field can have this name
 
-std::int64_t integer_property(const avro::Schema& schema, std::string_view name) {
-  const auto property = std::ranges::find(schema.properties, name, &Json::Member::name);
-  return property == schema.properties.end() ? 0 : property->value.as_integer();
-}
-
 // `type` is such as time-millis or local-timestamp-nanos.
 int fraction_digits(std::string_view type) { return type.ends_with("millis") ? 3 : (type.ends_with("micros") ? 6 : 9); }
 
@@ -45,7 +41,7 @@ std::int64_t ticks_per_second(std::string_view type) {
 // `bytes` are a big-endian two's complement number.
 std::optional<Json> decimal_value(const avro::Schema& schema, const std::string& bytes) {
   constexpr std::size_t kMaxScale = 200;
-  const auto scale = static_cast<std::size_t>(integer_property(schema, "scale"));
+  const auto scale = static_cast<std::size_t>(schema.integer_property("scale", 0));
   if (bytes.empty() || bytes.size() > kMaxDecimalBytes || scale > kMaxScale) return std::nullopt;
   const bool is_negative = static_cast<std::uint8_t>(bytes.front()) >= 0x80;
   std::string digits(scale + 1, '0');  // the least significant first
@@ -94,20 +90,14 @@ std::optional<Json> logical_value(const avro::Schema& schema, const Json& value)
   if (type != "decimal" && (type != "uuid" || schema.type != avro::Type::kFixed)) return std::nullopt;
   const std::string bytes = avro::bytes_of_text(value.as_string()).value_or("");
   if (type == "decimal") return decimal_value(schema, bytes);
-  std::string uuid = format_field(as_bytes(bytes), FieldFormat::kHex).value_or("");
-  for (const std::size_t at : {20U, 16U, 12U, 8U}) uuid.insert(std::min(at, uuid.size()), "-");
-  return uuid;
-}
-
-std::string branch_name(const avro::Schema& branch) {
-  return avro::is_named(branch.type) ? branch.full_name() : std::string(avro::name_of(branch.type));
+  return hex_uuid(bytes);
 }
 
 // The branch that a value in Avro's JSON encoding names; null if it is not such a wrapper.
 const avro::Schema* named_branch(const avro::Schema& schema, const Json& value) {
   if (value.members().size() != 1) return nullptr;
   for (const avro::Schema* branch : schema.branches) {
-    if (branch_name(*branch) == value.members().front().name) return branch;
+    if (avro::union_tag(*branch) == value.members().front().name) return branch;
   }
   return nullptr;
 }
@@ -126,8 +116,8 @@ std::unexpected<Error> mismatch(const Json& value, std::string_view expected) {
 }
 
 Result<Json> encode_decimal(const avro::Schema& schema, const Json& value, const ExactNumber& number) {
-  const std::int64_t precision = integer_property(schema, "precision");
-  const std::int64_t scale = integer_property(schema, "scale");
+  const std::int64_t precision = schema.integer_property("precision", 0);
+  const std::int64_t scale = schema.integer_property("scale", 0);
   const std::int64_t length = number.digits.empty() ? 0 : number.magnitude() + std::min<std::int64_t>(scale, INT32_MAX);
   if (length < std::ssize(number.digits) || length > std::min<std::int64_t>(precision, 3 * kMaxDecimalBytes))
     return mismatch(value, fmt::format("a decimal with precision {} and scale {}", precision, scale));
@@ -243,7 +233,7 @@ class PlainReader {
     DOHLE_ASSIGN(Json encoded, read(branch, value, original, depth));
     if (branch.type == avro::Type::kNull) return encoded;
     Json wrapper = Json::object();
-    wrapper.add(branch_name(branch), std::move(encoded));
+    wrapper.add(avro::union_tag(branch), std::move(encoded));
     return wrapper;
   }
 
@@ -339,7 +329,7 @@ Json to_plain_json(const avro::Schema& schema, const Json& encoded, Unions union
     Json plain = to_plain_json(*branch, encoded.members().front().value, unions);
     if (unions == Unions::kPlain) return with_type_name(schema, *branch, std::move(plain));
     Json wrapper = Json::object();
-    wrapper.add(branch_name(*branch), std::move(plain));
+    wrapper.add(avro::union_tag(*branch), std::move(plain));
     return wrapper;
   }
   if (schema.type == avro::Type::kString) return valid_utf8(encoded.as_string());

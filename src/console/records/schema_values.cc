@@ -19,10 +19,6 @@ namespace {
 
 using BodyBytes = Result<std::vector<std::uint8_t>>;
 
-const registry::avro::Schema& avro_root(const registry::ParsedSchema& schema) {
-  return static_cast<const registry::AvroSchema&>(schema).document().root();
-}
-
 const registry::ProtobufSchema& as_protobuf(const registry::ParsedSchema& schema) {
   return static_cast<const registry::ProtobufSchema&>(schema);
 }

@@ -156,7 +156,7 @@ Result<std::string> with_tags(const ParsedSchema& schema, const std::vector<Enti
 std::set<std::string> top_level_fields(const ParsedSchema& schema) {
   std::set<std::string> out;
   if (schema.type() == "AVRO") {
-    for (const avro::Field& field : static_cast<const AvroSchema&>(schema).document().root().fields) {
+    for (const avro::Field& field : avro_root(schema).fields) {
       out.insert(field.name);
     }
   } else if (schema.type() == "PROTOBUF") {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/tokens.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
@@ -69,8 +70,7 @@ void parse_profiles(std::string_view text, bool is_config_file, Profiles& profil
   std::size_t parent_indent = std::string_view::npos;  // of a key without a value, which may have sub-properties
   std::string_view parent;
   while (!text.empty()) {
-    const std::string_view whole_line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(whole_line.size() + 1, text.size()));
+    const std::string_view whole_line = take_until(text, '\n');
     const std::string_view line = trimmed(without_comment(whole_line));
     if (line.starts_with('[') && line.ends_with(']')) {
       profile = open_section(trimmed(line.substr(1, line.size() - 2)), is_config_file, profiles);

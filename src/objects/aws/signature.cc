@@ -7,38 +7,14 @@
 
 #include <absl/time/time.h>
 #include <base/bytes.h>
-#include <base/check.h>
 #include <base/hex.h>
 #include <fmt/format.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
+#include <security/digest.h>
 
 #include "aws/xml.h"
 
 namespace dohle::objects {
-namespace {
-
-using DigestBuffer = std::array<std::uint8_t, EVP_MAX_MD_SIZE>;
-
-// Empty if OpenSSL does not provide the algorithm, as with MD5 in FIPS mode; the server then rejects the request.
-std::string digest_with(const EVP_MD* algorithm, std::string_view bytes) {
-  DigestBuffer out{};
-  unsigned int size = 0;
-  if (EVP_Digest(bytes.data(), bytes.size(), out.data(), &size, algorithm, nullptr) != 1) return {};
-  return std::string(as_text(Bytes(out).first(size)));
-}
-
-std::string sha256_digest(std::string_view bytes) { return digest_with(EVP_sha256(), bytes); }
-
-}  // namespace
-
-std::string hmac_sha256(std::string_view key, std::string_view text) {
-  DigestBuffer out{};
-  unsigned int size = 0;
-  DOHLE_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), as_bytes(text).data(), text.size(),
-                   out.data(), &size) != nullptr);
-  return std::string(as_text(Bytes(out).first(size)));
-}
 
 // Servers allow 15 minutes, and STS 5. AWS's SDKs correct the clock from 4.
 std::optional<std::int64_t> clock_skew_in(const http::ClientResponse& response, std::int64_t now_ms) {
@@ -49,13 +25,19 @@ std::optional<std::int64_t> clock_skew_in(const http::ClientResponse& response, 
   return *server_ms - now_ms;
 }
 
-std::string md5_digest(std::string_view bytes) { return digest_with(EVP_md5(), bytes); }
+std::string md5_digest(std::string_view bytes) {
+  std::array<std::uint8_t, EVP_MAX_MD_SIZE> out{};
+  unsigned int size = 0;
+  if (EVP_Digest(bytes.data(), bytes.size(), out.data(), &size, EVP_md5(), nullptr) != 1) return {};
+  return std::string(as_text(Bytes(out).first(size)));
+}
 
 void sign_request(http::ClientRequest& request, const AwsCredentials& credentials, const SigningScope& scope) {
+  using enum security::HashAlgorithm;
   const auto& [service, region, now_ms] = scope;
   const std::string time = absl::FormatTime("%Y%m%dT%H%M%SZ", absl::FromUnixMillis(now_ms), absl::UTCTimeZone());
   const std::string_view date = std::string_view(time).substr(0, time.find('T'));
-  const std::string payload_hash = hex_encode(sha256_digest(request.body));
+  const std::string payload_hash = hex_encode(hash_of(kSha256, request.body));
   request.headers.push_back({"x-amz-date", time});
   request.headers.push_back({"x-amz-content-sha256", payload_hash});
   if (!credentials.session_token.empty())
@@ -78,14 +60,14 @@ void sign_request(http::ClientRequest& request, const AwsCredentials& credential
   const std::string scope_text = fmt::format("{}/{}/{}/aws4_request", date, region, service);
   std::string key = "AWS4" + credentials.secret_access_key;
   for (const std::string_view part : std::array<std::string_view, 4>{date, region, service, "aws4_request"}) {
-    key = hmac_sha256(key, part);
+    key = hmac_of(kSha256, key, part);
   }
   const std::string to_sign =
-      fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope_text, hex_encode(sha256_digest(canonical)));
+      fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope_text, hex_encode(hash_of(kSha256, canonical)));
   request.headers.push_back(
       {"authorization",
        fmt::format("AWS4-HMAC-SHA256 Credential={}/{}, SignedHeaders={}, Signature={}", credentials.access_key_id,
-                   scope_text, names, hex_encode(hmac_sha256(key, to_sign)))});
+                   scope_text, names, hex_encode(hmac_of(kSha256, key, to_sign)))});
 }
 
 }  // namespace dohle::objects

@@ -27,7 +27,6 @@ void sign_request(http::ClientRequest& request, const AwsCredentials& credential
 // How far the server's clock is ahead of `now_ms`, if that may be why it has rejected a request.
 [[nodiscard]] std::optional<std::int64_t> clock_skew_in(const http::ClientResponse& response, std::int64_t now_ms);
 
-[[nodiscard]] std::string hmac_sha256(std::string_view key, std::string_view text);
 // The raw bytes of the digest. Empty in FIPS mode.
 [[nodiscard]] std::string md5_digest(std::string_view bytes);
 

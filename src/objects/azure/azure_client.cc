@@ -9,6 +9,7 @@
 #include <base/base64.h>
 #include <base/percent.h>
 #include <fmt/format.h>
+#include <security/digest.h>
 
 #include "aws/signature.h"
 #include "aws/xml.h"
@@ -40,7 +41,7 @@ std::string shared_key_signature(const http::ClientRequest& request, const Azure
     query[parameter.substr(0, equals)] = decode_percent(parameter.substr(equals + 1), PercentForm::kQuery).value_or("");
   }
   for (const auto& [name, value] : query) text += fmt::format("\n{}:{}", name, value);
-  return base64_encode(as_bytes(hmac_sha256(container.key, text)));
+  return base64_encode(as_bytes(hmac_of(security::HashAlgorithm::kSha256, container.key, text)));
 }
 
 class AzureClient final : public RestClient {

@@ -62,10 +62,6 @@ dohle::Result<T> blaming_schema(dohle::Result<T> result) {
   return fail(Errc::kInvalidRequest, result.error().message);
 }
 
-const registry::avro::Schema& avro_root(const registry::ParsedSchema& schema) {
-  return static_cast<const registry::AvroSchema&>(schema).document().root();
-}
-
 dohle::Result<> read_strategy(const Settings& settings, const std::string& key, serde::SubjectNameStrategy& into) {
   if (const auto found = settings.find(key); found != settings.end()) {
     DOHLE_ASSIGN(into, serde::read_subject_name_strategy(found->second));

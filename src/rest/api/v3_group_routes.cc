@@ -9,6 +9,7 @@
 
 #include <base/ascii.h>
 #include <base/collections.h>
+#include <base/tokens.h>
 #include <client/assignor.h>
 #include <fmt/format.h>
 #include <protocol/messages/consumer_group_describe_request.h>
@@ -35,17 +36,10 @@ struct DescribedGroup {
   std::vector<GroupMember> members;
 };
 
-// "PreparingRebalance" becomes "PREPARING_REBALANCE".
-std::string group_state_name(std::string_view state) {
-  std::string name;
-  for (const char c : state) name.append(c >= 'A' && c <= 'Z' && !name.empty() ? "_" : "").push_back(c);
-  return ascii_upper(name);
-}
-
 Json group_item(const auto& group, std::int32_t coordinator, std::string_view type, const Text& assignor) {
   return Json::object({{"consumer_group_id", group.group_id.get()},
                        {"partition_assignor", assignor.get()},
-                       {"state", group_state_name(group.group_state)},
+                       {"state", ascii_upper(underscore_words(group.group_state))},
                        {"type", type},
                        {"_coordinator", client::Cluster::node_of(coordinator)}});
 }

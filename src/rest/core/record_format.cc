@@ -38,7 +38,7 @@ Result<std::string> encode_text(Format format, std::string_view json) {
 // Only Avro's encoder would drop an unknown member: Protobuf's rejects it, and JSON is stored as a whole.
 Result<std::vector<std::uint8_t>> encode_all_members(const registry::ParsedSchema& schema, const Json& value) {
   if (schema.type() != "AVRO" || (!value.is_object() && !value.is_array())) return schema.encode(value);
-  const auto& root = static_cast<const registry::AvroSchema&>(schema).document().root();
+  const auto& root = avro_root(schema);
   return registry::avro::encode(root, value, registry::avro::UnknownMembers::kReject);
 }
 

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/hash_map.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
@@ -42,11 +43,6 @@ Range<std::int64_t> natural_range(const avro::Schema& schema) {
   return schema.type == avro::Type::kInt ? kIntLimits : kLongLimits;
 }
 
-const Json* find_property(const avro::Schema& schema, std::string_view name) {
-  const auto found = std::ranges::find(schema.properties, name, &Json::Member::name);
-  return found == schema.properties.end() ? nullptr : &found->value;
-}
-
 // Big-endian two's complement in `size` bytes.
 std::string unscaled_bytes(std::int64_t unscaled, std::size_t size) {
   std::string out(size, '\0');
@@ -56,10 +52,8 @@ std::string unscaled_bytes(std::int64_t unscaled, std::size_t size) {
 
 // The range of a decimal's unscaled value, within its precision and at most 18 digits.
 Result<Range<std::int64_t>> unscaled_range(const avro::Schema& schema, const Json* range) {
-  const Json* precision = find_property(schema, "precision");
-  const Json* scale = find_property(schema, "scale");
-  const double limit = std::pow(10.0, std::min<std::int64_t>(precision == nullptr ? 1 : precision->as_integer(), 18));
-  const double unit = std::pow(10.0, scale == nullptr ? 0 : std::min<std::int64_t>(scale->as_integer(), 100));
+  const double limit = std::pow(10.0, std::min<std::int64_t>(schema.integer_property("precision", 1), 18));
+  const double unit = std::pow(10.0, std::min<std::int64_t>(schema.integer_property("scale", 0), 100));
   Range<double> wanted{-limit / unit, limit / unit};
   if (range != nullptr) {
     DOHLE_ASSIGN(wanted, read_real_range(*range, wanted));
@@ -94,11 +88,11 @@ class ValueGenerator::Compiler {
     if (open_.size() == kMaxTypeDepth || !open_.insert(address)) {
       return fail(Errc::kInvalidConfig, "the type contains itself, or is nested too deeply");
     }
-    const Json* annotations = find_property(schema, "arg.properties");
-    if (annotations != nullptr && !annotations->is_object()) {
+    const auto* annotations = find_by(schema.properties, &Json::Member::name, "arg.properties");
+    if (annotations != nullptr && !annotations->value.is_object()) {
       return fail(Errc::kInvalidConfig, R"("arg.properties" must be an object)");
     }
-    DOHLE_ASSIGN(Emit emit, emitter_of(schema, annotations == nullptr ? Json() : *annotations));
+    DOHLE_ASSIGN(Emit emit, emitter_of(schema, annotations == nullptr ? Json() : annotations->value));
     open_.erase(address);
     emitters_->push_back(std::move(emit));
     return compiled_[address] = emitters_->size() - 1;

@@ -1,15 +1,13 @@
 #include "connectors/debezium/column_masks.h"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 
 #include <base/ascii.h>
-#include <base/check.h>
 #include <base/hex.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
-#include <openssl/evp.h>
+#include <security/digest.h>
 
 #include "data/text_syntax.h"
 
@@ -55,14 +53,6 @@ std::string java_object(std::string_view text) {
     out += static_cast<char>(static_cast<std::uint64_t>(characters.size()) >> (8U * static_cast<unsigned>(byte)));
   }
   return out + characters;
-}
-
-std::string digest(std::string_view text, bool is_long) {
-  std::array<std::uint8_t, EVP_MAX_MD_SIZE> out{};
-  unsigned int size = 0;
-  const EVP_MD* algorithm = is_long ? EVP_sha512() : EVP_sha256();
-  DOHLE_CHECK(EVP_Digest(text.data(), text.size(), out.data(), &size, algorithm, nullptr) == 1);
-  return hex_encode(Bytes(out).first(size));
 }
 
 }  // namespace
@@ -116,7 +106,8 @@ Value ColumnMask::apply(Value value, std::size_t longest) const {
   const auto* text = value.as<std::string>();
   if (text == nullptr) return value;
   if (kind_ == Kind::kCut) return text->substr(0, size_of(*text, size_));
-  return digest(salt_ + (kind_ == Kind::kDigest ? *text : java_object(*text)), is_long_).substr(0, longest);
+  const auto algorithm = is_long_ ? security::HashAlgorithm::kSha512 : security::HashAlgorithm::kSha256;
+  return hex_encode(hash_of(algorithm, salt_ + (kind_ == Kind::kDigest ? *text : java_object(*text)))).substr(0, longest);
 }
 
 }  // namespace dohle::connect::debezium

@@ -1,7 +1,6 @@
 #include "connectors/debezium/value_modes.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 #include <utility>
 
@@ -88,17 +87,6 @@ Value binary_value(std::string bytes, ValueModes::Binary mode) {
   if (mode == ValueModes::Binary::kHex) return hex_encode(bytes);
   std::string out = (mode == ValueModes::Binary::kBase64 ? base64_encode : base64url_encode)(as_bytes(bytes));
   out.resize((out.size() + 3) / 4 * 4, '=');  // the URL form is padded too
-  return out;
-}
-
-std::optional<std::string> hex_decode(std::string_view text) {
-  if (text.size() % 2 != 0) return std::nullopt;
-  std::string out(text.size() / 2, '\0');
-  for (std::size_t i = 0; i < text.size(); i += 2) {
-    std::uint8_t byte = 0;
-    if (std::from_chars(text.data() + i, text.data() + i + 2, byte, 16).ptr != text.data() + i + 2) return std::nullopt;
-    out[i / 2] = static_cast<char>(byte);
-  }
   return out;
 }
 

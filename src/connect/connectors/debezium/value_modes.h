@@ -44,7 +44,5 @@ struct ValueModes {
 
 // Bytes as binary.handling.mode wants them.
 [[nodiscard]] Value binary_value(std::string bytes, ValueModes::Binary mode);
-// Nothing unless `text` consists of pairs of hexadecimal digits.
-[[nodiscard]] std::optional<std::string> hex_decode(std::string_view text);
 
 }  // namespace dohle::connect::debezium

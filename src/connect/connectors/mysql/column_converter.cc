@@ -10,6 +10,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/hex.h>
 #include <fmt/ranges.h>
 
 #include <base/collections.h>
@@ -377,7 +378,7 @@ Result<Value> ColumnConverter::from_binlog(const BinlogColumn& stored, std::stri
     case ColumnKind::kSet:
       return of_labels(little_endian(bytes));
     case ColumnKind::kUuid:
-      return uuid_text(std::string(bytes).append(stored.size - std::min<std::size_t>(bytes.size(), stored.size), '\0'));
+      return hex_uuid(std::string(bytes).append(stored.size - std::min<std::size_t>(bytes.size(), stored.size), '\0'));
     case ColumnKind::kInet:
       return inet_text(std::string(bytes).append(stored.size - std::min<std::size_t>(bytes.size(), stored.size), '\0'));
     default:

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/hex.h>
 #include <fmt/format.h>
 
 #include <connect/json_text.h>

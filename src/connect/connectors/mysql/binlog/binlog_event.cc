@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include <base/hex.h>
 #include <fmt/format.h>
 
 namespace dohle::connect::debezium::mysql {
@@ -248,7 +249,7 @@ Result<GtidEvent> parse_gtid_event(const BinlogEvent& event) {
     constexpr std::size_t kTimeSize = 7;
     constexpr std::uint64_t kTimeMask = (std::uint64_t{1} << 55U) - 1;
     in.byte();
-    Gtid gtid{uuid_text(in.bytes(16))};
+    Gtid gtid{hex_uuid(in.bytes(16))};
     gtid.number = in.number(8);
     if (event.type == kGtidType) out.gtid = std::move(gtid);
     if (in.rest().size() >= kLogicalClockSize + kTimeSize) {

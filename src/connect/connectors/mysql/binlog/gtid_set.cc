@@ -10,7 +10,6 @@
 #include <fmt/format.h>
 
 #include "connectors/debezium/name_patterns.h"
-#include "connectors/debezium/value_modes.h"
 #include "connectors/mysql/binlog/byte_cursor.h"
 
 namespace dohle::connect::debezium::mysql {
@@ -34,14 +33,6 @@ std::string uuid_bytes(std::string text) {
 
 }  // namespace
 
-std::string uuid_text(std::string_view bytes) {
-  std::string out = hex_encode(bytes);
-  for (const std::size_t at : {8U, 13U, 18U, 23U}) {
-    if (at < out.size()) out.insert(at, 1, '-');
-  }
-  return out;
-}
-
 std::string Gtid::text() const {
   return server_id ? fmt::format("{}-{}-{}", source, *server_id, number) : fmt::format("{}:{}", source, number);
 }
@@ -61,7 +52,7 @@ std::optional<GtidSet> GtidSet::decode(std::string_view bytes) {
   const std::uint64_t sources = in.number(8);
   if (sources > bytes.size()) return std::nullopt;
   for (std::uint64_t source = 0; source < sources && in.ok(); ++source) {
-    const std::string uuid = uuid_text(in.bytes(16));
+    const std::string uuid = hex_uuid(in.bytes(16));
     for (std::uint64_t left = in.number(8); left > 0; --left) {
       const std::uint64_t first = in.number(8);
       const std::uint64_t end = in.number(8);

@@ -49,7 +49,4 @@ class GtidSet {
   std::map<std::string, Gtid> domains_;                                      // the last transaction of each
 };
 
-// 16 bytes as "123e4567-e89b-12d3-a456-426614174000".
-[[nodiscard]] std::string uuid_text(std::string_view bytes);
-
 }  // namespace dohle::connect::debezium::mysql

@@ -34,4 +34,9 @@ class AvroSchema final : public ParsedSchema {
   std::shared_ptr<const avro::Document> document_;
 };
 
+// `schema` must be an AvroSchema.
+[[nodiscard]] inline const avro::Schema& avro_root(const ParsedSchema& schema) {
+  return static_cast<const AvroSchema&>(schema).document().root();
+}
+
 }  // namespace dohle::registry
