@@ -1,7 +1,6 @@
 #include "console/record_decoders.h"
 
 #include <array>
-#include <vector>
 
 #include <base/ascii.h>
 #include <base/base64.h>
@@ -9,10 +8,8 @@
 #include <base/text_encoding.h>
 #include <base/tokens.h>
 #include <fmt/core.h>
+#include <protocol/coordinator_json.h>
 #include <protocol/coordinator_record.h>
-#include <protocol/json.h>
-#include <protocol/messages/consumer_protocol_assignment.h>
-#include <protocol/messages/consumer_protocol_subscription.h>
 #include <protocol/messages/kraft_version_record.h>
 #include <protocol/messages/leader_change_message.h>
 #include <protocol/messages/snapshot_footer_record.h>
@@ -54,47 +51,9 @@ Checked<std::optional<std::string>> decoded(ValueDecoder decode, const std::opti
   return text;
 }
 
-template <typename Message>
-Json json_of(const Message& message, std::int16_t version) {
-  return protocol::to_json(message, version);
-}
-
-// The embedded messages of the consumer protocol instead of their bytes, where they can be read.
-template <typename Embedded>
-void open_up(std::vector<Json::Member>& member, std::string_view field) {
-  for (auto& [name, value] : member) {
-    if (name != field || !value.is_string()) continue;
-    const auto bytes = base64_decode(value.as_string());
-    if (!bytes) return;
-    Reader reader{Bytes(*bytes)};
-    const auto version = reader.read<std::int16_t>();
-    const auto message = Embedded::decode(reader, version);
-    if (message) value = protocol::to_json(*message, version);
-    return;
-  }
-}
-
-Json json_of(const protocol::GroupMetadataValue& group, std::int16_t version) {
-  Json out = protocol::to_json(group, version);
-  if (std::string_view(group.protocol_type.get()) != "consumer") return out;
-  std::vector<Json::Member> top = out.members();
-  for (auto& [name, value] : top) {
-    if (name != "members") continue;
-    Json members = Json::array();
-    for (const Json& one : value.items()) {
-      std::vector<Json::Member> member = one.members();
-      open_up<protocol::ConsumerProtocolSubscription>(member, "subscription");
-      open_up<protocol::ConsumerProtocolAssignment>(member, "assignment");
-      members.add(Json::object(std::move(member)));
-    }
-    value = std::move(members);
-  }
-  return Json::object(std::move(top));
-}
-
 // {"<label>":"<number>","data":{...}} of a key or value.
 std::string tagged_json(const char* label, std::int16_t number, const auto& variant, std::int16_t version) {
-  Json data = std::visit([version](const auto& one) { return json_of(one, version); }, variant);
+  Json data = std::visit([version](const auto& one) { return protocol::coordinator_json(one, version); }, variant);
   return Json::object({{label, std::to_string(number)}, {"data", std::move(data)}}).dump();
 }
 

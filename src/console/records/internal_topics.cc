@@ -2,45 +2,16 @@
 
 #include <utility>
 #include <variant>
-#include <vector>
 
-#include <base/base64.h>
-#include <base/reader.h>
+#include <protocol/coordinator_json.h>
 #include <protocol/coordinator_record.h>
-#include <protocol/json.h>
-#include <protocol/messages/consumer_protocol_assignment.h>
-#include <protocol/messages/consumer_protocol_subscription.h>
 
 namespace dohle::console {
 namespace {
 
-// Returns `field`, which is base64, unchanged if it is not such a message.
-template <typename Message>
-Json embedded_message(const Json& field) {
-  const auto bytes = base64_decode(field.as_string());
-  if (!bytes || bytes->size() < sizeof(std::int16_t)) return field;
-  Reader reader{Bytes(*bytes)};
-  const auto version = reader.read<std::int16_t>();
-  const auto message = Message::decode(reader, version);
-  return message ? protocol::to_json(*message, version) : field;
-}
-
-// For a member of a classic consumer group.
-Json with_consumer_protocol(const Json& member) {
-  std::vector<Json::Member> fields = member.members();
-  for (auto& [name, value] : fields) {
-    if (name == "subscription") value = embedded_message<protocol::ConsumerProtocolSubscription>(value);
-    if (name == "assignment") value = embedded_message<protocol::ConsumerProtocolAssignment>(value);
-  }
-  return Json::object(std::move(fields));
-}
-
 Json with_first_member(Json::Member first, const Json& fields) {
   Json out = Json::object({std::move(first)});
-  const bool is_consumer_group = fields.text_of("protocolType") == "consumer";
-  for (const auto& [name, value] : fields.members())
-    out.add(name,
-            is_consumer_group && name == "members" ? Json::array_of(value.items(), with_consumer_protocol) : value);
+  for (const auto& [name, value] : fields.members()) out.add(name, value);
   return out;
 }
 
@@ -60,7 +31,7 @@ Result<Json> decode_by(Result<Key> (*decode_key)(Bytes), Result<Value> (*decode_
   const auto version = load_be<std::int16_t>(value->data());
   return with_first_member(
       {"version", Json(int{version})},
-      std::visit([&](const auto& message) { return protocol::to_json(message, version); }, decoded));
+      std::visit([&](const auto& message) { return protocol::coordinator_json(message, version); }, decoded));
 }
 
 }  // namespace
