@@ -6,6 +6,7 @@
 
 #include <base/log.h>
 #include <fmt/format.h>
+#include <protocol/admin_requests.h>
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/describe_producers_request.h>
@@ -160,10 +161,7 @@ Task<Answer<>> TopicLog::create_topic(bool waits_for_default_factor) {
 
 Task<Answer<>> TopicLog::check_compacted() {
   protocol::DescribeConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = 2;  // a topic
-  resource.resource_name = Text(config_.topic);
-  resource.configuration_keys = std::vector{Text("cleanup.policy")};
+  add_resource(request, protocol::ConfigScope::kTopic, config_.topic, {"cleanup.policy"});
   DOHLE_CO_ASSIGN(const auto answers, co_await admin_.describe_configs(std::move(request)));
   for (const auto& answer : answers) {
     for (const auto& result : answer.body.results) {

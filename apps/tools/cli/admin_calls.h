@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <base/collections.h>
+#include <client/admin_results.h>
 #include <protocol/admin_requests.h>
 #include <protocol/messages/api_versions_request.h>
 #include <protocol/messages/api_versions_response.h>
@@ -18,22 +19,9 @@
 
 namespace dohle::app {
 
+using client::check_item;
+using client::check_items;
 using protocol::ConfigScope;
-
-// The error of a response or of one of its items, with the broker's message if it has one.
-[[nodiscard]] client::Answer<> check_item(const auto& item) {
-  if (item.error_code == 0) return {};
-  if constexpr (requires { item.error_message; }) {
-    if (item.error_message) return client::failure(item.error_code, item.error_message->str());
-  }
-  return client::failure(item.error_code);
-}
-
-// Fails with the first error.
-[[nodiscard]] client::Answer<> check_items(const auto& items) {
-  for (const auto& item : items) DOHLE_TRY(check_item(item));
-  return {};
-}
 
 // Turns the top-level error of a response into a failure.
 template <typename Response>
@@ -59,14 +47,6 @@ template <typename Response>
   protocol::ListConfigResourcesRequest request{.resource_types = {std::to_underlying(type)}};
   DOHLE_CO_ASSIGN(const auto reply, check_reply(co_await admin.call(std::move(request))));
   co_return to_vector(reply->config_resources, [](const auto& resource) { return resource.resource_name.str(); });
-}
-
-// Fails with the first resource that was rejected.
-[[nodiscard]] inline runtime::Task<client::Answer<>> alter_configs(client::Admin& admin,
-                                                                   protocol::IncrementalAlterConfigsRequest request) {
-  DOHLE_CO_ASSIGN(const auto replies, co_await admin.incremental_alter_configs(std::move(request)));
-  for (const auto& reply : replies) DOHLE_CO_TRY(check_items(reply->responses));
-  co_return client::Answer<>{};
 }
 
 [[nodiscard]] inline protocol::ApiVersionsRequest api_versions_request() {

@@ -56,18 +56,13 @@ Task<client::Answer<std::map<std::string, std::int32_t>>> describe_min_isr(clien
     if (!topic.name) continue;
     add_resource(request, ConfigScope::kTopic, *topic.name, {"min.insync.replicas"});
   }
-  DOHLE_CO_ASSIGN(const auto replies, co_await admin.describe_configs(std::move(request)));
   std::map<std::string, std::int32_t> out;
-  for (const auto& reply : replies) {
-    for (const auto& result : reply->results) {
-      DOHLE_CO_TRY(check_item(result));
-      for (const auto& config : result.configs) {
-        const auto value = config.value ? parse_number(config.value->get()) : std::nullopt;
-        if (config.name.get() != "min.insync.replicas" || !value) continue;
-        out[result.resource_name.str()] = static_cast<std::int32_t>(*value);
-      }
-    }
-  }
+  const auto add = [&](const auto& result, const auto& config) {
+    const auto value = config.value ? parse_number(config.value->get()) : std::nullopt;
+    if (config.name.get() != "min.insync.replicas" || !value) return;
+    out[result.resource_name.str()] = static_cast<std::int32_t>(*value);
+  };
+  DOHLE_CO_TRY(co_await for_each_config(admin, std::move(request), add));
   co_return out;
 }
 

@@ -39,16 +39,11 @@ using Settings = std::vector<std::pair<std::string, std::string>>;
 Task<Answer<Settings>> settings_of(Admin& admin, const std::string& name) {
   protocol::DescribeConfigsRequest request;
   add_resource(request, ConfigScope::kMetrics, name);
-  DOHLE_CO_ASSIGN(const auto answers, co_await admin.describe_configs(std::move(request)));
   Settings out;
-  for (const auto& answer : answers) {
-    for (const auto& result : answer->results) {
-      DOHLE_CO_TRY(check_item(result));
-      for (const auto& config : result.configs) {
-        out.emplace_back(config.name.str(), config.value ? config.value->str() : "null");
-      }
-    }
-  }
+  const auto add = [&](const auto& /*resource*/, const auto& config) {
+    out.emplace_back(config.name.str(), config.value ? config.value->str() : "null");
+  };
+  DOHLE_CO_TRY(co_await for_each_config(admin, std::move(request), add));
   co_return out;
 }
 

@@ -257,21 +257,15 @@ Task<Answer<>> describe_settings(Admin& admin, std::map<std::string, TopicText>&
   for (const auto& [name, topic] : topics) {
     add_resource(request, ConfigScope::kTopic, name);
   }
-  DOHLE_CO_ASSIGN(const auto answers, co_await admin.describe_configs(std::move(request)));
-  for (const auto& answer : answers) {
-    for (const auto& resource : answer->results) {
-      DOHLE_CO_TRY(check_item(resource));
-      TopicText& topic = topics[resource.resource_name.str()];
-      for (const auto& config : resource.configs) {
-        const std::string value = config.value ? config.value->str() : "null";
-        if (config.name.get() == "min.insync.replicas") {
-          topic.min_isr = static_cast<std::int32_t>(parse_number(value).value_or(1));
-        }
-        if (config.config_source != kDefaultConfigSource) topic.configs.push_back(config.name.str() + "=" + value);
-      }
+  const auto add = [&](const auto& resource, const auto& config) {
+    TopicText& topic = topics[resource.resource_name.str()];
+    const std::string value = config.value ? config.value->str() : "null";
+    if (config.name.get() == "min.insync.replicas") {
+      topic.min_isr = static_cast<std::int32_t>(parse_number(value).value_or(1));
     }
-  }
-  co_return Answer<>{};
+    if (config.config_source != kDefaultConfigSource) topic.configs.push_back(config.name.str() + "=" + value);
+  };
+  co_return co_await for_each_config(admin, std::move(request), add);
 }
 
 Task<Answer<>> describe_reassignments(Admin& admin, std::map<std::string, TopicText>& topics) {

@@ -48,14 +48,9 @@ Reply get_configs(const Target& target, Call& call) {
   request.include_synonyms = true;
   request.include_documentation = true;
   add_resource(request, target.type, find_or(call.request.parameters, target.parameter));
-  DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().describe_configs(std::move(request)));
   std::vector<Json> configs;
-  for (const auto& reply : replies) {
-    for (const auto& result : reply->results) {
-      DOHLE_CO_TRY(outcome_of(result));
-      for (const auto& config : result.configs) configs.push_back(config_json(config));
-    }
-  }
+  const auto add = [&](const auto& /*resource*/, const auto& config) { configs.push_back(config_json(config)); };
+  DOHLE_CO_TRY(co_await for_each_config(call.admin(), std::move(request), add));
   std::ranges::sort(configs, {}, [](const Json& config) { return config.text_of("name"); });
   co_return object({{"configs", Json::array(std::move(configs))}});
 }

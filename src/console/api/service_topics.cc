@@ -116,7 +116,8 @@ bool is_service_record(const std::optional<Bytes>& key, const std::optional<Byte
   if (!key) return false;
   const std::string_view name = as_text(*key);
   const auto in_value = [&value](std::string_view member) -> Json {
-    return (value ? parse_json(as_text(*value)).value_or(Json()) : Json()).member(member);
+    const Json json = value ? parse_json(as_text(*value)).value_or(Json()) : Json();
+    return json.member(member);
   };
   // An audit event has the key service/instance/run/number.
   if (std::ranges::count(name, '/') >= 3 && in_value("sequence").is_integer() && in_value("run").is_string() &&

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <utility>
 
+#include <client/admin_results.h>
 #include <client/requests.h>
 #include <protocol/admin_requests.h>
 
@@ -20,16 +20,6 @@ inline constexpr std::int64_t kDefaultRequestTimeoutMs = 8'000;
 [[nodiscard]] inline std::int32_t scaled_timeout_ms(const client::ClientConfig& config, std::int64_t default_ms) {
   return static_cast<std::int32_t>(
       std::max(default_ms, default_ms * config.request_timeout_ms / kDefaultRequestTimeoutMs));
-}
-
-// Fails with the first resource that was rejected.
-[[nodiscard]] inline runtime::Task<client::Answer<>> alter_configs(client::Admin& admin,
-                                                                   protocol::IncrementalAlterConfigsRequest request) {
-  DOHLE_CO_ASSIGN(const auto replies, co_await admin.incremental_alter_configs(std::move(request)));
-  for (const auto& reply : replies) {
-    for (const auto& result : reply->responses) DOHLE_CO_TRY(outcome_of(result));
-  }
-  co_return client::Answer<>{};
 }
 
 }  // namespace dohle::console

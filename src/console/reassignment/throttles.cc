@@ -18,18 +18,12 @@ Task<Answer<Throttles::Settings>> Throttles::read(client::Admin& admin, Settings
     add_resource(request, resource.first, resource.second,
                  to_vector(values, [](const auto& entry) { return Text(entry.first); }));
   }
-  DOHLE_CO_ASSIGN(const auto replies, co_await admin.describe_configs(std::move(request)));
-  for (const auto& reply : replies) {
-    for (const auto& result : reply->results) {
-      DOHLE_CO_TRY(outcome_of(result));
-      const auto found = wanted.find({static_cast<ConfigScope>(result.resource_type), result.resource_name.str()});
-      for (const auto& config : result.configs) {
-        const bool is_set =
-            config.value && (config.config_source == kTopicSource || config.config_source == kBrokerSource);
-        if (is_set && found != wanted.end()) found->second[config.name.str()] = config.value->str();
-      }
-    }
-  }
+  const auto add = [&](const auto& result, const auto& config) {
+    const auto found = wanted.find({static_cast<ConfigScope>(result.resource_type), result.resource_name.str()});
+    const bool is_set = config.value && (config.config_source == kTopicSource || config.config_source == kBrokerSource);
+    if (is_set && found != wanted.end()) found->second[config.name.str()] = config.value->str();
+  };
+  DOHLE_CO_TRY(co_await for_each_config(admin, std::move(request), add));
   co_return wanted;
 }
 

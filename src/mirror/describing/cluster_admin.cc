@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <base/collections.h>
+#include <client/admin_results.h>
 #include <client/share_admin.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
@@ -23,19 +24,10 @@ namespace dohle::mirror {
 namespace {
 
 using client::Answer;
+using client::check_item;
+using client::check_items;
 using protocol::ErrorCode;
 using runtime::Task;
-
-// The error of a response, or of one of its items.
-Answer<> error_in(const auto& item) {
-  if (item.error_code == 0) return {};
-  return client::failure(item.error_code, item.error_message ? item.error_message->str() : "");
-}
-
-Answer<> first_error_in(const auto& items) {
-  for (const auto& item : items) DOHLE_TRY(error_in(item));
-  return {};
-}
 
 SettingOrigin origin_of(std::int8_t config_source) {
   constexpr std::int8_t kTopic = 1;
@@ -65,16 +57,14 @@ Task<Answer<SettingsByName>> describe_settings(client::Admin& admin, ConfigResou
   SettingsByName described;
   if (names.empty()) co_return described;
   protocol::DescribeConfigsRequest request;
-  for (std::string& name : names)
-    request.resources.push_back(
-        {std::to_underlying(resource), std::move(name), keys.empty() ? std::nullopt : std::optional(keys)});
+  for (const std::string& name : names) add_resource(request, resource, name, keys);
   DOHLE_CO_ASSIGN(const auto reply, co_await (broker ? admin.call_node(*broker, request) : admin.call(request)));
   const ErrorCode absent =
       resource == ConfigResource::kTopic ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kInvalidRequest;
   for (const auto& result : reply->results) {
     if (result.error_code == protocol::number(absent) && resource != ConfigResource::kBroker) continue;
     const std::string name = result.resource_name.str();
-    if (const Answer<> outcome = error_in(result); !outcome)
+    if (const Answer<> outcome = check_item(result); !outcome)
       co_return client::failure(outcome.error().code, outcome.error().message + " (" + name + ")");
     described[name] = settings_in(result.configs, resource == ConfigResource::kBroker || !keys.empty());
   }
@@ -83,21 +73,13 @@ Task<Answer<SettingsByName>> describe_settings(client::Admin& admin, ConfigResou
 
 Task<Answer<>> alter_settings(client::Admin& admin, ConfigResource resource,
                               std::map<std::string, SettingChanges> changes) {
-  constexpr std::int8_t kSet = 0;
-  constexpr std::int8_t kDelete = 1;
   protocol::IncrementalAlterConfigsRequest request;
   for (const auto& [name, settings] : changes) {
-    if (settings.empty()) continue;
-    auto& altered = request.resources.emplace_back();
-    altered.resource_type = std::to_underlying(resource);
-    altered.resource_name = name;
-    for (const auto& [key, value] : settings)
-      altered.configs.push_back(
-          {Text(key), value ? kSet : kDelete, value ? std::optional(Text(*value)) : std::nullopt});
+    for (const auto& [key, value] : settings) add_updates(request, resource, name, {{key, value}});
   }
   if (request.resources.empty()) co_return Answer<>{};
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
-  co_return first_error_in(reply->responses);
+  co_return check_items(reply->responses);
 }
 
 Task<Answer<CreatedTopic>> create_topic(client::Admin& admin, NewTopic topic, bool validate_only) {
@@ -109,7 +91,7 @@ Task<Answer<CreatedTopic>> create_topic(client::Admin& admin, NewTopic topic, bo
   asked.replication_factor = static_cast<std::int16_t>(topic.replicas);
   for (const auto& [key, value] : topic.settings) asked.configs.push_back({key, value});
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
-  DOHLE_CO_TRY(first_error_in(reply->topics));
+  DOHLE_CO_TRY(check_items(reply->topics));
   if (reply->topics.empty() || !reply->topics.front().configs) co_return CreatedTopic{};
   co_return CreatedTopic{reply->topics.front().replication_factor, settings_in(*reply->topics.front().configs)};
 }
@@ -122,7 +104,7 @@ Task<Answer<>> add_partitions(client::Admin& admin, std::string topic, std::int6
     request.topics.push_back({topic, static_cast<std::int32_t>(present), std::nullopt});
     DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
     // Another client, or an attempt whose response was lost, may have added them.
-    Answer<> added = first_error_in(reply->results);
+    Answer<> added = check_items(reply->results);
     if (!added && added.error().code != ErrorCode::kInvalidPartitions) co_return added;
   }
   co_return Answer<>{};
@@ -230,7 +212,7 @@ Task<Answer<std::set<security::Acl>>> list_acls(client::Admin& admin) {
   constexpr std::int8_t kAny = 1;
   const protocol::DescribeAclsRequest request{kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny};
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(request));
-  DOHLE_CO_TRY(error_in(reply.body));
+  DOHLE_CO_TRY(check_item(reply.body));
   std::set<security::Acl> acls;
   for (const auto& resource : reply->resources) {
     for (const auto& acl : resource.acls) {
@@ -253,14 +235,14 @@ Task<Answer<>> create_acls(client::Admin& admin, std::set<security::Acl> acls) {
                                  std::to_underlying(acl.permission)});
     if (--left % kMaxAclsPerRequest != 0) continue;
     DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::exchange(request, {})));
-    DOHLE_CO_TRY(first_error_in(reply->results));
+    DOHLE_CO_TRY(check_items(reply->results));
   }
   co_return Answer<>{};
 }
 
 Task<Answer<Quotas>> list_quotas(client::Admin& admin) {
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(protocol::DescribeClientQuotasRequest{}));
-  DOHLE_CO_TRY(error_in(reply.body));
+  DOHLE_CO_TRY(check_item(reply.body));
   Quotas quotas;
   if (!reply->entries) co_return quotas;
   for (const auto& entry : *reply->entries) {
@@ -285,14 +267,14 @@ Task<Answer<>> set_quotas(client::Admin& admin, Quotas quotas) {
     previous = &key.first;
   }
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
-  co_return first_error_in(reply->entries);
+  co_return check_items(reply->entries);
 }
 
 Task<Answer<ScramUsers>> list_scram_users(client::Admin& admin) {
   protocol::DescribeUserScramCredentialsRequest request;
   request.users.reset();
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
-  DOHLE_CO_TRY(error_in(reply.body));
+  DOHLE_CO_TRY(check_item(reply.body));
   ScramUsers users;
   for (const auto& result : reply->results) {
     for (const auto& info : result.credential_infos)

@@ -60,13 +60,8 @@ Task<Outcome<>> visit_configs(const Call& call, std::vector<std::string> names,
                               std::function<void(std::string_view resource, const DescribedConfig&)> visit) {
   protocol::DescribeConfigsRequest request{.include_synonyms = true};
   for (const std::string& name : names) add_resource(request, config_scope(call), name);
-  DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().describe_configs(std::move(request)));
-  for (const auto& reply : replies) {
-    for (const auto& result : reply->results) {
-      DOHLE_CO_TRY(outcome_of(result));
-      for (const auto& config : result.configs) visit(result.resource_name, config);
-    }
-  }
+  const auto add = [&](const auto& result, const auto& config) { visit(result.resource_name, config); };
+  DOHLE_CO_TRY(co_await for_each_config(call.admin(), std::move(request), add));
   co_return Outcome<>();
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <client/admin_results.h>
 #include <client/requests.h>
 #include <protocol/admin_requests.h>
 #include <security/acl.h>

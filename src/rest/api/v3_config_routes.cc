@@ -81,10 +81,7 @@ Handled alter_configs(Call& call) {
   protocol::IncrementalAlterConfigsRequest request;
   request.validate_only = call.body.member("validate_only").as_bool();
   add_updates(request, config_scope(call), names.front(), config_changes(call));
-  DOHLE_CO_ASSIGN(const auto replies, co_await call.admin().incremental_alter_configs(std::move(request)));
-  for (const auto& reply : replies) {
-    for (const auto& result : reply->responses) DOHLE_CO_TRY(outcome_of(result));
-  }
+  DOHLE_CO_TRY(co_await client::alter_configs(call.admin(), std::move(request)));
   co_return Payload();
 }
 

@@ -115,8 +115,8 @@ Handled add_partitions(Call& call) {
   request.topics.push_back({.name = call.topic, .count = count, .assignments = std::nullopt});
   DOHLE_CO_TRY(co_await change_topic(call, std::move(request), &protocol::CreatePartitionsResponse::results));
   const Json& old = before.front();
-  const Json item = topic_item(call.topic, old.member("is_internal").as_bool(),
-                               old.integer_of("replication_factor", 0), count, 0);
+  const Json item =
+      topic_item(call.topic, old.member("is_internal").as_bool(), old.integer_of("replication_factor", 0), count, 0);
   co_return resource_json(call, topic_resource(), item);
 }
 

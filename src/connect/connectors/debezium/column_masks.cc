@@ -107,7 +107,8 @@ Value ColumnMask::apply(Value value, std::size_t longest) const {
   if (text == nullptr) return value;
   if (kind_ == Kind::kCut) return text->substr(0, size_of(*text, size_));
   const auto algorithm = is_long_ ? security::HashAlgorithm::kSha512 : security::HashAlgorithm::kSha256;
-  return hex_encode(hash_of(algorithm, salt_ + (kind_ == Kind::kDigest ? *text : java_object(*text)))).substr(0, longest);
+  const std::string digest = hash_of(algorithm, salt_ + (kind_ == Kind::kDigest ? *text : java_object(*text)));
+  return hex_encode(digest).substr(0, longest);
 }
 
 }  // namespace dohle::connect::debezium

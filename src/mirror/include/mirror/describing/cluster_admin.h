@@ -13,6 +13,7 @@
 #include <base/properties.h>
 #include <base/topic_name.h>
 #include <client/admin.h>
+#include <protocol/admin_requests.h>
 #include <security/acl.h>
 
 namespace dohle::mirror {
@@ -28,7 +29,7 @@ namespace dohle::mirror {
   return topic == nullptr ? 0 : static_cast<std::int32_t>(topic->partitions.size());
 }
 
-enum class ConfigResource : std::int8_t { kTopic = 2, kBroker = 4, kGroup = 32 };
+using ConfigResource = protocol::ConfigScope;
 // kOwn: set on the topic or group. kCluster: a dynamic broker setting. kFile: a broker's properties file.
 enum class SettingOrigin : std::uint8_t { kOwn, kCluster, kFile, kDefault };
 
