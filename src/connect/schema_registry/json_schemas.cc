@@ -181,8 +181,10 @@ class FromJsonSchema {
     if (const Json* version = node.find("connect.version"); version != nullptr && version->is_integer()) {
       out.version = static_cast<std::int32_t>(std::clamp<std::int64_t>(version->as_integer(), 0, INT32_MAX));
     }
-    for (const Json::Member& one : node.member("connect.parameters").members()) {
-      out.parameters.emplace_back(one.name, one.value.is_string() ? one.value.as_string() : one.value.dump());
+    if (const Json* parameters = node.find("connect.parameters")) {
+      for (const Json::Member& one : parameters->members()) {
+        out.parameters.emplace_back(one.name, one.value.is_string() ? one.value.as_string() : one.value.dump());
+      }
     }
     const Json* standard = node.find("default");
     if (standard == nullptr || standard->is_null()) return;

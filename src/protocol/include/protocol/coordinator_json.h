@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <base/base64.h>
+#include <base/reader.h>
 #include <protocol/json.h>
 #include <protocol/messages/consumer_protocol_assignment.h>
 #include <protocol/messages/consumer_protocol_subscription.h>
