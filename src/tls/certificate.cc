@@ -29,17 +29,6 @@ constexpr std::array<std::pair<int, std::string_view>, 9> kNameKeywords{{{NID_co
 constexpr std::array kNameStringTypes{V_ASN1_PRINTABLESTRING, V_ASN1_T61STRING, V_ASN1_IA5STRING,
                                       V_ASN1_GENERALSTRING,   V_ASN1_BMPSTRING, V_ASN1_UTF8STRING};
 
-Bytes bytes_of(const ASN1_STRING* value) {
-  return {ASN1_STRING_get0_data(value), static_cast<std::size_t>(ASN1_STRING_length(value))};
-}
-
-// Takes a buffer that OpenSSL has allocated.
-std::string take_openssl_text(std::uint8_t* data, int length) {
-  std::string out(length > 0 ? as_text({data, static_cast<std::size_t>(length)}) : std::string_view());
-  OPENSSL_free(data);
-  return out;
-}
-
 std::string escaped_attribute(std::string_view value) {
   const std::size_t first = value.find_first_not_of(" \r");
   const std::size_t last = value.find_last_not_of(" \r");

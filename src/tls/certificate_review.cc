@@ -27,7 +27,7 @@ int min_security_bits() {
 
 class CertificateReviewer {
  public:
-  explicit CertificateReviewer(CertificateReview& review) : review_(review), min_bits_(min_security_bits()) {}
+  [[nodiscard]] const CertificateReview& result() const { return review_; }
 
   void review_chain(const std::vector<OwnedCertificate>& chain, const std::string& source) {
     for (const OwnedCertificate& certificate : chain) {
@@ -88,8 +88,8 @@ class CertificateReviewer {
         fmt::format("{} in {}: {}", distinguished_name(*X509_get_subject_name(&certificate)), source, problem));
   }
 
-  CertificateReview& review_;
-  int min_bits_;
+  CertificateReview review_;
+  int min_bits_ = min_security_bits();
 };
 
 // `text` is PEM; it is used if `path` is empty.
@@ -108,8 +108,7 @@ Result<KeyStore> read_certificates(const std::string& path, std::string text, co
 }  // namespace
 
 Result<CertificateReview> review_stores(const PropertyMap& settings, runtime::FileSystem& files, std::int64_t now_ms) {
-  CertificateReview review;
-  CertificateReviewer reviewer(review);
+  CertificateReviewer reviewer;
   const auto text = [&settings](const std::string& key) { return std::string(setting_text(settings, key)); };
   for (const std::string store : {"ssl.keystore", "ssl.truststore"}) {
     const bool is_key_store = store == "ssl.keystore";
@@ -128,17 +127,16 @@ Result<CertificateReview> review_stores(const PropertyMap& settings, runtime::Fi
       reviewer.review_anchors(content.trusted, source, now_ms / 1000);
     }
   }
-  return review;
+  return reviewer.result();
 }
 
 Result<CertificateReview> review_certificate_file(const std::string& path, runtime::FileSystem& files) {
   DOHLE_ASSIGN(const KeyStore content, read_certificates(path, "", {}, files));
-  CertificateReview review;
-  CertificateReviewer reviewer(review);
+  CertificateReviewer reviewer;
   for (const KeyEntry& entry : content.keys) reviewer.review_chain(entry.chain, path);
   reviewer.review_chain(content.trusted, path);
-  if (review.certificates == 0) return fail(Errc::kInvalidConfig, path + " has no certificate");
-  return review;
+  if (reviewer.result().certificates == 0) return fail(Errc::kInvalidConfig, path + " has no certificate");
+  return reviewer.result();
 }
 
 }  // namespace dohle::tls

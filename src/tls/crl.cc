@@ -21,17 +21,10 @@ constexpr std::size_t kMaxRememberedIssuers = 1024;
 constexpr int kMaxEntriesOfSmallList = 2000;
 constexpr std::int64_t kMaxIssuerClockLeadMs = std::int64_t{15} * 60'000;  // as in Java
 
-std::shared_ptr<X509> shared_certificate(X509* certificate) {
-  X509_up_ref(certificate);
-  return {certificate, X509_free};
-}
-
 std::string encoded_general_name(const GENERAL_NAME& name) {
   std::uint8_t* data = nullptr;
   const int length = i2d_GENERAL_NAME(&name, &data);
-  std::string out(length > 0 ? as_text({data, static_cast<std::size_t>(length)}) : std::string_view());
-  OPENSSL_free(data);
-  return out;
+  return take_openssl_text(data, length);
 }
 
 // Null for a name that is relative to the issuer.
@@ -41,8 +34,7 @@ const GENERAL_NAMES* full_names_of(const DIST_POINT_NAME* point) {
 
 std::optional<std::string> http_url_of(const GENERAL_NAME& name) {
   if (name.type != GEN_URI) return std::nullopt;
-  const ASN1_STRING* value = name.d.uniformResourceIdentifier;
-  std::string url(as_text({ASN1_STRING_get0_data(value), static_cast<std::size_t>(ASN1_STRING_length(value))}));
+  std::string url(as_text(bytes_of(name.d.uniformResourceIdentifier)));
   const std::string lower = ascii_lower(url);
   const bool is_printable = std::ranges::all_of(url, [](char c) { return c >= ' ' && c <= '~'; });
   if (!is_printable || (!lower.starts_with("http://") && !lower.starts_with("https://"))) return std::nullopt;
@@ -109,8 +101,8 @@ bool has_broken_digest(const X509_CRL& list) {
 PeerChain describe_chain(const STACK_OF(X509) & verified) {
   PeerChain chain;
   for (int i = 0; i + 1 < sk_X509_num(&verified); ++i) {
-    ChainLink link{.certificate = shared_certificate(sk_X509_value(&verified, i)),
-                   .issuer = shared_certificate(sk_X509_value(&verified, i + 1))};
+    ChainLink link{.certificate = share(*sk_X509_value(&verified, i)),
+                   .issuer = share(*sk_X509_value(&verified, i + 1))};
     std::array<std::uint8_t, 32> digest{};
     X509_digest(link.issuer.get(), EVP_sha256(), digest.data(), nullptr);
     link.issuer_id = as_text(digest);

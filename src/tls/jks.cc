@@ -47,12 +47,11 @@ std::vector<std::uint8_t> java_characters(const std::string& password) {
 // The protected key is salt, ciphertext, and a digest of password and plaintext. The key stream is a chain of digests
 // that starts at the salt.
 Result<OwnedKey> recover_jks_key(Bytes der, const std::string& password) {
-  const std::uint8_t* at = der.data();
-  const Owned<X509_SIG, X509_SIG_free> info(d2i_X509_SIG(nullptr, &at, static_cast<long>(der.size())));
+  const Owned<X509_SIG, X509_SIG_free> info(from_der(d2i_X509_SIG, der));
   if (!info) return corrupt_jks();
   const ASN1_OCTET_STRING* content = nullptr;
   X509_SIG_get0(info.get(), nullptr, &content);
-  const Bytes all(ASN1_STRING_get0_data(content), static_cast<std::size_t>(ASN1_STRING_length(content)));
+  const Bytes all = bytes_of(content);
   if (all.size() <= 2 * kSha1Bytes) return corrupt_jks();
   const std::vector<std::uint8_t> secret = java_characters(password);
   std::vector<std::uint8_t> plain(all.begin() + kSha1Bytes, all.end() - kSha1Bytes);
@@ -63,8 +62,7 @@ Result<OwnedKey> recover_jks_key(Bytes der, const std::string& password) {
     plain[i] ^= stream[i % kSha1Bytes];
   }
   if (!has_sha1(all.last(kSha1Bytes), {secret, plain})) return fail(Errc::kAuthenticationFailed);
-  at = plain.data();
-  OwnedKey key(d2i_AutoPrivateKey(nullptr, &at, static_cast<long>(plain.size())));
+  OwnedKey key(from_der(d2i_AutoPrivateKey, plain));
   OPENSSL_cleanse(plain.data(), plain.size());
   if (!key) return corrupt_jks();
   return key;
@@ -72,7 +70,7 @@ Result<OwnedKey> recover_jks_key(Bytes der, const std::string& password) {
 
 Result<OwnedCertificate> read_jks_certificate(Reader& reader, std::uint32_t version) {
   if (version == 2) reader.read_bytes(reader.read<std::uint16_t>());  // its type, "X.509"
-  OwnedCertificate certificate = parse_certificate(reader.read_bytes(reader.read<std::uint32_t>()));
+  OwnedCertificate certificate(from_der(d2i_X509, reader.read_bytes(reader.read<std::uint32_t>())));
   if (!certificate) return corrupt_jks();
   return certificate;
 }
@@ -81,8 +79,7 @@ Result<KeyEntry> read_jks_key(Reader& reader, std::uint32_t version, const Store
   const Bytes protected_key = reader.read_bytes(reader.read<std::uint32_t>());
   KeyEntry entry;
   for (auto left = reader.read<std::uint32_t>(); left > 0; --left) {
-    DOHLE_ASSIGN(auto certificate, read_jks_certificate(reader, version));
-    entry.chain.push_back(std::move(certificate));
+    DOHLE_ASSIGN(entry.chain.emplace_back(), read_jks_certificate(reader, version));
   }
   if (entry.chain.empty()) return corrupt_jks();
   if (access.wants_keys) {
@@ -111,11 +108,9 @@ Result<KeyStore> parse_jks(Bytes bytes, const StoreAccess& access) {
     reader.read_bytes(reader.read<std::uint16_t>());  // alias
     reader.read<std::int64_t>();                      // creation time
     if (tag == kJksKeyEntry) {
-      DOHLE_ASSIGN(auto entry, read_jks_key(reader, version, access));
-      out.keys.push_back(std::move(entry));
+      DOHLE_ASSIGN(out.keys.emplace_back(), read_jks_key(reader, version, access));
     } else if (tag == kJksTrustedEntry) {
-      DOHLE_ASSIGN(auto certificate, read_jks_certificate(reader, version));
-      out.trusted.push_back(std::move(certificate));
+      DOHLE_ASSIGN(out.trusted.emplace_back(), read_jks_certificate(reader, version));
     } else {
       return corrupt_jks();
     }

@@ -21,16 +21,6 @@ Result<KeyStore> parse_key_store(Bytes bytes, const StoreAccess& access) {
   return parse_pkcs12(bytes, access);
 }
 
-OwnedCertificate parse_certificate(Bytes der) {
-  const std::uint8_t* at = der.data();
-  return OwnedCertificate(d2i_X509(nullptr, &at, static_cast<long>(der.size())));
-}
-
-OwnedCertificate share(const OwnedCertificate& certificate) {
-  X509_up_ref(certificate.get());
-  return OwnedCertificate(certificate.get());
-}
-
 OSSL_LIB_CTX* legacy_algorithms() {
   static OSSL_LIB_CTX* const library = [] {
     OSSL_LIB_CTX* made = OSSL_LIB_CTX_new();
@@ -57,7 +47,7 @@ Result<KeyEntry> with_chain(OwnedKey key, const std::vector<OwnedCertificate>& c
   if (next == certificates.end()) return fail(Errc::kMalformed, "no certificate matches the private key");
   KeyEntry out{.key = std::move(key)};
   while (next != certificates.end()) {
-    out.chain.push_back(share(*next));
+    out.chain.push_back(share(**next));
     next = std::ranges::find_if(certificates, [&](const OwnedCertificate& each) {
       const auto same = [&](const OwnedCertificate& used) { return X509_cmp(used.get(), each.get()) == 0; };
       return X509_check_issued(each.get(), out.chain.back().get()) == X509_V_OK &&

@@ -38,13 +38,13 @@ struct StoreAccess {
 // Recognizes the format by the content, so that the type JKS opens a PKCS12 file and the reverse, as in Java.
 [[nodiscard]] Result<KeyStore> parse_key_store(Bytes bytes, const StoreAccess& access);
 
-// Null if `der` is not a certificate.
-[[nodiscard]] OwnedCertificate parse_certificate(Bytes der);
 // Decrypts a PKCS #8 key, with a legacy algorithm if need be. Null if that fails.
 [[nodiscard]] OwnedKey decrypt_private_key(const X509_SIG& encrypted, std::string_view password);
 // The certificate of `key` and its issuers, in order, from `certificates`. kMalformed if the key has none there.
 [[nodiscard]] Result<KeyEntry> with_chain(OwnedKey key, const std::vector<OwnedCertificate>& certificates);
-[[nodiscard]] OwnedCertificate share(const OwnedCertificate& certificate);
+// OpenSSL selects an issuer by name and key identifier, and does not try another if the signature is then wrong. This
+// makes `store` select by signature among those of `anchors` that share a name. Call it before the store is used.
+void distinguish_anchors_by_key(X509_STORE& store, const std::vector<OwnedCertificate>& anchors);
 // Offers RC2 and DES, which old stores use. Separate from the default library context, so that TLS never does.
 [[nodiscard]] OSSL_LIB_CTX* legacy_algorithms();
 

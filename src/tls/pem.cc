@@ -54,11 +54,10 @@ Result<OwnedKey> read_traditional_key(std::string_view block, std::string passwo
 Result<OwnedKey> read_pem_key(const PemBlock& block, const std::string& password) {
   if (block.body.contains("Proc-Type:")) return read_traditional_key(block.whole, password);
   DOHLE_ASSIGN(const auto der, decode_pem_body(block.body));
-  const std::uint8_t* at = der.data();
   OwnedKey key;
   if (block.label != "ENCRYPTED PRIVATE KEY") {
-    key.reset(d2i_AutoPrivateKey(nullptr, &at, static_cast<long>(der.size())));
-  } else if (const Owned<X509_SIG, X509_SIG_free> info{d2i_X509_SIG(nullptr, &at, static_cast<long>(der.size()))}) {
+    key.reset(from_der(d2i_AutoPrivateKey, der));
+  } else if (const Owned<X509_SIG, X509_SIG_free> info{from_der(d2i_X509_SIG, der)}) {
     key = decrypt_private_key(*info, password);
     if (!key) return fail(Errc::kAuthenticationFailed);
   }
@@ -75,16 +74,14 @@ Result<KeyStore> parse_pem(std::string_view text, const StoreAccess& access) {
   for (const PemBlock& block : blocks) {
     if (block.label.ends_with("CERTIFICATE")) {
       DOHLE_ASSIGN(const auto der, decode_pem_body(block.body));
-      out.trusted.push_back(parse_certificate(der));
+      out.trusted.emplace_back(from_der(d2i_X509, der));
       if (!out.trusted.back()) return fail(Errc::kMalformed, "a PEM certificate is corrupt");
     } else if (block.label.ends_with("PRIVATE KEY") && access.wants_keys) {
-      DOHLE_ASSIGN(auto key, read_pem_key(block, access.key_password.value_or("")));
-      keys.push_back(std::move(key));
+      DOHLE_ASSIGN(keys.emplace_back(), read_pem_key(block, access.key_password.value_or("")));
     }
   }
   for (OwnedKey& key : keys) {
-    DOHLE_ASSIGN(auto entry, with_chain(std::move(key), out.trusted));
-    out.keys.push_back(std::move(entry));
+    DOHLE_ASSIGN(out.keys.emplace_back(), with_chain(std::move(key), out.trusted));
   }
   return out;
 }

@@ -1,6 +1,4 @@
 // PKCS #12 as Java uses it. OpenSSL's PKCS12_parse does not do: it knows one key and one password.
-#include <algorithm>
-
 #include <openssl/pkcs12.h>
 
 #include "key_store.h"
@@ -70,7 +68,7 @@ Result<> read_bag(const PKCS12_SAFEBAG* bag, const StoreAccess& access, Pkcs12Co
     const Owned<ASN1_OBJECT, ASN1_OBJECT_free> usage(OBJ_txt2obj(kJavaTrustedUsage, 1));
     if (X509at_get_attr_by_OBJ(PKCS12_SAFEBAG_get0_attrs(bag), usage.get(), -1) >= 0 ||
         PKCS12_SAFEBAG_get0_attr(bag, NID_localKeyID) != nullptr) {
-      into.marked_trusted.push_back(share(certificate));
+      into.marked_trusted.push_back(share(*certificate));
     }
     into.certificates.push_back(std::move(certificate));
   }
@@ -80,8 +78,7 @@ Result<> read_bag(const PKCS12_SAFEBAG* bag, const StoreAccess& access, Pkcs12Co
 }  // namespace
 
 Result<KeyStore> parse_pkcs12(Bytes bytes, const StoreAccess& access) {
-  const std::uint8_t* at = bytes.data();
-  const Owned<PKCS12, PKCS12_free> store(d2i_PKCS12(nullptr, &at, static_cast<long>(bytes.size())));
+  const Owned<PKCS12, PKCS12_free> store(from_der(d2i_PKCS12, bytes));
   if (!store) return fail(Errc::kMalformed, "it is not a JKS, PKCS12 or PEM store");
   DOHLE_TRY(check_pkcs12_mac(*store, access.store_password));
   const Owned<STACK_OF(PKCS7), free_safes> safes(PKCS12_unpack_authsafes(store.get()));
@@ -95,8 +92,7 @@ Result<KeyStore> parse_pkcs12(Bytes bytes, const StoreAccess& access) {
   }
   KeyStore out;
   for (OwnedKey& key : content.keys) {
-    DOHLE_ASSIGN(auto entry, with_chain(std::move(key), content.certificates));
-    out.keys.push_back(std::move(entry));
+    DOHLE_ASSIGN(out.keys.emplace_back(), with_chain(std::move(key), content.certificates));
   }
   // An authority that is only part of a key's chain is not trusted, as in Java.
   out.trusted = std::move(content.has_keys ? content.marked_trusted : content.certificates);

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include <base/check.h>
 #include <base/log.h>
 
 #include "tls_session.h"
@@ -99,12 +98,12 @@ class Unsent {
 };
 
 // Collects records in one buffer, so that a batch leaves in one system call.
-class Ciphertext final : public TlsSession::Output {
+class Ciphertext {
  public:
   void reserve_for(std::size_t plaintext_bytes) {
     reserve(plaintext_bytes + ((plaintext_bytes / kRecordBytes + 1) * kRecordOverhead));
   }
-  void append(Bytes ciphertext) override {
+  void append(Bytes ciphertext) {
     if (buffer_.size() - used_ < ciphertext.size()) reserve(ciphertext.size());
     std::memcpy(buffer_.mutable_bytes().data() + used_, ciphertext.data(), ciphertext.size());
     used_ += ciphertext.size();
@@ -136,22 +135,13 @@ Result<std::vector<std::uint8_t>> read_cold_range(const FileRange& range) {
 
 }  // namespace
 
-HandshakePacer::Turn::Turn(HandshakePacer& pacer, runtime::Mutex::Hold hold)
-    : pacer_(&pacer), hold_(std::move(hold)), began_(pacer.clock_->now()) {}
-
-HandshakePacer::Turn::Turn(Turn&& other) noexcept
-    : pacer_(std::exchange(other.pacer_, nullptr)), hold_(std::move(other.hold_)), began_(other.began_) {}
-
-HandshakePacer::Turn::~Turn() {
-  if (pacer_ == nullptr) return;
-  const runtime::MonotonicTime now = pacer_->clock_->now();
-  pacer_->paused_until_ = now + std::min((now - began_) / 2, kMaxPauseBetweenSteps);
-}
-
-Task<HandshakePacer::Turn> HandshakePacer::turn() {
+Task<void> HandshakePacer::run(std::function<void()> step) {
   auto hold = co_await mutex_.lock();
   co_await runtime::sleep_for(std::max(paused_until_ - clock_->now(), kMinPauseBetweenSteps));
-  co_return Turn(*this, std::move(hold));
+  const runtime::MonotonicTime began = clock_->now();
+  step();
+  const runtime::MonotonicTime now = clock_->now();
+  paused_until_ = now + std::min((now - began) / 2, kMaxPauseBetweenSteps);
 }
 
 class TlsConnection::Stream {
@@ -188,7 +178,8 @@ class TlsConnection::Stream {
   [[nodiscard]] Result<bool> flush_now();
   [[nodiscard]] Task<Result<>> write_all(Unsent& unsent);
   TlsSession& start_session() {
-    if (!session_) session_.emplace(*context_, output_, options_.host, options_.now_ms).reject_revoked_peers();
+    const auto append = [this](Bytes ciphertext) { output_.append(ciphertext); };
+    if (!session_) session_.emplace(*context_, append, options_.host, options_.now_ms).reject_revoked_peers();
     return *session_;
   }
 
@@ -233,12 +224,15 @@ Task<Result<>> TlsConnection::Stream::handshake(std::shared_ptr<Stream> self) {
   if (self->context_->role() == TlsRole::kServer) DOHLE_CO_TRY(co_await self->receive_handshake(received));
   for (;;) {
     Result<bool> complete;
-    {
-      std::optional<HandshakePacer::Turn> turn;
-      if (self->options_.pacer != nullptr) turn.emplace(co_await self->options_.pacer->turn());
-      if (self->closed_) co_return tls_closed();
-      complete = self->start_session().continue_handshake();
+    const auto step = [&] {
+      if (!self->closed_) complete = self->start_session().continue_handshake();
+    };
+    if (self->options_.pacer != nullptr) {
+      co_await self->options_.pacer->run(step);
+    } else {
+      step();
     }
+    if (self->closed_) co_return tls_closed();
     if (!complete) {
       static_cast<void>(self->flush_now());  // the alert
       co_return fail(std::move(complete).error());

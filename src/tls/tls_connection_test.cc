@@ -182,9 +182,12 @@ class HandshakePacerTest : public testing::Test {
   // Blocks the shard for `duration`, as a signature does. Returns how long the step waited for its turn.
   Task<Duration> step(Duration duration) {
     const auto requested = shards.clock().now();
-    const auto turn = co_await pacer.turn();
-    const Duration waited = shards.clock().now() - requested;
-    shards.clock().advance(duration);
+    Duration waited{};
+    const auto sign = [&] {
+      waited = shards.clock().now() - requested;
+      shards.clock().advance(duration);
+    };
+    co_await pacer.run(sign);
     co_return waited;
   }
   // The highest latency of a client that sends 1,000 requests per second, one at a time, during 100 handshakes.

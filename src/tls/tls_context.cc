@@ -14,7 +14,6 @@
 
 #include "certificate.h"
 #include "key_store.h"
-#include "peer_verification.h"
 #include "tls_session.h"
 
 namespace dohle::tls {
@@ -38,10 +37,6 @@ std::unexpected<Error> invalid_tls(std::string sentence) { return fail(Errc::kIn
 std::optional<std::string> tls_setting(const PropertyMap& settings, std::string_view key) {
   const std::string_view text = setting_text(settings, key);
   return text.empty() ? std::nullopt : std::optional<std::string>(text);
-}
-
-std::vector<std::string> tls_list(const PropertyMap& settings, std::string_view key) {
-  return list_items(setting_text(settings, key));
 }
 
 struct LoadedStore {
@@ -96,12 +91,12 @@ Result<TlsVersions> enabled_versions(const PropertyMap& settings, TlsRole role) 
   static constexpr std::array<std::string_view, 8> kKnown{"TLSv1.3", "TLSv1.2", "TLSv1.1", "TLSv1",
                                                           "TLS",     "SSL",     "SSLv3",   "SSLv2Hello"};
   for (const std::string_view key : {"ssl.enabled.protocols", "ssl.protocol"}) {
-    for (const std::string& name : tls_list(settings, key)) {
+    for (const std::string& name : list_items(setting_text(settings, key))) {
       if (std::ranges::find(kKnown, name) != kKnown.end()) continue;
       return invalid_tls(fmt::format("{} has the unknown protocol {}; supported are TLSv1.2 and TLSv1.3", key, name));
     }
   }
-  const auto names = tls_list(settings, "ssl.enabled.protocols");
+  const auto names = list_items(setting_text(settings, "ssl.enabled.protocols"));
   TlsVersions out;
   if (!names.empty()) out = {std::ranges::count(names, "TLSv1.2") > 0, std::ranges::count(names, "TLSv1.3") > 0};
   if (!out.tls12 && !out.tls13) return invalid_tls("ssl.enabled.protocols has neither TLSv1.2 nor TLSv1.3");
@@ -113,7 +108,7 @@ Result<> set_versions_and_ciphers(SSL_CTX* native, const PropertyMap& settings, 
   DOHLE_ASSIGN(TlsVersions versions, enabled_versions(settings, role));
   std::vector<std::string> of_tls12;
   std::vector<std::string> of_tls13;
-  const auto suites = tls_list(settings, "ssl.cipher.suites");
+  const auto suites = list_items(setting_text(settings, "ssl.cipher.suites"));
   for (const std::string& given : suites) {
     // Java knows these by name, but does not negotiate them either.
     const auto is_part = [&given](std::string_view part) { return given.contains(part); };
@@ -317,11 +312,8 @@ std::string store_files_digest(const PropertyMap& settings, runtime::FileSystem&
 }
 
 Result<> check_replacement(const TlsContext& before, const TlsContext& after, const PropertyMap& settings) {
-  const auto allows = [&](std::string_view key) {
-    return ascii_upper(tls_setting(settings, key).value_or("")) == "TRUE";
-  };
-  const bool any_subject = allows("ssl.allow.dn.changes");
-  const bool any_names = allows("ssl.allow.san.changes");
+  const bool any_subject = ascii_lower(setting_text(settings, "ssl.allow.dn.changes")) == "true";
+  const bool any_names = ascii_lower(setting_text(settings, "ssl.allow.san.changes")) == "true";
   const auto& old_ones = before.own_certificates();
   const auto& new_ones = after.own_certificates();
   if (before.trusted_certificates().empty() != after.trusted_certificates().empty() ||

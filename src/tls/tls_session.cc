@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <cstring>
 
 #include <fmt/format.h>
@@ -13,7 +12,6 @@
 
 #include "certificate.h"
 #include "crl.h"
-#include "peer_verification.h"
 
 namespace dohle::tls {
 namespace {
@@ -22,11 +20,17 @@ namespace {
 // recognize the wrong protocol by it.
 constexpr std::array<std::uint8_t, 7> kNotTlsAlert{0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x0A};
 
-class CollectedOutput final : public TlsSession::Output {
- public:
-  void append(Bytes ciphertext) override { bytes.insert(bytes.end(), ciphertext.begin(), ciphertext.end()); }
-  std::vector<std::uint8_t> bytes;
-};
+const SSL* connection_of(X509_STORE_CTX* verification) {
+  return static_cast<SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
+}
+
+// False if a server is verifying a client certificate whose key usage lacks digitalSignature. OpenSSL also accepts
+// keyAgreement. As in Java, a certificate that is itself in the trust store is exempt.
+bool may_sign_as_client(X509_STORE_CTX* verification) {
+  const SSL* ssl = connection_of(verification);
+  if (ssl == nullptr || SSL_is_server(ssl) == 0 || X509_STORE_CTX_get_num_untrusted(verification) == 0) return true;
+  return (X509_get_key_usage(X509_STORE_CTX_get0_cert(verification)) & KU_DIGITAL_SIGNATURE) != 0;
+}
 
 }  // namespace
 
@@ -48,7 +52,7 @@ const BIO_METHOD* TlsSession::memory_method() {
     BIO_meth_set_write_ex(made, [](BIO* bio, const char* from, std::size_t size, std::size_t* taken) {
       auto* session = static_cast<TlsSession*>(BIO_get_data(bio));
       session->has_output_ = true;
-      session->output_->append(as_bytes({from, size}));
+      session->output_(as_bytes({from, size}));
       *taken = size;
       return 1;
     });
@@ -60,22 +64,19 @@ const BIO_METHOD* TlsSession::memory_method() {
 
 int TlsSession::on_verify(int ok, X509_STORE_CTX* verification) {
   X509* certificate = X509_STORE_CTX_get_current_cert(verification);
-  if (ok != 0 && X509_STORE_CTX_get_error_depth(verification) == 0 && !may_sign_as_client(*verification)) {
+  if (ok != 0 && X509_STORE_CTX_get_error_depth(verification) == 0 && !may_sign_as_client(verification)) {
     X509_STORE_CTX_set_error(verification, X509_V_ERR_KEYUSAGE_NO_DIGITAL_SIGNATURE);
     ok = 0;
   }
   if (ok == 0 && certificate != nullptr) {
-    const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
-    X509_up_ref(certificate);
-    static_cast<TlsSession*>(SSL_get_app_data(ssl))->rejected_.reset(certificate);
+    static_cast<TlsSession*>(SSL_get_app_data(connection_of(verification)))->rejected_ = share(*certificate);
   }
   return ok;
 }
 
 int TlsSession::verify_chain(X509_STORE_CTX* verification, void* /*unused*/) {
   if (X509_verify_cert(verification) != 1) return 0;
-  const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  auto& session = *static_cast<TlsSession*>(SSL_get_app_data(ssl));
+  auto& session = *static_cast<TlsSession*>(SSL_get_app_data(connection_of(verification)));
   if (session.revocation_ == nullptr) return 1;
   session.peer_chain_ = std::make_shared<const PeerChain>(describe_chain(*X509_STORE_CTX_get0_chain(verification)));
   RevocationStatus status = session.revocation_->check(*session.peer_chain_);
@@ -85,8 +86,8 @@ int TlsSession::verify_chain(X509_STORE_CTX* verification, void* /*unused*/) {
   return 0;
 }
 
-TlsSession::TlsSession(const TlsContext& context, Output& output, std::string host, std::int64_t now_ms)
-    : context_(&context), output_(&output), host_(std::move(host)), ssl_(SSL_new(context.native())) {
+TlsSession::TlsSession(const TlsContext& context, Output output, std::string host, std::int64_t now_ms)
+    : context_(&context), output_(std::move(output)), host_(std::move(host)), ssl_(SSL_new(context.native())) {
   BIO* bio = BIO_new(memory_method());
   DOHLE_CHECK(ssl_ != nullptr && bio != nullptr);
   BIO_set_data(bio, this);
@@ -121,7 +122,7 @@ Result<bool> TlsSession::continue_handshake() {
   if (status == 1) return true;
   if (SSL_get_error(ssl_.get(), status) == SSL_ERROR_WANT_READ) return false;
   Error error = take_error();
-  if (error.code == Errc::kWrongProtocol && !has_output_) output_->append(kNotTlsAlert);
+  if (error.code == Errc::kWrongProtocol && !has_output_) output_(kNotTlsAlert);
   return fail(std::move(error));
 }
 
@@ -230,13 +231,14 @@ Error TlsSession::take_error() {
 
 Result<> check_handshake(const TlsContext& client, const TlsContext& server, std::int64_t now_ms) {
   constexpr int kMaxRoundTrips = 4;
-  CollectedOutput wire;
-  TlsSession connecting(client, wire, "", now_ms);
-  TlsSession accepting(server, wire, "", now_ms);
+  std::vector<std::uint8_t> wire;
+  const auto transmit = [&wire](Bytes bytes) { wire.insert(wire.end(), bytes.begin(), bytes.end()); };
+  TlsSession connecting(client, transmit, "", now_ms);
+  TlsSession accepting(server, transmit, "", now_ms);
   for (int round = 0; round < kMaxRoundTrips; ++round) {
     bool done = true;
     for (TlsSession* side : {&connecting, &accepting}) {
-      const std::vector<std::uint8_t> received = std::exchange(wire.bytes, {});
+      const std::vector<std::uint8_t> received = std::exchange(wire, {});
       side->feed(received);
       DOHLE_ASSIGN(const bool complete, side->continue_handshake());
       side->feed({});

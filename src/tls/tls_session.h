@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include <openssl/ssl.h>
 
@@ -20,14 +20,10 @@ namespace dohle::tls {
 class TlsSession {
  public:
   // Receives what is to be sent to the peer.
-  class Output {
-   public:
-    virtual ~Output() = default;
-    virtual void append(Bytes ciphertext) = 0;
-  };
+  using Output = std::function<void(Bytes ciphertext)>;
 
-  // `context` and `output` outlive the session. An empty `host` is not verified.
-  TlsSession(const TlsContext& context, Output& output, std::string host, std::int64_t now_ms);
+  // `context` outlives the session. An empty `host` is not verified.
+  TlsSession(const TlsContext& context, Output output, std::string host, std::int64_t now_ms);
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
 
@@ -61,7 +57,7 @@ class TlsSession {
   [[nodiscard]] Error certificate_error() const;
 
   const TlsContext* context_;
-  Output* output_;
+  Output output_;
   std::string host_;
   Bytes input_;
   bool has_output_ = false;

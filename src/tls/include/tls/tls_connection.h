@@ -3,6 +3,7 @@
 
 #include <coroutine>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,22 +21,8 @@ namespace dohle::tls {
 // established connections. The pause grows with the duration of the previous step. One per shard.
 class HandshakePacer {
  public:
-  // The permission to run one step. The step ends when this is destroyed.
-  class Turn {
-   public:
-    Turn(HandshakePacer& pacer, runtime::Mutex::Hold hold);
-    Turn(Turn&& other) noexcept;
-    Turn& operator=(Turn&&) = delete;
-    ~Turn();
-
-   private:
-    HandshakePacer* pacer_;  // null after a move
-    runtime::Mutex::Hold hold_;
-    runtime::MonotonicTime began_;
-  };
-
   explicit HandshakePacer(const runtime::Clock& clock) : clock_(&clock) {}
-  [[nodiscard]] runtime::Task<Turn> turn();
+  [[nodiscard]] runtime::Task<void> run(std::function<void()> step);
 
  private:
   const runtime::Clock* clock_;

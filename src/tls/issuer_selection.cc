@@ -1,10 +1,11 @@
-#include "peer_verification.h"
+#include <tls/issuer_selection.h>
 
 #include <algorithm>
 
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
-#include <tls/issuer_selection.h>
+
+#include "key_store.h"
 
 namespace dohle::tls {
 namespace {
@@ -44,12 +45,6 @@ void distinguish_anchors_by_key(X509_STORE& store, const std::vector<OwnedCertif
 
 void select_issuers_by_signature(ssl_ctx_st& context) {
   X509_STORE_set_check_issued(SSL_CTX_get_cert_store(&context), is_issued_by<false>);
-}
-
-bool may_sign_as_client(X509_STORE_CTX& verification) {
-  const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(&verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
-  if (ssl == nullptr || SSL_is_server(ssl) == 0 || X509_STORE_CTX_get_num_untrusted(&verification) == 0) return true;
-  return (X509_get_key_usage(X509_STORE_CTX_get0_cert(&verification)) & KU_DIGITAL_SIGNATURE) != 0;
 }
 
 }  // namespace dohle::tls
