@@ -40,11 +40,6 @@ void append_audit_member(std::string& out, std::string_view name, std::string_vi
 
 }  // namespace
 
-std::string_view to_string(AuditCategory category) {
-  constexpr std::array<std::string_view, 5> kNames{"login", "denial", "change", "offset", "read"};
-  return kNames[static_cast<std::size_t>(category)];
-}
-
 void append_audit_text(std::string& out, std::string_view text) {
   out += '"';
   std::size_t at = 0;
@@ -64,7 +59,7 @@ void append_audit_text(std::string& out, std::string_view text) {
 
 std::string audit_members(const AuditEvent& event) {
   constexpr std::array<std::string_view, 4> kOutcomes{"success", "failure", "denied", "unknown"};
-  std::string out = fmt::format(R"("category":"{}")", to_string(event.category));
+  std::string out = fmt::format(R"("category":"{}")", kAuditCategoryNames[static_cast<std::size_t>(event.category)]);
   // A message's name, such as "CreateTopicsRequest", stands for its API.
   constexpr std::string_view kSuffix = "Request";
   std::string_view action = event.action;

@@ -1,6 +1,7 @@
 // The JSON of an audit event. No I/O.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -15,7 +16,8 @@ namespace dohle::security {
 inline constexpr std::size_t kMaxAuditTextBytes = 1024;
 inline constexpr std::size_t kMaxAuditDetailsBytes = 64U << 10U;
 
-[[nodiscard]] std::string_view to_string(AuditCategory category);
+// In the order of AuditCategory.
+inline constexpr std::array<std::string_view, 5> kAuditCategoryNames{"login", "denial", "change", "offset", "read"};
 
 // A JSON string of valid UTF-8 on one line. Invalid bytes become U+FFFD, and a text that is longer than
 // kMaxAuditTextBytes is truncated and ends with "...".

@@ -22,7 +22,7 @@
 namespace dohle::security {
 namespace {
 
-constexpr std::size_t kAuditCategories = 5;
+constexpr std::size_t kAuditCategories = kAuditCategoryNames.size();
 constexpr std::size_t kMaxAuditBatchBytes = 256U << 10U;
 constexpr std::size_t kAuditEventOverheadBytes = 64;
 constexpr auto kAuditFlushLimit = std::chrono::seconds(2);
@@ -39,11 +39,9 @@ struct AuditSettings {
 
 Result<AuditSettings> read_audit_settings(const PropertyMap& properties) {
   AuditSettings out;
-  std::vector<std::string> names;
-  names.reserve(kAuditCategories);
-  for (std::size_t i = 0; i < kAuditCategories; ++i) names.emplace_back(to_string(static_cast<AuditCategory>(i)));
-  std::vector<std::string> wanted = names;
-  std::erase(wanted, to_string(AuditCategory::kRead));
+  const auto& names = kAuditCategoryNames;
+  std::vector<std::string> wanted(names.begin(), names.end());
+  std::erase(wanted, "read");
   const ConfigKeys keys{
       config_key("audit.log.file", out.file.path, "The file to write to."),
       config_key("audit.log.file.max.bytes", out.file.max_bytes, 0, INT64_MAX, "The size at which it is rotated."),
@@ -179,7 +177,7 @@ class AuditLog::Queue : public std::enable_shared_from_this<Queue> {
     for (std::size_t i = 0; i < kAuditCategories; ++i) {
       const std::uint64_t count = dropped_[i].exchange(0);
       total += count;
-      if (count > 0) by_category += fmt::format(R"(,"{}":{})", to_string(static_cast<AuditCategory>(i)), count);
+      if (count > 0) by_category += fmt::format(R"(,"{}":{})", kAuditCategoryNames[i], count);
     }
     if (total == 0) return;
     reported_drops_ += total;

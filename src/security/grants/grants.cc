@@ -4,7 +4,6 @@
 #include <array>
 #include <map>
 #include <ranges>
-#include <utility>
 
 #include <base/ascii.h>
 #include <base/property_lists.h>
@@ -158,8 +157,7 @@ Result<Grants> read_grants(const PropertyMap& settings, std::span<const std::str
   }
   Grants grants;
   for (const auto& [prefix, fields] : by_prefix) {
-    DOHLE_ASSIGN(Grant grant, read_grant(prefix, fields, types));
-    grants.push_back(std::move(grant));
+    DOHLE_ASSIGN(grants.emplace_back(), read_grant(prefix, fields, types));
   }
   return grants;
 }

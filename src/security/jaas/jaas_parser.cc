@@ -1,6 +1,10 @@
+#include <algorithm>
 #include <array>
+#include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -9,10 +13,108 @@
 #include <fmt/format.h>
 #include <security/jaas.h>
 
-#include "jaas/tokenizer.h"
-
 namespace dohle::security {
 namespace {
+
+enum class JaasSyntax : std::uint8_t { kSetting, kFile };
+
+struct JaasToken {
+  enum class Kind : std::uint8_t { kEnd, kText, kSymbol };
+  Kind kind = Kind::kEnd;
+  std::string text;  // a word, the content of a quoted string, or one character
+  std::size_t offset = 0;
+
+  [[nodiscard]] bool is(char symbol) const { return kind == Kind::kSymbol && text.front() == symbol; }
+};
+
+// Follows the rules of java.io.StreamTokenizer as Kafka and the JDK configure it.
+class JaasTokenizer {
+ public:
+  // `text` must outlive the tokenizer.
+  JaasTokenizer(std::string_view text, JaasSyntax syntax) : text_(text), syntax_(syntax) {}
+
+  [[nodiscard]] JaasToken next() {
+    skip_blanks_and_comments();
+    const std::size_t start = at_;
+    if (at_ == text_.size()) return {.offset = start};
+    const char first = text_[at_++];
+    if (first == '"' || (first == '\'' && syntax_ == JaasSyntax::kSetting)) {
+      return {JaasToken::Kind::kText, read_quoted(first), start};
+    }
+    // This includes the start of a number, which Java accepts nowhere in JAAS text.
+    if (!starts_word(first)) return {JaasToken::Kind::kSymbol, std::string(1, first), start};
+    const auto continues_word = [this](char c) {
+      return starts_word(c) || (c >= '0' && c <= '9') || c == '.' || c == '-';
+    };
+    while (at_ < text_.size() && continues_word(text_[at_])) ++at_;
+    return {JaasToken::Kind::kText, std::string(text_.substr(start, at_ - start)), start};
+  }
+
+  // "line 2, column 7"
+  [[nodiscard]] std::string describe_position(std::size_t offset) const {
+    const std::string_view before = text_.substr(0, offset);
+    const std::size_t line_start = before.rfind('\n') + 1;
+    return fmt::format("line {}, column {}", std::ranges::count(before, '\n') + 1, offset - line_start + 1);
+  }
+
+ private:
+  void skip_blanks_and_comments() {
+    while (at_ < text_.size()) {
+      if (static_cast<unsigned char>(text_[at_]) <= ' ') {
+        ++at_;
+      } else if (text_.substr(at_).starts_with("/*")) {
+        const std::size_t end = text_.find("*/", at_ + 2);
+        at_ = end == std::string_view::npos ? text_.size() : end + 2;
+      } else if (text_[at_] == '/') {  // a single slash is enough
+        at_ = std::min(text_.find_first_of("\r\n", at_), text_.size());
+      } else {
+        return;
+      }
+    }
+  }
+
+  [[nodiscard]] bool starts_word(char c) const {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '$' ||
+           static_cast<unsigned char>(c) >= 0x80 || (c == '*' && syntax_ == JaasSyntax::kFile);
+  }
+
+  // The end of a line also ends the string.
+  [[nodiscard]] std::string read_quoted(char quote) {
+    std::string out;
+    while (at_ < text_.size()) {
+      const char c = text_[at_++];
+      if (c == quote || c == '\n' || c == '\r') break;
+      if (c == '\\') {
+        read_escape(out);
+      } else {
+        out += c;
+      }
+    }
+    return out;
+  }
+
+  void read_escape(std::string& out) {
+    if (at_ == text_.size()) return;
+    const auto at_octal_digit = [this] { return at_ < text_.size() && text_[at_] >= '0' && text_[at_] <= '7'; };
+    if (at_octal_digit()) {
+      std::uint32_t code_point = 0;
+      for (int digits = text_[at_] <= '3' ? 3 : 2; digits > 0 && at_octal_digit(); --digits) {
+        code_point = code_point * 8 + static_cast<std::uint32_t>(text_[at_++] - '0');
+      }
+      append_utf8(out, code_point);
+      return;
+    }
+    constexpr std::string_view kLetters = "abfnrtv";
+    constexpr std::string_view kControls = "\a\b\f\n\r\t\v";
+    const char c = text_[at_++];
+    const std::size_t index = kLetters.find(c);
+    out += index == std::string_view::npos ? c : kControls[index];
+  }
+
+  std::string_view text_;
+  JaasSyntax syntax_;
+  std::size_t at_ = 0;
+};
 
 // Nothing if a property is not defined. Java leaves "${{...}}" and an unterminated "${" as they are.
 std::optional<std::string> expand_properties(std::string_view value, const PropertyMap& properties) {
@@ -59,8 +161,7 @@ class JaasParser {
       std::vector<JaasEntry>& entries = file[name];
       DOHLE_TRY(take('{', "expected '{'"));
       while (!token_.is('}')) {
-        DOHLE_ASSIGN(JaasEntry entry, parse_entry());
-        entries.push_back(std::move(entry));
+        DOHLE_ASSIGN(entries.emplace_back(), parse_entry());
       }
       advance();
       DOHLE_TRY(take(';', "expected ';' after '}'"));

@@ -28,12 +28,7 @@ constexpr std::string_view kDebugOutput = "it only turns on debug output";
 constexpr std::string_view kKafkaClasses = "*org.apache.kafka.common.security.*";
 
 constexpr std::array kSettings = {
-    works("ssl.keystore.location|ssl.keystore.password|ssl.keystore.type|ssl.keystore.key|ssl.key.password|"
-          "ssl.keystore.certificate.chain"),
-    works("ssl.truststore.location|ssl.truststore.password|ssl.truststore.type|ssl.truststore.certificates"),
-    works("ssl.protocol|ssl.enabled.protocols|ssl.cipher.suites|ssl.endpoint.identification.algorithm"),
-    works("ssl.crl.location|ssl.crl.distribution.points|ssl.crl.required|ssl.crl.scope|ssl.crl.refresh.ms|"
-          "ssl.crl.expiry.ms|ssl.crl.timeout.ms|ssl.crl.proxy|ssl.crl.non.proxy.hosts"),
+    works(kTlsClientSettings),
     works("ssl.engine.factory.class", "org.apache.kafka.common.security.ssl.DefaultSslEngineFactory", kNoClasses),
     no_effect("ssl.keymanager.algorithm|ssl.trustmanager.algorithm", kUsesOpenSsl,
               "PKIX|SunPKIX|X509|X.509|SunX509|NewSunX509"),
@@ -238,14 +233,6 @@ constexpr std::array kStrimziOptions = {
     stops("*", kUnknownOption),
 };
 
-std::span<const OptionRow> option_rows(OptionTable table) {
-  // In the order of OptionTable.
-  static constexpr std::array<std::span<const OptionRow>, 10> kTables = {
-      kSettings,         kNodeSettings,       kClientSettings, kRestSettings, kUnknownSettings,
-      kSystemProperties, kSecurityProperties, kLoginModules,   kJaasOptions,  kStrimziOptions};
-  return kTables.at(static_cast<std::size_t>(table));
-}
-
 bool matches_wildcards(std::string_view pattern, std::string_view text) {
   const auto first = consume_until(pattern, '*');
   if (!first) return pattern == text;
@@ -261,7 +248,11 @@ bool matches_wildcards(std::string_view pattern, std::string_view text) {
 }  // namespace
 
 const OptionRow* find_option_row(OptionTable table, std::string_view name) {
-  const auto rows = option_rows(table);
+  // In the order of OptionTable.
+  static constexpr std::array<std::span<const OptionRow>, 10> kTables = {
+      kSettings,         kNodeSettings,       kClientSettings, kRestSettings, kUnknownSettings,
+      kSystemProperties, kSecurityProperties, kLoginModules,   kJaasOptions,  kStrimziOptions};
+  const auto rows = kTables.at(static_cast<std::size_t>(table));
   const auto found = std::ranges::find_if(rows, [name](const auto& row) { return matches_pattern(row.names, name); });
   return found == rows.end() ? nullptr : &*found;
 }

@@ -8,6 +8,15 @@
 
 namespace dohle::security {
 
+// The ssl.* settings that a TLS client reads, separated by '|'.
+inline constexpr std::string_view kTlsClientSettings =
+    "ssl.keystore.location|ssl.keystore.password|ssl.keystore.type|ssl.keystore.key|ssl.key.password|"
+    "ssl.keystore.certificate.chain|"
+    "ssl.truststore.location|ssl.truststore.password|ssl.truststore.type|ssl.truststore.certificates|"
+    "ssl.protocol|ssl.enabled.protocols|ssl.cipher.suites|ssl.endpoint.identification.algorithm|"
+    "ssl.crl.location|ssl.crl.distribution.points|ssl.crl.required|ssl.crl.scope|ssl.crl.refresh.ms|"
+    "ssl.crl.expiry.ms|ssl.crl.timeout.ms|ssl.crl.proxy|ssl.crl.non.proxy.hosts";
+
 // `names` and `values` are patterns; see matches_pattern().
 struct OptionRow {
   OptionSupport support;

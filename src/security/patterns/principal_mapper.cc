@@ -1,6 +1,5 @@
 #include <security/principal_mapper.h>
 
-#include <algorithm>
 #include <clocale>
 #include <cwctype>
 #include <optional>
@@ -10,6 +9,8 @@
 #include <base/java_regex.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
+
+#include "ascii.h"
 
 namespace dohle::security {
 namespace {
@@ -75,8 +76,7 @@ Result<PrincipalMapper> PrincipalMapper::parse(std::string_view rules) {
     };
     constexpr std::string_view kExpected = "expected DEFAULT or RULE:pattern/replacement/[LU]";
     auto rule = std::make_shared<Rule>();
-    if (rest.starts_with("RULE:")) {
-      rest.remove_prefix(std::string_view("RULE:").size());
+    if (consume_prefix(rest, "RULE:")) {
       const auto pattern = take_rule_part(rest);
       const auto replacement = take_rule_part(rest);
       if (!pattern || !replacement) return invalid(kExpected);
@@ -88,9 +88,7 @@ Result<PrincipalMapper> PrincipalMapper::parse(std::string_view rules) {
         rule->letter_case = rest.front();
         rest.remove_prefix(1);
       }
-    } else if (rest.starts_with("DEFAULT")) {
-      rest.remove_prefix(std::string_view("DEFAULT").size());
-    } else {
+    } else if (!consume_prefix(rest, "DEFAULT")) {
       return invalid(kExpected);
     }
     out.rules_.push_back(std::move(rule));

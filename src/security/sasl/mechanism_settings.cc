@@ -1,15 +1,21 @@
 #include "sasl/mechanism_settings.h"
 
 #include <algorithm>
+#include <array>
+#include <optional>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/trim.h>
 #include <fmt/format.h>
+#include <security/sasl.h>
 
 namespace dohle::security {
 namespace {
 
+constexpr std::array<std::string_view, 5> kMechanismNames = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER",
+                                                             "GSSAPI"};
 constexpr std::string_view kJaasSetting = "sasl.jaas.config";
 
 std::string_view login_module_of(SaslMechanism mechanism) {
@@ -23,14 +29,20 @@ std::string_view login_module_of(SaslMechanism mechanism) {
 
 }  // namespace
 
+std::string_view to_string(SaslMechanism mechanism) { return kMechanismNames[static_cast<std::size_t>(mechanism)]; }
+
+std::optional<SaslMechanism> parse_sasl_mechanism(std::string_view name) {
+  for (std::size_t i = 0; i < kMechanismNames.size(); ++i) {
+    if (kMechanismNames[i] == name) return static_cast<SaslMechanism>(i);
+  }
+  return std::nullopt;
+}
+
 bool is_kafka_class(std::string_view name, std::string_view relative_name) {
   return name.ends_with(fmt::format("org.apache.kafka.common.security.{}", relative_name));
 }
 
-std::string option_of(const JaasEntry& entry, std::string_view name) {
-  const auto found = entry.options.find(name);
-  return found == entry.options.end() ? std::string() : found->second;
-}
+std::string option_of(const JaasEntry& entry, std::string_view name) { return find_or(entry.options, name); }
 
 bool is_option_true(const JaasEntry& entry, std::string_view name) {
   return ascii_lower(option_of(entry, name)) == "true";
@@ -94,34 +106,30 @@ Result<std::vector<JaasEntry>> MechanismSettings::jaas_entries() const {
     return std::vector{std::move(*entry)};
   }
   if (!java_.jaas_file) return fail(java_.jaas_file.error());
-  const auto found = java_.jaas_file->find(jaas_section());
-  return found == java_.jaas_file->end() ? std::vector<JaasEntry>() : found->second;
+  return find_or(*java_.jaas_file, jaas_section());
 }
 
-Result<std::optional<JaasEntry>> MechanismSettings::find_login() const {
+Result<JaasEntry> MechanismSettings::find_login() const {
   DOHLE_ASSIGN(std::vector<JaasEntry> entries, jaas_entries());
-  std::optional<JaasEntry> login;
+  JaasEntry login;
   for (JaasEntry& entry : entries) {
     if (!entry.login_module.ends_with(login_module_of(mechanism_))) continue;
-    if (login) {
-      login->options.merge(entry.options);
-    } else {
-      login = std::move(entry);
-    }
+    login.login_module = entry.login_module;
+    login.options.merge(entry.options);
   }
-  if (login) return login;
+  if (!login.login_module.empty()) return login;
   // In Java, SCRAM also takes the user name and password of PLAIN's module.
   if (mechanism_ == SaslMechanism::kScramSha256 || mechanism_ == SaslMechanism::kScramSha512) {
     for (JaasEntry& entry : entries) {
       if (entry.login_module.ends_with(login_module_of(SaslMechanism::kPlain))) return std::move(entry);
     }
   }
-  return std::nullopt;
+  return login;
 }
 
 Result<JaasEntry> MechanismSettings::require_login() const {
   DOHLE_ASSIGN(auto login, find_login());
-  if (login) return std::move(*login);
+  if (!login.login_module.empty()) return login;
   return fail(
       Errc::kInvalidConfig,
       fmt::format("{} needs the login module {} in {}, or, if that is not set, in the section {} of the JAAS "

@@ -2,9 +2,11 @@
 #pragma once
 
 #include <initializer_list>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <base/config_keys.h>
@@ -47,8 +49,8 @@ class MechanismSettings {
   // Java code cannot be loaded: fails unless the scoped setting is unset or one of Kafka's `classes`.
   [[nodiscard]] Result<> check_class(std::string_view name, std::initializer_list<std::string_view> classes) const;
 
-  // The entries for this mechanism's login module, merged: the first value of an option wins. Nothing if there is none.
-  [[nodiscard]] Result<std::optional<JaasEntry>> find_login() const;
+  // The entries for this mechanism's login module, merged: the first value of an option wins. Empty if there is none.
+  [[nodiscard]] Result<JaasEntry> find_login() const;
   [[nodiscard]] Result<JaasEntry> require_login() const;
   // "<where the JAAS entry comes from>: <problem>"
   [[nodiscard]] std::unexpected<Error> login_error(std::string_view problem) const;
@@ -64,5 +66,11 @@ class MechanismSettings {
   std::string listener_prefix_;
   std::string mechanism_prefix_;  // includes the listener prefix
 };
+
+// A function that owns `settings`, and creates a Mechanism from them and from the runtime of a shard.
+template <typename Mechanism, typename Settings>
+[[nodiscard]] auto factory_of(Settings settings) {
+  return [owned = std::move(settings)](const auto& runtime) { return std::make_unique<Mechanism>(owned, runtime); };
+}
 
 }  // namespace dohle::security

@@ -20,13 +20,6 @@ inline std::string jaas_of(const std::string& module, const std::string& options
   return "org.apache.kafka.common.security." + module + " required " + options + ";";
 }
 
-inline SettingLookup lookup_in(const PropertyMap& settings) {
-  return [&settings](std::string_view name) {
-    const auto found = settings.find(name);
-    return found == settings.end() ? std::nullopt : std::optional(found->second);
-  };
-}
-
 struct SaslWorld : CredentialStore {
   [[nodiscard]] std::optional<ScramCredential> find_scram(SaslMechanism mechanism,
                                                           std::string_view user) const override {
@@ -44,7 +37,8 @@ struct SaslWorld : CredentialStore {
                                 4096};
   }
   SaslRuntime sasl_runtime() {
-    return {&shards.at(0), [this](std::string name) { return shards.make_io_thread(std::move(name)); }};
+    return {&shards.at(0), [this](std::string name) { return shards.make_io_thread(std::move(name)); },
+            [this](const PropertyMap& ssl) { return http::load_tls_settings(ssl, shards.files()); }};
   }
   // The listener's name is "L".
   Result<> start_server(const PropertyMap& settings) {

@@ -30,6 +30,14 @@ enum class SaslMechanism : std::uint8_t { kPlain, kScramSha256, kScramSha512, kO
 // by the caller of the function. It is not kept after the call that it is passed to.
 using SettingLookup = std::function<std::optional<std::string>(std::string_view name)>;
 
+// Refers to `settings`.
+[[nodiscard]] inline SettingLookup lookup_in(const PropertyMap& settings) {
+  return [&settings](std::string_view name) {
+    const auto found = settings.find(name);
+    return found == settings.end() ? std::nullopt : std::optional(found->second);
+  };
+}
+
 struct SaslRuntime {
   // Runs every call. Its clock, random numbers and files are used.
   runtime::Shard* shard = nullptr;
@@ -37,7 +45,7 @@ struct SaslRuntime {
   // or SaslClient. If empty, that work runs on the shard.
   std::function<std::unique_ptr<runtime::IoThread>(std::string name)> make_thread;
   // Turns the `ssl.*` options of a JAAS entry into TLS settings for the identity provider. Called on the blocking
-  // thread, and only if there are such options. If empty, only a PEM trust store is supported.
+  // thread, and only if there are such options. Required.
   std::function<Result<http::TlsSettings>(const PropertyMap& ssl_options)> load_http_tls;
 };
 

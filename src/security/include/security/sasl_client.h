@@ -20,6 +20,8 @@
 
 namespace dohle::security {
 
+class ClientMechanism;
+
 // One authentication of one connection.
 class SaslClientExchange {
  public:
@@ -62,8 +64,9 @@ class SaslClient {
   void cancel();
 
  private:
-  struct Impl;
-  std::unique_ptr<Impl> impl_;
+  std::shared_ptr<const SaslClientConfig> config_;
+  SaslRuntime runtime_;
+  std::unique_ptr<ClientMechanism> mechanism_;
 };
 
 }  // namespace dohle::security

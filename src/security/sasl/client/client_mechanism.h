@@ -29,16 +29,7 @@ class ClientMechanism {
 // Holds the mechanism's settings. The factory and the runtime outlive what it makes.
 using ClientMechanismFactory = std::function<std::unique_ptr<ClientMechanism>(const SaslRuntime&)>;
 
-struct PasswordLogin {
-  std::string user;
-  std::string password;
-  bool is_token = false;
-};
-
-[[nodiscard]] Result<PasswordLogin> read_password_login(const MechanismSettings& settings);
-
-[[nodiscard]] Result<ClientMechanismFactory> configure_plain_client(const MechanismSettings& settings);
-[[nodiscard]] Result<ClientMechanismFactory> configure_scram_client(const MechanismSettings& settings);
+[[nodiscard]] Result<ClientMechanismFactory> configure_password_client(const MechanismSettings& settings);
 [[nodiscard]] Result<ClientMechanismFactory> configure_oauth_client(const MechanismSettings& settings);
 [[nodiscard]] ClientMechanismFactory given_token_client(std::function<std::string()> current_token);
 [[nodiscard]] Result<ClientMechanismFactory> configure_gssapi_client(const MechanismSettings& settings);

@@ -100,9 +100,7 @@ Result<ClientMechanismFactory> configure_gssapi_client(const MechanismSettings& 
   if (!client.ticket_cache && !client.keytab) {
     return settings.login_error("GSSAPI needs useKeyTab=true or useTicketCache=true");
   }
-  return [client = std::move(client)](const SaslRuntime& runtime) {
-    return std::make_unique<GssapiClient>(client, runtime);
-  };
+  return factory_of<GssapiClient>(std::move(client));
 }
 
 }  // namespace dohle::security

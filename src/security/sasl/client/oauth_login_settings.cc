@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/property_lists.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
@@ -23,14 +24,11 @@ constexpr std::string_view kStrimziLogin = "io.strimzi.kafka.oauth.client.JaasCl
 
 Result<PropertyMap> read_extensions(const MechanismSettings& settings, const JaasEntry& login,
                                     std::string_view prefix) {
-  PropertyMap extensions;
-  for (const auto& [option, value] : login.options) {
-    std::string_view name = option;
-    if (!consume_prefix(name, prefix)) continue;
+  PropertyMap extensions = settings_under(login.options, prefix);
+  for (const auto& [name, value] : extensions) {
     if (!is_valid_bearer_extension(name, value)) {
-      return settings.login_error(fmt::format("{} is not a valid SASL extension", option));
+      return settings.login_error(fmt::format("{}{} is not a valid SASL extension", prefix, name));
     }
-    extensions.emplace(name, value);
   }
   return extensions;
 }
@@ -47,9 +45,6 @@ Result<AssertionSettings> read_assertion_settings(const MechanismSettings& setti
   DOHLE_TRY(check_oauth_file(settings, "sasl.oauthbearer.assertion.private.key.file", out.private_key_file));
   out.template_file = settings.text("sasl.oauthbearer.assertion.template.file");
   DOHLE_TRY(check_oauth_file(settings, "sasl.oauthbearer.assertion.template.file", out.template_file));
-  out.algorithm = "RS256";
-  out.lifetime_seconds = 300;
-  out.not_before_seconds = 60;
   DOHLE_TRY(settings.read(
       {password_key("sasl.oauthbearer.assertion.private.key.passphrase", out.passphrase, "Decrypts the private key."),
        choice_key("sasl.oauthbearer.assertion.algorithm", out.algorithm, {"RS256", "ES256"}, "The signature."),
@@ -207,8 +202,7 @@ Result<OAuthLoginSettings> read_unsecured_login(const MechanismSettings& setting
 }
 
 Result<OAuthLoginSettings> read_token_source(const MechanismSettings& settings) {
-  DOHLE_ASSIGN(const auto found, settings.find_login());
-  const JaasEntry login = found.value_or(JaasEntry());
+  DOHLE_ASSIGN(const JaasEntry login, settings.find_login());
   const std::string handler = settings.scoped_text(kLoginHandlerSetting);
   if (handler == kStrimziLogin) return read_strimzi_login(settings, login);
   const bool has_unsigned_subject = login.options.contains("unsecuredLoginStringClaim_sub");
@@ -228,23 +222,19 @@ Result<OAuthLoginSettings> read_oauth_login_settings(const MechanismSettings& se
   const bool is_strimzi = settings.scoped_text(kLoginHandlerSetting) == kStrimziLogin;
   std::int64_t connect_ms = is_strimzi ? out.endpoint.connect_timeout / std::chrono::milliseconds(1) : 10'000;
   std::int64_t read_ms = is_strimzi ? out.endpoint.read_timeout / std::chrono::milliseconds(1) : 10'000;
-  std::int64_t min_period_seconds = 60;
-  std::int64_t buffer_seconds = 300;
-  out.refresh = {.window_factor = 0.8, .window_jitter = 0.05, .retry_backoff_ms = 100, .max_retry_backoff_ms = 10'000};
+  TokenRefreshSettings& refresh = out.refresh;
   DOHLE_TRY(settings.read(
       {config_key("sasl.login.connect.timeout.ms", connect_ms, 0, INT32_MAX, "For the token endpoint."),
        config_key("sasl.login.read.timeout.ms", read_ms, 0, INT32_MAX, "For the token endpoint."),
-       config_key("sasl.login.refresh.window.factor", out.refresh.window_factor, 0.5, 1, "Part of a token's lifetime."),
-       config_key("sasl.login.refresh.window.jitter", out.refresh.window_jitter, 0, 0.25, "Random addition to it."),
-       config_key("sasl.login.refresh.min.period.seconds", min_period_seconds, 0, 900, "Time before a refresh."),
-       config_key("sasl.login.refresh.buffer.seconds", buffer_seconds, 0, 3600, "Margin before a token expires."),
-       config_key("sasl.login.retry.backoff.ms", out.refresh.retry_backoff_ms, 0, INT32_MAX, "First retry delay."),
-       config_key("sasl.login.retry.backoff.max.ms", out.refresh.max_retry_backoff_ms, 0, INT32_MAX, "Its limit.")}));
+       config_key("sasl.login.refresh.window.factor", refresh.window_factor, 0.5, 1, "Part of a token's lifetime."),
+       config_key("sasl.login.refresh.window.jitter", refresh.window_jitter, 0, 0.25, "Random addition to it."),
+       config_key("sasl.login.refresh.min.period.seconds", refresh.min_period_seconds, 0, 900, "Minimum token age."),
+       config_key("sasl.login.refresh.buffer.seconds", refresh.buffer_seconds, 0, 3600, "Margin before expiry."),
+       config_key("sasl.login.retry.backoff.ms", refresh.retry_backoff_ms, 0, INT32_MAX, "First retry delay."),
+       config_key("sasl.login.retry.backoff.max.ms", refresh.max_retry_backoff_ms, 0, INT32_MAX, "Its limit.")}));
   // To Java, 0 means no limit.
   out.endpoint.connect_timeout = std::chrono::milliseconds(connect_ms > 0 ? connect_ms : INT32_MAX / 2);
   out.endpoint.read_timeout = std::chrono::milliseconds(read_ms > 0 ? read_ms : INT32_MAX / 2);
-  out.refresh.min_period_ms = min_period_seconds * 1000;
-  out.refresh.buffer_ms = buffer_seconds * 1000;
   return out;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -18,20 +19,20 @@ struct AssertionSettings {
   std::string private_key_file;
   std::string passphrase;
   std::string template_file;
-  std::string algorithm;
+  std::string algorithm = "RS256";
   Json claims = Json::object();
-  std::int64_t lifetime_seconds = 0;
-  std::int64_t not_before_seconds = 0;
+  std::int64_t lifetime_seconds = 300;
+  std::int64_t not_before_seconds = 60;
   bool includes_id = false;
 };
 
 struct TokenRefreshSettings {
-  double window_factor = 0;
-  double window_jitter = 0;
-  std::int64_t min_period_ms = 0;
-  std::int64_t buffer_ms = 0;
-  std::int64_t retry_backoff_ms = 0;
-  std::int64_t max_retry_backoff_ms = 0;
+  double window_factor = 0.8;
+  double window_jitter = 0.05;
+  std::int64_t min_period_seconds = 60;
+  std::int64_t buffer_seconds = 300;
+  std::int64_t retry_backoff_ms = 100;
+  std::int64_t max_retry_backoff_ms = 10'000;
 };
 
 struct OAuthLoginSettings {
@@ -46,6 +47,7 @@ struct OAuthLoginSettings {
   std::int64_t max_lifetime_seconds = 0;  // a token is replaced as if it expired by then; 0: no limit
 
   std::string fixed_token;
+  std::function<std::string()> given_token;  // overrides `source`; its owner obtains and renews the token
 
   Json unsigned_claims = Json::object();
   std::int64_t unsigned_lifetime_seconds = 0;

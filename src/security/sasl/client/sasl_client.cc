@@ -23,9 +23,8 @@ Result<ClientMechanismFactory> configure_client_mechanism(const MechanismSetting
                                   "oauthbearer.internals.OAuthBearerSaslClientCallbackHandler"}));
   if (settings.mechanism() == SaslMechanism::kOAuthBearer) return configure_oauth_client(settings);
   DOHLE_TRY(settings.check_class(kLoginHandlerSetting, {"authenticator.AbstractLogin$DefaultLoginCallbackHandler"}));
-  if (settings.mechanism() == SaslMechanism::kPlain) return configure_plain_client(settings);
   if (settings.mechanism() == SaslMechanism::kGssapi) return configure_gssapi_client(settings);
-  return configure_scram_client(settings);
+  return configure_password_client(settings);
 }
 
 Result<std::shared_ptr<const SaslClientConfig>> make_client_config(const MechanismSettings& settings) {
@@ -34,20 +33,6 @@ Result<std::shared_ptr<const SaslClientConfig>> make_client_config(const Mechani
 }
 
 }  // namespace
-
-Result<PasswordLogin> read_password_login(const MechanismSettings& settings) {
-  if (settings.scoped_text("sasl.jaas.config").empty() && !settings.scoped_text("sasl.username").empty()) {
-    PasswordLogin login{settings.scoped_text("sasl.username"), settings.scoped_text("sasl.password")};
-    if (login.password.empty()) return fail(Errc::kInvalidConfig, "sasl.username is set, but sasl.password is not");
-    return login;
-  }
-  DOHLE_ASSIGN(const JaasEntry entry, settings.require_login());
-  PasswordLogin login{option_of(entry, "username"), option_of(entry, "password"), is_option_true(entry, "tokenauth")};
-  if (login.user.empty() || login.password.empty()) {
-    return settings.login_error("the options username and password are required to log in");
-  }
-  return login;
-}
 
 Result<std::shared_ptr<const SaslClientConfig>> read_sasl_client_config(const SettingLookup& settings,
                                                                         const JavaEnvironment& java) {
@@ -74,23 +59,15 @@ std::shared_ptr<const SaslClientConfig> bearer_token_login(std::function<std::st
       SaslClientConfig{SaslMechanism::kOAuthBearer, given_token_client(std::move(current_token))});
 }
 
-struct SaslClient::Impl {
-  std::shared_ptr<const SaslClientConfig> config;
-  SaslRuntime runtime;
-  std::unique_ptr<ClientMechanism> mechanism;
-};
-
 SaslClient::SaslClient(std::shared_ptr<const SaslClientConfig> config, SaslRuntime runtime)
-    : impl_(new Impl{std::move(config), std::move(runtime)}) {
-  impl_->mechanism = impl_->config->factory(impl_->runtime);
-}
+    : config_(std::move(config)), runtime_(std::move(runtime)), mechanism_(config_->factory(runtime_)) {}
 
 SaslClient::~SaslClient() = default;
 
-SaslMechanism SaslClient::mechanism() const { return impl_->config->mechanism; }
+SaslMechanism SaslClient::mechanism() const { return config_->mechanism; }
 
-std::unique_ptr<SaslClientExchange> SaslClient::begin(std::string_view host) { return impl_->mechanism->begin(host); }
+std::unique_ptr<SaslClientExchange> SaslClient::begin(std::string_view host) { return mechanism_->begin(host); }
 
-void SaslClient::cancel() { impl_->mechanism->cancel(); }
+void SaslClient::cancel() { mechanism_->cancel(); }
 
 }  // namespace dohle::security

@@ -98,10 +98,7 @@ Result<tls::TlsContextRef> load_ldap_tls(const LdapSettings& settings, runtime::
 
 Result<> check_ldap_stores(const PropertyMap& settings, const JavaEnvironment& java, std::string_view listener,
                            runtime::FileSystem& files) {
-  const SettingLookup lookup = [&settings](std::string_view name) {
-    const auto found = settings.find(name);
-    return found == settings.end() ? std::nullopt : std::optional(found->second);
-  };
+  const SettingLookup lookup = lookup_in(settings);
   const MechanismSettings plain(lookup, java, SaslMechanism::kPlain, listener);
   const bool has_plain = ascii_lower(plain.text("sasl.enabled.mechanisms")).contains("plain");
   if (!has_plain || plain.scoped_text("sasl.server.callback.handler.class") != kLdapHandlerClass) return {};

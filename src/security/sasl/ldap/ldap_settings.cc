@@ -1,7 +1,6 @@
 #include "sasl/ldap/ldap_settings.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <base/ascii.h>
@@ -12,35 +11,13 @@
 #include <security/options.h>
 
 #include "ascii.h"
+#include "options/option_table.h"
 
 namespace dohle::security {
 namespace {
 
 constexpr std::string_view kLdapUrlSetting = "ldap.java.naming.provider.url";
 constexpr std::string_view kUserPlaceholder = "{0}";
-constexpr std::array kLdapSslSettings = {"ssl.keystore.location",
-                                         "ssl.keystore.password",
-                                         "ssl.keystore.type",
-                                         "ssl.keystore.key",
-                                         "ssl.key.password",
-                                         "ssl.keystore.certificate.chain",
-                                         "ssl.truststore.location",
-                                         "ssl.truststore.password",
-                                         "ssl.truststore.type",
-                                         "ssl.truststore.certificates",
-                                         "ssl.protocol",
-                                         "ssl.enabled.protocols",
-                                         "ssl.cipher.suites",
-                                         "ssl.endpoint.identification.algorithm",
-                                         "ssl.crl.location",
-                                         "ssl.crl.distribution.points",
-                                         "ssl.crl.required",
-                                         "ssl.crl.scope",
-                                         "ssl.crl.refresh.ms",
-                                         "ssl.crl.expiry.ms",
-                                         "ssl.crl.timeout.ms",
-                                         "ssl.crl.proxy",
-                                         "ssl.crl.non.proxy.hosts"};
 
 std::unexpected<Error> invalid_ldap(std::string message) { return fail(Errc::kInvalidConfig, std::move(message)); }
 
@@ -86,8 +63,8 @@ Result<> read_ldap_servers(const MechanismSettings& settings, LdapSettings& out)
     DOHLE_ASSIGN(out.servers.emplace_back(), parse_ldap_url(url, uses_ssl, uses_start_tls));
   }
   if (out.servers.empty()) return invalid_ldap(fmt::format("the LDAP callback handler needs {}", kLdapUrlSetting));
-  for (const std::string name : kLdapSslSettings) {
-    if (auto value = settings.find("ldap." + name)) out.ssl.emplace(name, std::move(*value));
+  for (const std::string_view name : split_fields(kTlsClientSettings, '|')) {
+    if (auto value = settings.find(fmt::format("ldap.{}", name))) out.ssl.emplace(name, std::move(*value));
   }
   out.ssl = with_jvm_tls_defaults(std::move(out.ssl), settings.system_properties());
   return {};
@@ -118,9 +95,8 @@ Result<> check_ldap_lookup(const LdapSettings& ldap) {
   if (ldap.search_dn.empty() != ldap.search_password.empty()) {
     return invalid_ldap("ldap.java.naming.security.principal and .credentials must be set together");
   }
-  if (ldap.dn_template.empty()) return {};
-  if (!ldap.dn_template.contains(kUserPlaceholder)) return invalid_ldap("ldap.user.dn.template must contain {0}");
-  return {};
+  if (ldap.dn_template.empty() || ldap.dn_template.contains(kUserPlaceholder)) return {};
+  return invalid_ldap("ldap.user.dn.template must contain {0}");
 }
 
 }  // namespace

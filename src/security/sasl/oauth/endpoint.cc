@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <base/ascii.h>
 #include <base/base64.h>
 #include <base/json.h>
 #include <base/property_lists.h>
@@ -25,28 +24,9 @@ constexpr int kMaxRedirects = 20;
 
 Result<> check_allow_list(const MechanismSettings& settings, std::string_view property, std::string_view setting,
                           const std::string& value) {
-  const auto found = settings.system_properties().find(property);
-  if (found != settings.system_properties().end() && std::ranges::count(list_items(found->second), value) > 0)
-    return {};
+  if (std::ranges::count(list_items(setting_text(settings.system_properties(), property)), value) > 0) return {};
   return fail(Errc::kInvalidConfig,
               fmt::format("{}: the value is not allowed; list it in -D{}=... in KAFKA_OPTS", setting, property));
-}
-
-Result<http::TlsSettings> pem_trust_settings(const PropertyMap& ssl_options) {
-  http::TlsSettings tls;
-  for (const auto& [name, value] : ssl_options) {
-    if (name == "ssl.truststore.location") {
-      tls.trusted_file = value;
-    } else if (name == "ssl.truststore.certificates") {
-      tls.trusted_text = value;
-    } else if (name == "ssl.endpoint.identification.algorithm") {
-      tls.checks_name = !value.empty();
-    } else if (name != "ssl.truststore.type" || ascii_lower(value) != "pem") {
-      return fail(Errc::kInvalidConfig,
-                  fmt::format("the JAAS option {} is not supported; use a PEM trust store", name));
-    }
-  }
-  return tls;
 }
 
 // Of the body, only the error code of RFC 6749, section 5.2, is shown: the rest may repeat credentials.
@@ -112,16 +92,13 @@ Result<> follow_redirect(const OAuthEndpoint& endpoint, const http::ClientRespon
 
 Result<OAuthEndpoint> make_oauth_endpoint(const MechanismSettings& settings, PropertyMap ssl_options,
                                           std::string_view setting, const std::string& url) {
-  OAuthEndpoint endpoint;
   if (std::string_view path = url; consume_prefix(path, "file:")) {
     consume_prefix(path, "//");
-    endpoint.path = path;
-    endpoint.description = setting;
-    return endpoint;
+    return OAuthEndpoint{.description = std::string(setting), .path = std::string(path)};
   }
   auto server = http::parse_url(url);
   if (!server) return fail(Errc::kInvalidConfig, fmt::format("{}: {}", setting, server.error().message));
-  endpoint.description = fmt::format("{} ({}{})", setting, server->origin(), server->path);
+  OAuthEndpoint endpoint{.description = fmt::format("{} ({}{})", setting, server->origin(), server->path)};
   endpoint.path = request_target_of(url);
   server->path.clear();
   endpoint.server = std::move(*server);
@@ -170,13 +147,13 @@ Result<std::string> read_oauth_file(const SaslRuntime& runtime, const std::strin
 
 bool is_unavailable(const Error& error) { return error.code == Errc::kClosed || error.code == Errc::kTimedOut; }
 
-runtime::Task<Result<std::string>> OAuthEndpointClient::fetch(std::vector<http::Header> headers, std::string body) {
+runtime::Task<Result<std::string>> OAuthEndpointClient::fetch(std::string authorization, std::string body) {
   Result<std::string> content;
   if (endpoint_.server) {
     for (std::int64_t retries = 0;; ++retries) {
-      content = co_await post_or_get(headers, body);
+      content = co_await post_or_get(authorization, body);
       if (content || !is_unavailable(content.error()) || retries == endpoint_.retries) break;
-      if (!co_await runtime::sleep_for(endpoint_.retry_pause, &stop_)) break;
+      if (!co_await pause(endpoint_.retry_pause)) break;
     }
   } else {
     content = co_await blocking_.run([this] { return read_oauth_file(runtime_, endpoint_.path); });
@@ -185,15 +162,16 @@ runtime::Task<Result<std::string>> OAuthEndpointClient::fetch(std::vector<http::
   co_return fail(content.error().code, fmt::format("{}: {}", endpoint_.description, content.error().message));
 }
 
-runtime::Task<Result<std::string>> OAuthEndpointClient::post_or_get(std::vector<http::Header> headers,
+runtime::Task<Result<std::string>> OAuthEndpointClient::post_or_get(std::string authorization,
                                                                     const std::string& body) {
-  std::string authorization = endpoint_.authorization;
   if (!endpoint_.bearer_token_file.empty()) {
     const auto read = [this] { return read_oauth_file(runtime_, endpoint_.bearer_token_file); };
     DOHLE_CO_ASSIGN(const std::string token, co_await blocking_.run(read));
-    authorization = fmt::format("Bearer {}", trimmed(token));
+    if (authorization.empty()) authorization = fmt::format("Bearer {}", trimmed(token));
   }
-  if (headers.empty() && !authorization.empty()) headers.push_back({"Authorization", std::move(authorization)});
+  if (authorization.empty()) authorization = endpoint_.authorization;
+  std::vector<http::Header> headers;
+  if (!authorization.empty()) headers.push_back({"Authorization", std::move(authorization)});
   if (endpoint_.sends_accept_header) headers.push_back({"Accept", "application/json"});
   headers.push_back({"Cache-Control", "no-cache"});
   if (!body.empty()) headers.push_back({"Content-Type", "application/x-www-form-urlencoded"});
@@ -226,7 +204,7 @@ runtime::Task<Result<http::ClientResponse>> OAuthEndpointClient::send(const http
 Result<std::unique_ptr<http::Client>> OAuthEndpointClient::make_client() const {
   http::ClientOptions options{.connect_timeout = endpoint_.connect_timeout};
   if (const PropertyMap& ssl = endpoint_.ssl_options; endpoint_.server->is_https && !ssl.empty()) {
-    DOHLE_ASSIGN(options.tls, runtime_.load_http_tls ? runtime_.load_http_tls(ssl) : pem_trust_settings(ssl));
+    DOHLE_ASSIGN(options.tls, runtime_.load_http_tls(ssl));
   }
   const HttpClientFactory factory(std::move(options), runtime_.shard->files(), endpoint_.system_properties);
   return factory.make(endpoint_.server->is_https);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <base/result.h>
@@ -62,23 +63,25 @@ inline constexpr std::string_view kAllowedUrlsProperty = "org.apache.kafka.sasl.
 // Sends one request at a time, off the shard. Its arguments must outlive it.
 class OAuthEndpointClient {
  public:
-  OAuthEndpointClient(const OAuthEndpoint& endpoint, const SaslRuntime& runtime, BlockingCalls& blocking)
-      : endpoint_(endpoint), runtime_(runtime), blocking_(blocking) {}
+  OAuthEndpointClient(const OAuthEndpoint& endpoint, const SaslRuntime& runtime, std::string thread_name)
+      : endpoint_(endpoint), runtime_(runtime), blocking_(runtime, std::move(thread_name)) {}
 
   // GET, or POST if there is a body. Returns the body of a successful response, or the content of the file.
   // Redirects are followed within the timeout, if they keep the scheme and the endpoint allows their target.
-  [[nodiscard]] runtime::Task<Result<std::string>> fetch(std::vector<http::Header> headers = {}, std::string body = {});
+  [[nodiscard]] runtime::Task<Result<std::string>> fetch(std::string authorization = {}, std::string body = {});
+  // False if cancel() has interrupted it.
+  [[nodiscard]] runtime::Task<bool> pause(runtime::Duration duration) { return runtime::sleep_for(duration, &stop_); }
+  [[nodiscard]] BlockingCalls& blocking() { return blocking_; }
   void cancel();
 
  private:
-  [[nodiscard]] runtime::Task<Result<std::string>> post_or_get(std::vector<http::Header> headers,
-                                                               const std::string& body);
+  [[nodiscard]] runtime::Task<Result<std::string>> post_or_get(std::string authorization, const std::string& body);
   [[nodiscard]] runtime::Task<Result<http::ClientResponse>> send(const http::ClientRequest& request);
   [[nodiscard]] Result<std::unique_ptr<http::Client>> make_client() const;
 
   const OAuthEndpoint& endpoint_;
   const SaslRuntime& runtime_;
-  BlockingCalls& blocking_;
+  BlockingCalls blocking_;
   std::unique_ptr<http::Client> client_;
   runtime::StopSource stop_;
 };

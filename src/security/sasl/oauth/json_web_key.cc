@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/base64.h>
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <openssl/core_names.h>
 #include <openssl/ec.h>
@@ -38,11 +39,6 @@ constexpr std::array<JwsAlgorithm, 10> kJwsAlgorithms = {{{"RS256", "RSA", "SHA2
                                                           {"ES384", "P-384", "SHA384", 48},
                                                           {"ES512", "P-521", "SHA512", 66},
                                                           {"EdDSA", "Ed25519", nullptr}}};
-
-const JwsAlgorithm* find_jws_algorithm(const Json& header) {
-  const auto found = std::ranges::find(kJwsAlgorithms, header.text_of("alg"), &JwsAlgorithm::name);
-  return found == kJwsAlgorithms.end() ? nullptr : &*found;
-}
 
 template <typename T>
 auto owned_by(T* pointer, void (*release)(T*)) {
@@ -181,7 +177,7 @@ Result<std::vector<JsonWebKey>> parse_jwks(std::string_view text, KeyUse use) {
 
 Result<> verify_jwt_signature(const Jwt& jwt, const std::vector<JsonWebKey>& keys, bool needs_same_id) {
   const ErrorQueueCleaner cleaner;
-  const JwsAlgorithm* algorithm = find_jws_algorithm(jwt.header);
+  const JwsAlgorithm* algorithm = find_by(kJwsAlgorithms, &JwsAlgorithm::name, jwt.header.text_of("alg"));
   if (algorithm == nullptr) {
     return fail(Errc::kPermissionDenied, fmt::format("the token's signature algorithm '{}' is not accepted",
                                                      jwt.header.text_of("alg").substr(0, 20)));
@@ -208,7 +204,7 @@ Result<> verify_jwt_signature(const Jwt& jwt, const std::vector<JsonWebKey>& key
 Result<std::string> sign_jwt(const Json& header, const Json& claims, std::string_view private_key_pem,
                              const std::string& passphrase) {
   const ErrorQueueCleaner cleaner;
-  const JwsAlgorithm* algorithm = find_jws_algorithm(header);
+  const JwsAlgorithm* algorithm = find_by(kJwsAlgorithms, &JwsAlgorithm::name, header.text_of("alg"));
   if (algorithm == nullptr) return fail(Errc::kInvalidConfig, "unsupported signature algorithm");
   const auto source =
       owned_by(BIO_new_mem_buf(as_bytes(private_key_pem).data(), static_cast<int>(private_key_pem.size())), BIO_vfree);

@@ -5,18 +5,13 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
 #include "options/option_table.h"
 
 namespace dohle::security {
-namespace {
-
-// Strimzi waits 60 s, but a connection has only 30 s to authenticate.
-constexpr std::int32_t kDefaultIssuerTimeoutSeconds = 10;
-
-}  // namespace
 
 StrimziOptions::StrimziOptions(const MechanismSettings& settings, const JaasEntry& login, Use use)
     : settings_(settings) {
@@ -33,8 +28,7 @@ StrimziOptions::StrimziOptions(const MechanismSettings& settings, const JaasEntr
 }
 
 std::string StrimziOptions::text(std::string_view name, std::string_view default_value) const {
-  const auto found = options_.find(name);
-  return found == options_.end() ? std::string(default_value) : found->second;
+  return find_or(options_, name, std::string(default_value));
 }
 
 Result<bool> StrimziOptions::flag(std::string_view name, bool default_value) const {
@@ -58,10 +52,8 @@ Result<std::int64_t> StrimziOptions::number(std::string_view name, std::int32_t 
   return error(fmt::format("{} is '{}'; expected an integer", name, text(name)));
 }
 
-bool StrimziOptions::needs_allow_list(std::string_view name) const { return untrusted_.contains(name); }
-
 Result<std::string> StrimziOptions::file(std::string_view name) const {
-  if (needs_allow_list(name)) DOHLE_TRY(check_oauth_file(settings_, name, text(name)));
+  if (untrusted_.contains(name)) DOHLE_TRY(check_oauth_file(settings_, name, text(name)));
   return text(name);
 }
 
@@ -69,14 +61,16 @@ Result<OAuthEndpoint> StrimziOptions::endpoint(std::string_view name) const {
   const std::string url = text(name);
   if (url.empty()) return error(fmt::format("{} is required", name));
   // Strimzi itself cannot read a file URL.
-  if (needs_allow_list(name) || url.starts_with("file:")) DOHLE_TRY(check_oauth_url(settings_, name, url));
+  if (untrusted_.contains(name) || url.starts_with("file:")) DOHLE_TRY(check_oauth_url(settings_, name, url));
   PropertyMap ssl;
   for (const auto& [option, value] : settings_under(options_, "oauth.ssl.")) ssl.emplace("ssl." + option, value);
   if (ssl.contains("ssl.truststore.certificates")) ssl.erase("ssl.truststore.location");
   if (!ssl.contains("ssl.truststore.location")) ssl.erase("ssl.truststore.password");
   DOHLE_ASSIGN(OAuthEndpoint out, make_oauth_endpoint(settings_, std::move(ssl), name, url));
   const PropertyMap& jvm = settings_.system_properties();
-  if (needs_allow_list(name)) out.redirect_urls = list_items(setting_text(jvm, kAllowedUrlsProperty));
+  if (untrusted_.contains(name)) out.redirect_urls = list_items(setting_text(jvm, kAllowedUrlsProperty));
+  // Strimzi waits 60 s, but a connection has only 30 s to authenticate.
+  constexpr std::int32_t kDefaultIssuerTimeoutSeconds = 10;
   for (const auto& [option, timeout] : {std::pair("oauth.connect.timeout.seconds", &out.connect_timeout),
                                         {"oauth.read.timeout.seconds", &out.read_timeout}}) {
     DOHLE_ASSIGN(const std::int64_t seconds, number(option, 0));

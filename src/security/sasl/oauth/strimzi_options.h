@@ -37,8 +37,6 @@ class StrimziOptions {
   [[nodiscard]] std::unexpected<Error> error(std::string_view problem) const { return settings_.login_error(problem); }
 
  private:
-  [[nodiscard]] bool needs_allow_list(std::string_view name) const;
-
   const MechanismSettings& settings_;
   PropertyMap options_;
   PropertyMap untrusted_;  // the options that somebody other than the operator may have supplied

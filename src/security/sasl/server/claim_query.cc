@@ -55,8 +55,7 @@ class ClaimQueryParser {
   Result<FilterNode> parse_chain(std::string_view operation, int depth) {
     FilterNode chain{.operation = std::string(operation)};
     do {
-      DOHLE_ASSIGN(FilterNode next, operation == "||" ? parse_chain("&&", depth) : parse_term(depth));
-      chain.children.push_back(std::move(next));
+      DOHLE_ASSIGN(chain.children.emplace_back(), operation == "||" ? parse_chain("&&", depth) : parse_term(depth));
     } while (take(operation));
     return chain;
   }

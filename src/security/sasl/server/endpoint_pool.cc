@@ -27,9 +27,7 @@ runtime::Task<Result<Json>> EndpointPool::fetch(std::string authorization, std::
   const runtime::Gate::Pass pass = worker.requests.enter();
   const runtime::Mutex::Hold hold = co_await worker.turn.lock();
   if (clock_.now() >= deadline) co_return overloaded();
-  std::vector<http::Header> headers;
-  if (!authorization.empty()) headers.push_back({"Authorization", std::move(authorization)});
-  DOHLE_CO_ASSIGN(const std::string text, co_await worker.client.fetch(std::move(headers), std::move(body)));
+  DOHLE_CO_ASSIGN(const std::string text, co_await worker.client.fetch(std::move(authorization), std::move(body)));
   auto json = parse_json(text);
   if (json && json->is_object()) co_return json;
   co_return fail(Errc::kMalformed, endpoint_.description + ": the response is not a JSON object");

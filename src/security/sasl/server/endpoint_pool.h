@@ -1,7 +1,6 @@
 // Requests to an issuer's endpoint that are made for each login: introspection, user info and tokens.
 #pragma once
 
-#include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
@@ -26,9 +25,7 @@ class EndpointPool {
 
  private:
   struct Worker {
-    Worker(const OAuthEndpoint& endpoint, const SaslRuntime& runtime)
-        : blocking(runtime, "sasl-issuer"), client(endpoint, runtime, blocking) {}
-    BlockingCalls blocking;
+    Worker(const OAuthEndpoint& endpoint, const SaslRuntime& runtime) : client(endpoint, runtime, "sasl-issuer") {}
     OAuthEndpointClient client;
     runtime::Mutex turn;
     runtime::Gate requests;

@@ -100,9 +100,7 @@ Result<ServerMechanismFactory> configure_gssapi_server(const MechanismSettings& 
   if (server.source.principal == "*") server.source.principal.clear();
   DOHLE_ASSIGN(server.rules,
                KerberosRules::parse(list_items(settings.text("sasl.kerberos.principal.to.local.rules", "DEFAULT"))));
-  return [server = std::move(server)](const ServerContext& context) {
-    return std::make_unique<GssapiServer>(server, context.runtime);
-  };
+  return factory_of<GssapiServer>(std::move(server));
 }
 
 }  // namespace dohle::security

@@ -10,10 +10,7 @@
 namespace dohle::security {
 
 JwksCache::JwksCache(const JwksSettings& settings, const SaslRuntime& runtime)
-    : settings_(settings),
-      clock_(runtime.shard->clock()),
-      blocking_(runtime, "sasl-jwks"),
-      client_(settings.endpoint, runtime, blocking_) {}
+    : settings_(settings), clock_(runtime.shard->clock()), client_(settings.endpoint, runtime, "sasl-jwks") {}
 
 runtime::Task<Result<>> JwksCache::start() {
   const runtime::MonotonicTime deadline = clock_.now() + settings_.max_retry_backoff;
@@ -25,19 +22,15 @@ runtime::Task<Result<>> JwksCache::start() {
     }
     if (last_attempt_ || !is_unavailable(last_attempt_.error()) || clock_.now() >= deadline) break;
     const runtime::Duration backoff = exponential_backoff(settings_.retry_backoff, deadline - clock_.now(), retries);
-    if (!co_await runtime::sleep_for(backoff, &stop_)) break;
+    if (!co_await client_.pause(backoff)) break;
   }
   co_return last_attempt_;
 }
 
-void JwksCache::cancel() {
-  client_.cancel();
-  stop_.stop();
-}
-
 runtime::Task<runtime::Duration> JwksCache::refresh() {
   const auto time_left = [this] {
-    return adopted_ == nullptr ? runtime::Duration() : settings_.refresh_interval - (clock_.now() - loaded_at_);
+    return adopted_ == nullptr ? runtime::Duration()
+                               : settings_.refresh_interval - (clock_.now() - adopted_->loaded_at);
   };
   adopt_latest();
   if (time_left() <= runtime::Duration()) {
@@ -62,17 +55,16 @@ void JwksCache::adopt_latest() {
   if (latest == adopted_) return;
   adopted_ = std::move(latest);
   keys_ = adopted_->keys;
-  loaded_at_ = adopted_->loaded_at;
 }
 
 runtime::Task<Result<>> JwksCache::verify(const Jwt& jwt) {
   adopt_latest();
   // While the endpoint is failing, only one login waits for it; the others use the present keys.
-  if (!keys_.empty() && clock_.now() - loaded_at_ >= settings_.refresh_interval &&
+  if (!keys_.empty() && clock_.now() - adopted_->loaded_at >= settings_.refresh_interval &&
       (last_attempt_ || !loading_.is_held())) {
     co_await reload(std::min(settings_.refresh_interval, settings_.min_reload_interval));
   }
-  if (!keys_.empty() && !last_attempt_ && clock_.now() - loaded_at_ >= settings_.max_age) {
+  if (!keys_.empty() && !last_attempt_ && clock_.now() - adopted_->loaded_at >= settings_.max_age) {
     log::error("security", "The keys of the JWKS have expired: {}", last_attempt_.error().message);
     keys_.clear();
   }

@@ -47,7 +47,7 @@ class JwksCache {
 
   // The first load, with retries.
   [[nodiscard]] runtime::Task<Result<>> start();
-  void cancel();
+  void cancel() { client_.cancel(); }
   // Reloads the keys if that is due, and returns the time until it is due again.
   [[nodiscard]] runtime::Task<runtime::Duration> refresh();
   // When the keys stop counting unless a reload succeeds; nothing before the first load.
@@ -62,13 +62,10 @@ class JwksCache {
 
   const JwksSettings& settings_;
   runtime::Clock& clock_;
-  BlockingCalls blocking_;
   OAuthEndpointClient client_;
   runtime::Mutex loading_;
-  runtime::StopSource stop_;
   std::shared_ptr<const LoadedJwks> adopted_;
-  std::vector<JsonWebKey> keys_;
-  runtime::MonotonicTime loaded_at_;
+  std::vector<JsonWebKey> keys_;  // those of adopted_, until they expire
   std::optional<runtime::MonotonicTime> attempted_at_;
   Result<> last_attempt_;
 };

@@ -10,13 +10,13 @@
 #include "ascii.h"
 #include "sasl/server/endpoint_pool.h"
 #include "sasl/server/server_mechanism.h"
-#include "sasl/server/strimzi_validator.h"
+#include "sasl/server/token_validator.h"
 
 namespace dohle::security {
 namespace {
 
 struct OAuthOverPlainSettings {
-  StrimziValidatorSettings validator;
+  TokenValidatorFactory make_validator;
   std::optional<OAuthEndpoint> token_endpoint;  // without it, every password is a token
   std::string token_form;
   bool takes_user_from_token = false;  // only Strimzi's principal builder does; Kafka's takes the PLAIN user name
@@ -25,7 +25,7 @@ struct OAuthOverPlainSettings {
 class OAuthOverPlainServer final : public SingleStepMechanism {
  public:
   OAuthOverPlainServer(const OAuthOverPlainSettings& settings, const SaslRuntime& runtime)
-      : settings_(settings), validator_(make_strimzi_validator(settings.validator, runtime)) {
+      : settings_(settings), validator_(settings.make_validator(runtime)) {
     if (settings.token_endpoint) tokens_.emplace(*settings.token_endpoint, runtime);
   }
 
@@ -51,8 +51,7 @@ class OAuthOverPlainServer final : public SingleStepMechanism {
     auto name = co_await authenticate(*user, password);
     // As in Kafka, a PLAIN session does not end with its token; connections.max.reauth.ms limits it.
     if (name) co_return authenticated_step({.user = std::move(*name)}, "");
-    SaslServerStep step = failed_step(fmt::format("user '{}': {}", abbreviated(*user), name.error().message));
-    step.identity.user = *user;
+    SaslServerStep step = failed_login(*user, fmt::format("user '{}': {}", abbreviated(*user), name.error().message));
     step.is_retriable = is_unavailable(name.error());
     co_return step;
   }
@@ -86,26 +85,19 @@ class OAuthOverPlainServer final : public SingleStepMechanism {
 
 }  // namespace
 
-bool is_oauth_over_plain(const MechanismSettings& settings) {
-  return settings.scoped_text(kServerHandlerSetting) ==
-         "io.strimzi.kafka.oauth.server.plain.JaasServerOauthOverPlainValidatorCallbackHandler";
-}
-
 Result<ServerMechanismFactory> configure_oauth_over_plain(const MechanismSettings& settings) {
   constexpr std::string_view kTokenUrl = "oauth.token.endpoint.uri";
   DOHLE_ASSIGN(const JaasEntry login, settings.require_login());
   const StrimziOptions options(settings, login);
   OAuthOverPlainSettings plain{.token_form = options.token_form()};
   plain.takes_user_from_token = settings.text("principal.builder.class").ends_with(".OAuthKafkaPrincipalBuilder");
-  DOHLE_ASSIGN(plain.validator, read_strimzi_validator(options));
+  DOHLE_ASSIGN(plain.make_validator, configure_strimzi_validator(options));
   if (options.has(kTokenUrl)) {
     DOHLE_ASSIGN(plain.token_endpoint, options.endpoint(kTokenUrl));
     // A file would not check the secret.
     if (!plain.token_endpoint->server) return options.error(fmt::format("{} must be an HTTP URL", kTokenUrl));
   }
-  return [plain = std::move(plain)](const ServerContext& context) {
-    return std::make_unique<OAuthOverPlainServer>(plain, context.runtime);
-  };
+  return factory_of<OAuthOverPlainServer>(std::move(plain));
 }
 
 }  // namespace dohle::security

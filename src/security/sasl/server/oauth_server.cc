@@ -5,47 +5,16 @@
 #include <string>
 #include <utility>
 
-#include <base/ascii.h>
 #include <fmt/format.h>
-#include <runtime/shard.h>
 
 #include "sasl/oauth/bearer_message.h"
-#include "sasl/server/oauth_validator_settings.h"
 #include "sasl/server/server_mechanism.h"
-#include "sasl/server/strimzi_validator.h"
 #include "sasl/server/token_validator.h"
 
 namespace dohle::security {
 namespace {
 
 constexpr std::string_view kStrimziValidator = "io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler";
-
-class KafkaTokenValidator final : public TokenValidator {
- public:
-  KafkaTokenValidator(const OAuthValidatorSettings& settings, const SaslRuntime& runtime)
-      : TokenValidator(settings.jwks, runtime), rules_(settings.rules), clock_(runtime.shard->clock()) {}
-
-  runtime::Task<Result<ValidToken>> validate(std::string token) override {
-    DOHLE_CO_ASSIGN(const Jwt jwt, parse_jwt(token));
-    if (keys_) {
-      if (const std::string type = ascii_lower(jwt.header.text_of("cty")); type == "jwt" || type == "application/jwt") {
-        co_return fail(Errc::kPermissionDenied, "nested tokens are not supported");
-      }
-      DOHLE_CO_TRY(co_await keys_->verify(jwt));
-    } else if (jwt.header.text_of("alg") != "none" || !jwt.signature.empty()) {
-      co_return fail(Errc::kPermissionDenied,
-                     "the token is signed, but the listener has the validator for unsigned tokens");
-    }
-    DOHLE_CO_ASSIGN(TokenSubject subject, check_claims(jwt.claims, rules_, clock_.wall_ms()));
-    ValidToken valid{.subject = std::move(subject)};
-    if (!has_required_scopes(jwt.claims, rules_)) valid.lacking_scopes = rules_.required_scopes;
-    co_return valid;
-  }
-
- private:
-  const ClaimRules& rules_;
-  runtime::Clock& clock_;
-};
 
 class OAuthServerExchange final : public SaslServerExchange {
  public:
@@ -96,17 +65,10 @@ class OAuthServerExchange final : public SaslServerExchange {
 std::unique_ptr<SaslServerExchange> TokenValidator::begin() { return std::make_unique<OAuthServerExchange>(*this); }
 
 Result<ServerMechanismFactory> configure_oauth_server(const MechanismSettings& settings) {
-  if (settings.scoped_text(kServerHandlerSetting) == kStrimziValidator) {
-    DOHLE_ASSIGN(const JaasEntry login, settings.require_login());
-    DOHLE_ASSIGN(StrimziValidatorSettings validator, read_strimzi_validator(StrimziOptions(settings, login)));
-    return [validator = std::move(validator)](const ServerContext& context) {
-      return make_strimzi_validator(validator, context.runtime);
-    };
-  }
-  DOHLE_ASSIGN(OAuthValidatorSettings validator, read_oauth_validator_settings(settings));
-  return [validator = std::move(validator)](const ServerContext& context) {
-    return std::make_unique<KafkaTokenValidator>(validator, context.runtime);
-  };
+  if (settings.scoped_text(kServerHandlerSetting) != kStrimziValidator) return configure_kafka_validator(settings);
+  DOHLE_ASSIGN(const JaasEntry login, settings.require_login());
+  DOHLE_ASSIGN(TokenValidatorFactory factory, configure_strimzi_validator(StrimziOptions(settings, login)));
+  return factory;
 }
 
 }  // namespace dohle::security

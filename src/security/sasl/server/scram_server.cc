@@ -20,7 +20,7 @@ namespace {
 class ScramServer final : public ServerMechanism {
  public:
   ScramServer(SaslMechanism mechanism, const ServerContext& context)
-      : mechanism_(mechanism), context_(context), blocking_(context.runtime, "sasl-scram") {}
+      : mechanism_(mechanism), context_(context), blocking_(context, "sasl-scram") {}
 
   std::unique_ptr<SaslServerExchange> begin() override;
 
@@ -85,7 +85,7 @@ class ScramServerExchange final : public SaslServerExchange {
       const auto token = context.credentials.find_token(first_.user);
       if (!token || token->hmac.empty()) {
         account.problem = "is unknown";
-      } else if (token->expires_at_ms <= context.runtime.shard->clock().wall_ms()) {
+      } else if (token->expires_at_ms <= context.shard->clock().wall_ms()) {
         account.problem = "has expired";
       } else {
         account.token_password = base64_encode(token->hmac);
@@ -113,7 +113,7 @@ class ScramServerExchange final : public SaslServerExchange {
       return reject("asked to act as another user", kForeignAuthorizationId);
     }
     const Account account = find_account();
-    nonce_ = first_.nonce + make_scram_nonce(server_.context().runtime.shard->random());
+    nonce_ = first_.nonce + make_scram_nonce(server_.context().shard->random());
     server_first_ = fmt::format("r={},s={},i={}", nonce_, base64_encode(as_bytes(account.salt)), account.iterations);
     return challenge_step(server_first_);
   }
@@ -160,9 +160,7 @@ std::vector<std::uint8_t> delegation_token_hmac(std::string_view secret_key, std
 Result<ServerMechanismFactory> configure_scram_server(const MechanismSettings& settings) {
   DOHLE_TRY(settings.check_class(kServerHandlerSetting, {"scram.internals.ScramServerCallbackHandler"}));
   DOHLE_TRY(settings.find_login());  // not needed, but a syntax error is reported
-  return [mechanism = settings.mechanism()](const ServerContext& context) {
-    return std::make_unique<ScramServer>(mechanism, context);
-  };
+  return factory_of<ScramServer>(settings.mechanism());
 }
 
 }  // namespace dohle::security

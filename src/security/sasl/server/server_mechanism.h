@@ -21,8 +21,7 @@ inline constexpr std::string_view kForeignAuthorizationId =
 class JwksCache;
 
 // Outlives the mechanisms.
-struct ServerContext {
-  SaslRuntime runtime;
+struct ServerContext : SaslRuntime {
   const CredentialStore& credentials;
   std::string salt_key;
 };
@@ -58,7 +57,6 @@ using ServerMechanismFactory = std::function<std::unique_ptr<ServerMechanism>(co
 [[nodiscard]] Result<ServerMechanismFactory> configure_plain_server(const MechanismSettings& settings);
 [[nodiscard]] Result<ServerMechanismFactory> configure_scram_server(const MechanismSettings& settings);
 [[nodiscard]] Result<ServerMechanismFactory> configure_oauth_server(const MechanismSettings& settings);
-[[nodiscard]] bool is_oauth_over_plain(const MechanismSettings& settings);
 [[nodiscard]] Result<ServerMechanismFactory> configure_oauth_over_plain(const MechanismSettings& settings);
 [[nodiscard]] Result<ServerMechanismFactory> configure_gssapi_server(const MechanismSettings& settings);
 

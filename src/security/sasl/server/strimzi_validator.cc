@@ -1,8 +1,11 @@
-#include "sasl/server/strimzi_validator.h"
-
+// Token validation as Strimzi's JaasServerOauthValidatorCallbackHandler does it: by signature, or by introspection
+// (RFC 7662).
 #include <algorithm>
 #include <chrono>
+#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include <base/ascii.h>
 #include <base/trim.h>
@@ -10,13 +13,35 @@
 #include <runtime/shard.h>
 
 #include "ascii.h"
+#include "sasl/oauth/strimzi_options.h"
+#include "sasl/server/claim_query.h"
 #include "sasl/server/endpoint_pool.h"
+#include "sasl/server/token_validator.h"
 
 namespace dohle::security {
 namespace {
 
 // Strimzi ignores "nbf". RFC 7519 does not allow that, so it is checked, with Kafka's default tolerance.
 constexpr std::int64_t kNotBeforeSkewMs = 30'000;
+
+struct UserNameClaim {
+  ClaimPath path;
+  bool is_trimmed = false;
+  std::string prefix;
+};
+
+struct StrimziValidatorSettings {
+  std::optional<JwksSettings> jwks;  // either this or the next
+  std::optional<OAuthEndpoint> introspection;
+  std::string token_parameter;
+  std::optional<OAuthEndpoint> user_info;
+
+  std::optional<std::string> issuer;
+  std::optional<std::string> audience;
+  std::optional<std::string> token_type;
+  std::optional<ClaimFilter> custom_check;
+  std::vector<UserNameClaim> user_names;  // the first that is present counts; empty: "sub"
+};
 
 // The node's own credentials at the JWKS or introspection endpoint.
 Result<OAuthEndpoint> read_authenticated_endpoint(const StrimziOptions& options, std::string_view name) {
@@ -200,7 +225,7 @@ class StrimziTokenValidator final : public TokenValidator {
 
 }  // namespace
 
-Result<StrimziValidatorSettings> read_strimzi_validator(const StrimziOptions& options) {
+Result<TokenValidatorFactory> configure_strimzi_validator(const StrimziOptions& options) {
   StrimziValidatorSettings out;
   const bool has_keys = options.has("oauth.jwks.endpoint.uri");
   if (has_keys == options.has("oauth.introspection.endpoint.uri")) {
@@ -221,12 +246,7 @@ Result<StrimziValidatorSettings> read_strimzi_validator(const StrimziOptions& op
     out.custom_check = std::move(*filter);
   }
   DOHLE_ASSIGN(out.user_names, read_user_name_claims(options));
-  return out;
-}
-
-std::unique_ptr<TokenValidator> make_strimzi_validator(const StrimziValidatorSettings& settings,
-                                                       const SaslRuntime& runtime) {
-  return std::make_unique<StrimziTokenValidator>(settings, runtime);
+  return factory_of<StrimziTokenValidator>(std::move(out));
 }
 
 }  // namespace dohle::security

@@ -1,6 +1,7 @@
 // Validation of access tokens on one shard, for OAUTHBEARER and for OAuth over PLAIN.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include <runtime/task.h>
 
 #include "sasl/oauth/jwt.h"
+#include "sasl/oauth/strimzi_options.h"
 #include "sasl/server/jwks_cache.h"
 #include "sasl/server/server_mechanism.h"
 
@@ -38,5 +40,11 @@ class TokenValidator : public ServerMechanism {
  protected:
   std::unique_ptr<JwksCache> keys_;  // null if it verifies no signatures
 };
+
+// Holds the validator's settings, and outlives what it makes.
+using TokenValidatorFactory = std::function<std::unique_ptr<TokenValidator>(const SaslRuntime&)>;
+
+[[nodiscard]] Result<ServerMechanismFactory> configure_kafka_validator(const MechanismSettings& settings);
+[[nodiscard]] Result<TokenValidatorFactory> configure_strimzi_validator(const StrimziOptions& options);
 
 }  // namespace dohle::security

@@ -1,17 +1,19 @@
-#include "sasl/server/oauth_validator_settings.h"
-
+// Token validation as Kafka's own callback handlers do it.
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <base/trim.h>
 #include <fmt/format.h>
+#include <runtime/shard.h>
 
 #include "ascii.h"
-#include "sasl/server/server_mechanism.h"
+#include "sasl/server/token_validator.h"
 
 namespace dohle::security {
 namespace {
@@ -21,13 +23,37 @@ constexpr std::string_view kUnsecuredValidator =
 // Keys that could not be reloaded stay in use for this many refresh intervals.
 constexpr int kMaxJwksRefreshes = 10;
 
-Result<std::int64_t> integer_option(const MechanismSettings& settings, const JaasEntry& login, std::string_view name,
-                                    std::int32_t default_value) {
-  if (!login.options.contains(name)) return default_value;
-  const auto number = parse_number<std::int32_t>(trimmed(option_of(login, name)));
-  if (number && *number >= 0) return *number;
-  return settings.login_error(fmt::format("{} is not a non-negative integer", name));
-}
+struct OAuthValidatorSettings {
+  std::optional<JwksSettings> jwks;  // absent only if Kafka's unsecured validator was configured by name
+  ClaimRules rules;
+};
+
+class KafkaTokenValidator final : public TokenValidator {
+ public:
+  KafkaTokenValidator(const OAuthValidatorSettings& settings, const SaslRuntime& runtime)
+      : TokenValidator(settings.jwks, runtime), rules_(settings.rules), clock_(runtime.shard->clock()) {}
+
+  runtime::Task<Result<ValidToken>> validate(std::string token) override {
+    DOHLE_CO_ASSIGN(const Jwt jwt, parse_jwt(token));
+    if (keys_) {
+      if (const std::string type = ascii_lower(jwt.header.text_of("cty")); type == "jwt" || type == "application/jwt") {
+        co_return fail(Errc::kPermissionDenied, "nested tokens are not supported");
+      }
+      DOHLE_CO_TRY(co_await keys_->verify(jwt));
+    } else if (jwt.header.text_of("alg") != "none" || !jwt.signature.empty()) {
+      co_return fail(Errc::kPermissionDenied,
+                     "the token is signed, but the listener has the validator for unsigned tokens");
+    }
+    DOHLE_CO_ASSIGN(TokenSubject subject, check_claims(jwt.claims, rules_, clock_.wall_ms()));
+    ValidToken valid{.subject = std::move(subject)};
+    if (!has_required_scopes(jwt.claims, rules_)) valid.lacking_scopes = rules_.required_scopes;
+    co_return valid;
+  }
+
+ private:
+  const ClaimRules& rules_;
+  runtime::Clock& clock_;
+};
 
 void override_claim_name(std::string& claim, std::string_view name) {
   if (!trimmed(name).empty()) claim = trimmed(name);
@@ -64,6 +90,8 @@ Result<> require_expectation(const MechanismSettings& settings, std::string_view
 Result<OAuthValidatorSettings> read_kafka_validator(const MechanismSettings& settings, const JaasEntry& login) {
   constexpr std::string_view kUrlSetting = "sasl.oauthbearer.jwks.endpoint.url";
   constexpr std::int64_t kMaxRefreshMs = INT64_MAX / 1'000'000;
+  DOHLE_TRY(settings.check_class(kServerHandlerSetting, {"oauthbearer.OAuthBearerValidatorCallbackHandler",
+                                                         "oauthbearer.secured.OAuthBearerValidatorCallbackHandler"}));
   const std::string validator = settings.text("sasl.oauthbearer.jwt.validator.class");
   if (!validator.empty() && !is_kafka_class(validator, "oauthbearer.DefaultJwtValidator") &&
       !is_kafka_class(validator, "oauthbearer.BrokerJwtValidator")) {
@@ -103,20 +131,20 @@ Result<OAuthValidatorSettings> read_unsecured_validator(const MechanismSettings&
   for (const std::string_view scope : split_fields(scopes, ' ')) {
     if (!scope.empty()) out.rules.required_scopes.emplace_back(scope);
   }
-  DOHLE_ASSIGN(out.rules.clock_skew_ms, integer_option(settings, login, "unsecuredValidatorAllowableClockSkewMs", 0));
-  return out;
+  constexpr std::string_view kSkewOption = "unsecuredValidatorAllowableClockSkewMs";
+  out.rules.clock_skew_ms = parse_number<std::int32_t>(trimmed(find_or(login.options, kSkewOption, "0"))).value_or(-1);
+  if (out.rules.clock_skew_ms >= 0) return out;
+  return settings.login_error(fmt::format("{} is not a non-negative integer", kSkewOption));
 }
 
 }  // namespace
 
-Result<OAuthValidatorSettings> read_oauth_validator_settings(const MechanismSettings& settings) {
-  DOHLE_ASSIGN(const auto found, settings.find_login());
-  const JaasEntry login = found.value_or(JaasEntry());
-  const std::string handler = settings.scoped_text(kServerHandlerSetting);
-  if (is_kafka_class(handler, kUnsecuredValidator)) return read_unsecured_validator(settings, login);
-  DOHLE_TRY(settings.check_class(kServerHandlerSetting, {"oauthbearer.OAuthBearerValidatorCallbackHandler",
-                                                         "oauthbearer.secured.OAuthBearerValidatorCallbackHandler"}));
-  return read_kafka_validator(settings, login);
+Result<ServerMechanismFactory> configure_kafka_validator(const MechanismSettings& settings) {
+  DOHLE_ASSIGN(const JaasEntry login, settings.find_login());
+  const bool is_unsecured = is_kafka_class(settings.scoped_text(kServerHandlerSetting), kUnsecuredValidator);
+  DOHLE_ASSIGN(auto validator,
+               is_unsecured ? read_unsecured_validator(settings, login) : read_kafka_validator(settings, login));
+  return factory_of<KafkaTokenValidator>(std::move(validator));
 }
 
 }  // namespace dohle::security

@@ -1,4 +1,4 @@
-// SCRAM for users and for delegation tokens.
+// The mechanisms that log in with a password: PLAIN (RFC 4616), and SCRAM for users and for delegation tokens.
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +15,51 @@
 
 namespace dohle::security {
 namespace {
+
+struct PasswordLogin {
+  std::string user;
+  std::string password;
+  bool is_token = false;
+};
+
+Result<PasswordLogin> read_password_login(const MechanismSettings& settings) {
+  if (settings.scoped_text("sasl.jaas.config").empty() && !settings.scoped_text("sasl.username").empty()) {
+    PasswordLogin login{settings.scoped_text("sasl.username"), settings.scoped_text("sasl.password")};
+    if (login.password.empty()) return fail(Errc::kInvalidConfig, "sasl.username is set, but sasl.password is not");
+    return login;
+  }
+  DOHLE_ASSIGN(const JaasEntry entry, settings.require_login());
+  PasswordLogin login{option_of(entry, "username"), option_of(entry, "password"), is_option_true(entry, "tokenauth")};
+  if (login.user.empty() || login.password.empty()) {
+    return settings.login_error("the options username and password are required to log in");
+  }
+  return login;
+}
+
+class PlainClientExchange final : public SaslClientExchange {
+ public:
+  explicit PlainClientExchange(const PasswordLogin& login) : login_(login) {}
+
+  runtime::Task<ClientStep> evaluate(std::string /*challenge*/) override {
+    if (std::exchange(has_sent_, true)) co_return std::nullopt;
+    co_return '\0' + login_.user + '\0' + login_.password;
+  }
+
+ private:
+  const PasswordLogin& login_;
+  bool has_sent_ = false;
+};
+
+class PlainClient final : public ClientMechanism {
+ public:
+  PlainClient(const PasswordLogin& login, const SaslRuntime& /*runtime*/) : login_(login) {}
+  std::unique_ptr<SaslClientExchange> begin(std::string_view /*host*/) override {
+    return std::make_unique<PlainClientExchange>(login_);
+  }
+
+ private:
+  const PasswordLogin& login_;
+};
 
 class ScramClient final : public ClientMechanism {
  public:
@@ -92,8 +137,9 @@ std::unique_ptr<SaslClientExchange> ScramClient::begin(std::string_view /*host*/
 
 }  // namespace
 
-Result<ClientMechanismFactory> configure_scram_client(const MechanismSettings& settings) {
+Result<ClientMechanismFactory> configure_password_client(const MechanismSettings& settings) {
   DOHLE_ASSIGN(PasswordLogin login, read_password_login(settings));
+  if (settings.mechanism() == SaslMechanism::kPlain) return factory_of<PlainClient>(std::move(login));
   return [hash = scram_hash(settings.mechanism()), login = std::move(login)](const SaslRuntime& runtime) {
     return std::make_unique<ScramClient>(hash, login, runtime);
   };
