@@ -6,6 +6,8 @@
 #include <map>
 #include <string>
 
+#include <base/collections.h>
+
 namespace dohle::broker {
 namespace {
 
@@ -18,9 +20,7 @@ std::vector<Expiry> token_expiries(const metadata::MetadataImage& image) {
     Expiry& last = by_owner[token->owner];
     if (expiry.expires_at_ms >= last.expires_at_ms) last = std::move(expiry);
   }
-  std::vector<Expiry> expiries;
-  expiries.reserve(by_owner.size());
-  for (auto& [owner, expiry] : by_owner) expiries.push_back(std::move(expiry));
+  std::vector<Expiry> expiries = map_values(by_owner);
   std::ranges::sort(expiries, {}, &Expiry::expires_at_ms);
   expiries.resize(std::min(expiries.size(), kMaxOwners));
   return expiries;

@@ -9,6 +9,7 @@
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <broker/config/alter.h>
 #include <metadata/local_credentials.h>
@@ -45,10 +46,7 @@ Result<> check_listener_override(const config::ServerConfig& config, const std::
 // Settings with which the node would be more open than Kafka is with the same file.
 Result<> check_restrictions(const config::ServerConfig& config) {
   const config::TextMap& file = config.originals();
-  const auto is_set = [&file](const std::string& key) {
-    const auto found = file.find(key);
-    return found != file.end() && !config::trim(found->second).empty();
-  };
+  const auto is_set = [&file](const std::string& key) { return !config::trim(find_or(file, key)).empty(); };
   for (const auto& [key, value] : file) {
     if (key.starts_with("listener.name.")) DOHLE_TRY(check_listener_override(config, key, config::trim(value)));
   }

@@ -1,9 +1,12 @@
 #include "authentication/secured_listener.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include <base/ascii.h>
+#include <base/collections.h>
 #include <base/log.h>
 #include <http/crl_download.h>
 #include <security/options.h>
@@ -33,6 +36,15 @@ runtime::Task<void> cancel_on_shards(runtime::Shards& shards, Mechanisms by_shar
   }
 }
 
+// `key` is the setting that names `mechanism`.
+Result<> check_mechanism_enabled(const security::SettingLookup& setting, std::string_view listener,
+                                 std::string_view key, const std::string& mechanism) {
+  auto enabled = setting(fmt::format("listener.name.{}.sasl.enabled.mechanisms", ascii_lower(listener)));
+  if (!enabled) enabled = setting("sasl.enabled.mechanisms");
+  if (std::ranges::count(config::split_list(ascii_upper(enabled.value_or("GSSAPI"))), mechanism) > 0) return {};
+  return fail(Errc::kInvalidConfig, fmt::format("{} is {}, which is not in sasl.enabled.mechanisms", key, mechanism));
+}
+
 }  // namespace
 
 Result<SecuredListener::Prepared> SecuredListener::read(const ListenerSettings& settings) const {
@@ -40,22 +52,26 @@ Result<SecuredListener::Prepared> SecuredListener::read(const ListenerSettings& 
   const bool connects = !use_.mechanism_key.empty();
   Prepared out{.sasl_settings = settings.sasl(), .protocol = settings.protocol()};
   const PropertyMap ssl = security::with_jvm_tls_defaults(settings.tls(), environment_.java.properties);
+  const security::SettingLookup sasl = security::lookup_in(settings.sasl());
   if (use_.accepts && settings.has_tls()) {
     DOHLE_ASSIGN(out.server_tls, tls::TlsContext::load(ssl, tls::TlsRole::kServer, files, http::download_crl));
   }
   if (use_.accepts && settings.has_sasl()) {
-    DOHLE_ASSIGN(out.server_sasl, settings.sasl_server(environment_.java));
+    DOHLE_ASSIGN(out.server_sasl, security::read_sasl_server_config(sasl, environment_.java, name_));
   } else if (use_.accepts) {
-    DOHLE_ASSIGN(out.mapper, settings.principal_mapper());
+    DOHLE_ASSIGN(out.mapper, security::PrincipalMapper::parse(find_or(ssl, "ssl.principal.mapping.rules", "DEFAULT")));
   }
   if (connects && settings.has_tls()) {
     DOHLE_ASSIGN(out.client_tls, tls::TlsContext::load(ssl, tls::TlsRole::kClient, files, http::download_crl));
   }
-  if (connects && settings.has_sasl()) {
-    DOHLE_ASSIGN(out.client_sasl, settings.sasl_client(environment_.java, use_.mechanism_key));
-    // The other nodes are expected to have the same mechanisms as this one.
-    if (use_.accepts) DOHLE_TRY(settings.check_mechanism_enabled(use_.mechanism_key));
-  }
+  if (!connects || !settings.has_sasl()) return out;
+  const std::string_view key = use_.mechanism_key;
+  const std::string mechanism(config::trim(sasl(key).value_or("GSSAPI")));
+  auto login = security::read_sasl_node_config(sasl, environment_.java, name_, mechanism);
+  if (!login) return fail(Errc::kInvalidConfig, fmt::format("{} is {}: {}", key, mechanism, login.error().message));
+  out.client_sasl = std::move(*login);
+  // The other nodes are expected to have the same mechanisms as this one.
+  if (use_.accepts) DOHLE_TRY(check_mechanism_enabled(sasl, name_, key, ascii_upper(mechanism)));
   return out;
 }
 

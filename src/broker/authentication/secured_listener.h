@@ -11,6 +11,9 @@
 #include <base/expiry.h>
 #include <base/result.h>
 #include <runtime/shard.h>
+#include <security/principal_mapper.h>
+#include <security/sasl_client.h>
+#include <security/sasl_server.h>
 #include <tls/tls_context.h>
 #include <transport/connection_security.h>
 
