@@ -135,11 +135,11 @@ Result<std::vector<std::uint8_t>> read_cold_range(const FileRange& range) {
 
 }  // namespace
 
-Task<void> HandshakePacer::run(std::function<void()> step) {
+Task<void> HandshakePacer::turn(std::function<void()> step) {
   auto hold = co_await mutex_.lock();
   co_await runtime::sleep_for(std::max(paused_until_ - clock_->now(), kMinPauseBetweenSteps));
   const runtime::MonotonicTime began = clock_->now();
-  step();
+  if (step) step();
   const runtime::MonotonicTime now = clock_->now();
   paused_until_ = now + std::min((now - began) / 2, kMaxPauseBetweenSteps);
 }
@@ -228,7 +228,7 @@ Task<Result<>> TlsConnection::Stream::handshake(std::shared_ptr<Stream> self) {
       if (!self->closed_) complete = self->start_session().continue_handshake();
     };
     if (self->options_.pacer != nullptr) {
-      co_await self->options_.pacer->run(step);
+      co_await self->options_.pacer->turn(step);
     } else {
       step();
     }

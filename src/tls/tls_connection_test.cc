@@ -187,7 +187,7 @@ class HandshakePacerTest : public testing::Test {
       waited = shards.clock().now() - requested;
       shards.clock().advance(duration);
     };
-    co_await pacer.run(sign);
+    co_await pacer.turn(sign);
     co_return waited;
   }
   // The highest latency of a client that sends 1,000 requests per second, one at a time, during 100 handshakes.

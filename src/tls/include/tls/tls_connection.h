@@ -22,7 +22,8 @@ namespace dohle::tls {
 class HandshakePacer {
  public:
   explicit HandshakePacer(const runtime::Clock& clock) : clock_(&clock) {}
-  [[nodiscard]] runtime::Task<void> run(std::function<void()> step);
+  // Waits for the next turn, and runs `step` in it, if there is one.
+  [[nodiscard]] runtime::Task<void> turn(std::function<void()> step = {});
 
  private:
   const runtime::Clock* clock_;
