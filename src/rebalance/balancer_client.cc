@@ -1,7 +1,6 @@
 #include <rebalance/balancer_client.h>
 
 #include <algorithm>
-#include <map>
 #include <string>
 #include <utility>
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <placement/latency_report.h>
 #include <protocol/admin_requests.h>
 #include <protocol/health_report.h>
@@ -35,19 +36,14 @@ Task<Answer<std::vector<placement::Broker>>> read_brokers(client::Admin& admin) 
                                .rack = broker.rack ? std::optional(broker.rack->str()) : std::nullopt,
                                .liveness = broker.is_fenced ? placement::Liveness::kDown : placement::Liveness::kUp};
   }
-  std::vector<placement::Broker> brokers;
-  brokers.reserve(by_id.size());
-  for (auto& [id, broker] : by_id) brokers.push_back(std::move(broker));
-  co_return brokers;
+  co_return map_values(by_id);
 }
 
 placement::Partition partition_of(const std::string& topic, const client::PartitionInfo& info,
                                   const Reassignments& running) {
   placement::Partition partition{.id = {topic, info.index}, .leader = std::max(info.leader, placement::kNoBroker)};
-  const auto found = running.find(partition.id);
-  const client::Reassignment none;
-  const client::Reassignment& move = found == running.end() ? none : found->second;
-  for (const std::int32_t id : found == running.end() ? info.replicas : move.replicas) {
+  const client::Reassignment move = find_or(running, partition.id, {.replicas = info.replicas});
+  for (const std::int32_t id : move.replicas) {
     partition.replicas.push_back({id, names(info.isr, id), names(move.adding, id), names(move.removing, id)});
   }
   return partition;
@@ -87,8 +83,7 @@ Task<void> find_draining_brokers(client::Admin& admin, placement::Cluster& clust
     for (const placement::Replica& replica : partition.replicas) keeps_any[replica.broker] |= !replica.is_removing;
   }
   for (placement::Broker& broker : cluster.brokers) {
-    const auto keeps = keeps_any.find(broker.id);
-    broker.is_draining = marked.contains(broker.id) || (keeps != keeps_any.end() && !keeps->second);
+    broker.is_draining = marked.contains(broker.id) || !find_or(keeps_any, broker.id, true);
   }
 }
 

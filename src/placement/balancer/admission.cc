@@ -5,6 +5,8 @@
 #include <limits>
 #include <vector>
 
+#include <base/collections.h>
+
 namespace dohle::placement {
 namespace {
 
@@ -18,8 +20,7 @@ constexpr double kMaxThrottleShareOfWrites = 0.5;
 
 std::int64_t cost_of(const Move& move) { return move.bytes < kSmallMoveBytes ? 1 : kMoveCost; }
 
-}  // namespace
-
+// The brokers that the move copies to, each with its disk; the path is empty if the move names none.
 std::vector<DiskChoice> destinations_of(const Move& move) {
   std::vector<DiskChoice> destinations = move.disks;
   for (const std::int32_t broker : move.to) {
@@ -29,10 +30,11 @@ std::vector<DiskChoice> destinations_of(const Move& move) {
   return destinations;
 }
 
+}  // namespace
+
 // The destinations, and the leader that they copy from.
 BrokerIds Admission::brokers_of(const Move& move) const {
-  BrokerIds brokers;
-  for (const DiskChoice& destination : destinations_of(move)) brokers.push_back(destination.broker);
+  BrokerIds brokers = to_vector(destinations_of(move), &DiskChoice::broker);
   const Partition* partition = cluster_.partition(move.partition);
   if (partition != nullptr && !std::ranges::is_permutation(move.from, move.to)) brokers.push_back(partition->leader);
   return brokers;
@@ -79,16 +81,12 @@ void Admission::add(const Move& move, std::int64_t bytes_left) {
 
 // What running moves have yet to copy to the disk, and to those that may be on its file system.
 std::int64_t Admission::promised_bytes(const Broker& broker, const Disk& disk) const {
-  const auto incoming = [&](const std::string& path) {
-    const auto found = incoming_.find({broker.id, path});
-    return found == incoming_.end() ? 0 : found->second;
-  };
-  std::int64_t bytes = incoming("");
+  std::int64_t bytes = find_or(incoming_, {broker.id, ""});
   for (const Disk& other : broker.disks) {
     const bool looks_alike = other.total_bytes == disk.total_bytes &&
                              std::abs(other.usable_bytes - disk.usable_bytes) <= disk.total_bytes / 1000;
     if (looks_alike || (disk.file_system != kNoDisk && other.file_system == disk.file_system))
-      bytes += incoming(other.path);
+      bytes += find_or(incoming_, {broker.id, other.path});
   }
   return bytes;
 }

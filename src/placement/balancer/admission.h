@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include <placement/settings.h>
 #include <placement/throttles.h>
@@ -40,8 +39,5 @@ class Admission {
   std::map<std::int32_t, std::int64_t> costs_;                             // by broker
   std::map<std::pair<std::int32_t, std::string>, std::int64_t> incoming_;  // bytes, by broker and disk
 };
-
-// The brokers that the move copies to, each with its disk; the path is empty if the move names none.
-[[nodiscard]] std::vector<DiskChoice> destinations_of(const Move& move);
 
 }  // namespace dohle::placement

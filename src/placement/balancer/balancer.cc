@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <placement/move_watch.h>
@@ -117,7 +118,7 @@ class Balancer::Round {
                    seen_.throttles.has_own_values();
     list_moves();
     describe_cluster();
-    judge();
+    std::tie(out_.status.totals.state, out_.status.summary) = judge();
     log();
     memory_.cancelled = std::move(cancelled_);
     memory_.is_first_round = false;
@@ -155,9 +156,8 @@ class Balancer::Round {
     memory_.pace.observe(cluster_, busy, is_starving);
   }
 
-  [[nodiscard]] std::string_view stored_recent_moves() const {
-    const auto found = seen_.throttles.cluster.find(kRecentMovesSetting);
-    return found == seen_.throttles.cluster.end() ? std::string_view() : std::string_view(found->second);
+  [[nodiscard]] std::string stored_recent_moves() const {
+    return find_or(seen_.throttles.cluster, kRecentMovesSetting);
   }
 
   // For a move that is not in the memory. One that began while this balancer was watching needs proof.
@@ -179,10 +179,8 @@ class Balancer::Round {
           ++manual_moves_;
           continue;
         }
-        own =
-            memory_.own
-                .emplace(partition.id, Memory::OwnMove{describe_running(cluster_, running), "started by the balancer"})
-                .first;
+        Memory::OwnMove inherited{describe_running(cluster_, running), "started by the balancer"};
+        own = memory_.own.emplace(partition.id, std::move(inherited)).first;
       }
       own->second.seen_at_ms = now_ms_;
       admission_.add(own->second.move, std::max<std::int64_t>(running.bytes - running.copied, 0));
@@ -402,18 +400,15 @@ class Balancer::Round {
   void edit_settings(bool has_nothing_to_start) {
     const bool is_quiet = memory_.own.empty() && cancelled_.empty() && !seen_.throttles.has_own_values();
     const bool is_done = is_quiet && (settings_.request == Request::kCancel || has_nothing_to_start);
-    if (settings_.request != Request::kNone && (is_done || was_cancelled_)) {
-      out_.setting_edits.push_back({"", std::string(kRequestSetting), std::nullopt});
-    }
-    if (std::string recent = memory_.recent_moves.text(); recent != stored_recent_moves()) {
-      out_.setting_edits.push_back({"", std::string(kRecentMovesSetting), std::nullopt});
-      if (!recent.empty()) out_.setting_edits.back().value = std::move(recent);
-    }
+    const auto edit = [this](std::string_view name, const std::string& value) {
+      out_.setting_edits.push_back({"", std::string(name), value.empty() ? std::nullopt : std::optional(value)});
+    };
+    if (settings_.request != Request::kNone && (is_done || was_cancelled_)) edit(kRequestSetting, "");
+    if (const auto text = memory_.recent_moves.text(); text != stored_recent_moves()) edit(kRecentMovesSetting, text);
     // An id that is no longer registered may be given to a new broker.
     std::set<std::int32_t> drained = settings_.drained_brokers;
     if (std::erase_if(drained, [&](std::int32_t id) { return cluster_.broker(id) == nullptr; }) > 0) {
-      out_.setting_edits.push_back({"", std::string(kDrainedSetting), std::nullopt});
-      if (!drained.empty()) out_.setting_edits.back().value = fmt::format("{}", fmt::join(drained, ","));
+      edit(kDrainedSetting, fmt::format("{}", fmt::join(drained, ",")));
     }
   }
 
@@ -442,8 +437,7 @@ class Balancer::Round {
       if (!cluster_.partition(id)->is_moving()) list(own.move, MoveState::kRunning, own.reason, 0, "");
     }
     for (const Move& move : memory_.plan.moves) {
-      const auto hold = memory_.holds.find(move.partition);
-      list(move, MoveState::kPlanned, move.reason_text(), 0, hold == memory_.holds.end() ? "" : hold->second.cause);
+      list(move, MoveState::kPlanned, move.reason_text(), 0, find_or(memory_.holds, move.partition).cause);
     }
     std::ranges::sort(out_.status.moves, {},
                       [](const MoveStatus& one) { return std::tie(one.state, one.move.reason, one.move.partition); });
@@ -512,27 +506,21 @@ class Balancer::Round {
     return {State::kBalanced, "The cluster is balanced."};
   }
 
-  void judge() {
+  [[nodiscard]] std::pair<State, std::string> judge() const {
     const Totals& totals = out_.status.totals;
-    const auto unknown = std::ranges::find(memory_.plan.issues, IssueKind::kUnknownSizes, &Issue::kind);
-    const std::string bytes = totals.bytes_left == kUnknown ? "an unknown amount" : size_text(totals.bytes_left);
-    std::pair<State, std::string> verdict;
-    if (unknown != memory_.plan.issues.end()) {
-      verdict = {State::kUnknown, "The balance is unknown. " + unknown->summary()};
-    } else if (settings_.is_acting() && !pause_.empty()) {
-      verdict = {State::kPaused, fmt::format("Paused: {}.", pause_)};
-    } else if (totals.running_moves > 0 || !out_.elections.empty() || !is_plan_fresh_) {
-      verdict = {State::kMoving, fmt::format("{} running and {} planned, with {} to copy.",
-                                             count_text(totals.running_moves, "move"), totals.planned_moves, bytes)};
-    } else if (totals.planned_moves > 0 && settings_.is_acting()) {
-      verdict = {State::kBlocked, fmt::format("{} cannot start.", count_text(totals.planned_moves, "planned move"))};
-    } else if (totals.planned_moves > 0) {
-      verdict = {State::kUnbalanced,
-                 fmt::format("The plan has {}, with {} to copy.", count_text(totals.planned_moves, "move"), bytes)};
-    } else {
-      verdict = judge_resting_cluster();
+    if (const Issue* unknown = find_by(memory_.plan.issues, &Issue::kind, IssueKind::kUnknownSizes)) {
+      return {State::kUnknown, "The balance is unknown. " + unknown->summary()};
     }
-    std::tie(out_.status.totals.state, out_.status.summary) = std::move(verdict);
+    if (settings_.is_acting() && !pause_.empty()) return {State::kPaused, fmt::format("Paused: {}.", pause_)};
+    const std::string bytes = totals.bytes_left == kUnknown ? "an unknown amount" : size_text(totals.bytes_left);
+    const std::int64_t planned = totals.planned_moves;
+    if (totals.running_moves > 0 || !out_.elections.empty() || !is_plan_fresh_) {
+      return {State::kMoving, fmt::format("{} running and {} planned, with {} to copy.",
+                                          count_text(totals.running_moves, "move"), planned, bytes)};
+    }
+    if (planned == 0) return judge_resting_cluster();
+    if (settings_.is_acting()) return {State::kBlocked, count_text(planned, "planned move") + " cannot start."};
+    return {State::kUnbalanced, fmt::format("The plan has {}, with {} to copy.", count_text(planned, "move"), bytes)};
   }
 
   void log() {

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
@@ -49,8 +50,7 @@ double p99_of(const Durations& durations) {
 Durations requests_since(const ProduceLatency& earlier, const ProduceLatency& totals) {
   Durations durations;
   for (const auto& [bound, requests] : totals) {
-    const auto found = earlier.find(bound);
-    const std::int64_t before = found == earlier.end() ? 0 : found->second;
+    const std::int64_t before = find_or(earlier, bound);
     if (requests < before) return requests_since({}, totals);
     durations[bound] = static_cast<double>(requests - before);
   }
@@ -214,10 +214,9 @@ void PendingDeletions::observe(const Cluster& cluster, std::int64_t now_ms) {
 }
 
 std::int64_t PendingDeletions::bytes_on(std::int32_t broker, const Disk& disk) const {
-  const auto found = records_.find({broker, disk.path});
-  if (found == records_.end()) return 0;
+  const Record record = find_or(records_, {broker, disk.path});
   std::int64_t sum = 0;
-  for (const auto& [at_ms, bytes] : found->second.pending) sum = std::min(sum + bytes, disk.total_bytes);
+  for (const auto& [at_ms, bytes] : record.pending) sum = std::min(sum + bytes, disk.total_bytes);
   return sum;
 }
 

@@ -2,24 +2,12 @@
 
 #include <array>
 #include <string_view>
-#include <utility>
 
 namespace dohle::placement {
 namespace {
 
 Json number_or_null(std::int64_t value) { return value == kUnknown ? Json() : Json(value); }
 Json text_or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
-
-template <typename Items, typename Convert>
-Json json_array(const Items& items, const Convert& convert) {
-  Json array = Json::array();
-  for (const auto& item : items) array.add(convert(item));
-  return array;
-}
-
-Json id_array(const auto& ids) {
-  return json_array(ids, [](std::int32_t id) { return Json(id); });
-}
 
 Json load_json(const BrokerLoad& load, bool has_sizes) {
   return Json::object({{"bytes", has_sizes || load.replicas == 0 ? Json(load.bytes) : Json()},
@@ -43,9 +31,9 @@ Json move_json(const MoveStatus& status) {
   const Move& move = status.move;
   return Json::object({{"topic", move.partition.topic},
                        {"partition", move.partition.partition},
-                       {"from", id_array(move.from)},
-                       {"to", id_array(move.to)},
-                       {"disks", json_array(move.disks, disk_json)},
+                       {"from", Json::array_of(move.from)},
+                       {"to", Json::array_of(move.to)},
+                       {"disks", Json::array_of(move.disks, disk_json)},
                        {"state", kStates[static_cast<std::size_t>(status.state)]},
                        {"reason", status.reason},
                        {"bytes", number_or_null(move.bytes)},
@@ -69,7 +57,7 @@ Json Status::to_json() const {
                             {"mode", kModes[static_cast<std::size_t>(settings.mode)]},
                             {"request", kRequests[static_cast<std::size_t>(settings.request)]},
                             {"paused", settings.is_paused},
-                            {"drainedBrokers", id_array(settings.drained_brokers)},
+                            {"drainedBrokers", Json::array_of(settings.drained_brokers)},
                             {"plannedMoves", totals.planned_moves},
                             {"runningMoves", totals.running_moves},
                             {"stuckMoves", totals.stuck_moves},
@@ -78,9 +66,9 @@ Json Status::to_json() const {
                             {"secondsLeft", number_or_null(seconds_left)},
                             {"throttle", totals.throttle > 0 ? Json(totals.throttle) : Json()},
                             {"slowed", is_slowed}});
-  json.add("issues", json_array(issues, [](const std::string& text) { return Json(text); }));
-  json.add("brokers", json_array(brokers, broker_json));
-  json.add("moves", json_array(moves, move_json));
+  json.add("issues", Json::array_of(issues));
+  json.add("brokers", Json::array_of(brokers, broker_json));
+  json.add("moves", Json::array_of(moves, move_json));
   return json;
 }
 

@@ -5,8 +5,8 @@
 #include <cstdlib>
 #include <set>
 #include <string_view>
-#include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <placement/latency_report.h>
 #include <protocol/error_code.h>
@@ -62,10 +62,7 @@ std::string Broker::why_no_target() const {
   return std::ranges::any_of(disks, has_room) ? "" : fmt::format("broker {} is full", id);
 }
 
-const Replica* Partition::replica_on(std::int32_t broker) const {
-  const auto found = std::ranges::find(replicas, broker, &Replica::broker);
-  return found == replicas.end() ? nullptr : &*found;
-}
+const Replica* Partition::replica_on(std::int32_t broker) const { return find_by(replicas, &Replica::broker, broker); }
 
 bool Partition::is_reassigning() const {
   return std::ranges::any_of(replicas, [](const Replica& replica) { return replica.is_adding || replica.is_removing; });

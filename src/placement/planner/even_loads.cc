@@ -6,6 +6,8 @@
 #include <map>
 #include <optional>
 
+#include <base/collections.h>
+
 namespace dohle::placement {
 namespace {
 
@@ -32,6 +34,11 @@ double EvenLoads::Band::distance(std::int64_t load) const {
   return std::max({real(load) - upper, lower - real(load), 0.0});
 }
 
+bool EvenLoads::Band::is_worse_after(std::int64_t source, std::int64_t target, std::int64_t amount) const {
+  const auto penalty = [](double left, double right) { return (left * left) + (right * right); };
+  return penalty(distance(source - amount), distance(target + amount)) > penalty(distance(source), distance(target));
+}
+
 EvenLoads::EvenLoads(Layout& layout, std::span<const Part> parts, std::int64_t tolerance_percent)
     : layout_(layout),
       tolerance_(real(tolerance_percent) / 100),
@@ -43,9 +50,7 @@ EvenLoads::EvenLoads(Layout& layout, std::span<const Part> parts, std::int64_t t
   for (const Index node : layout.targets) racks.insert(layout.nodes[node].rack);
   for (const Part& part : parts) add_part(part, racks.contains(kNoIndex) ? 0 : racks.size());
   for (Member& member : members_) {
-    std::vector<std::pair<std::pair<std::int64_t, std::uint64_t>, Index>> keyed;
-    keyed.reserve(member.slots.size());
-    for (const Index slot : member.slots) keyed.emplace_back(order_of(slot), slot);
+    auto keyed = to_vector(member.slots, [this](Index slot) { return std::pair(order_of(slot), slot); });
     std::ranges::sort(keyed);
     std::ranges::transform(keyed, member.slots.begin(), [](const auto& entry) { return entry.second; });
   }
@@ -189,12 +194,7 @@ bool EvenLoads::improves(Index from, Index to, const Load& change) const {
     if (amount > real(source[measure_] - target[measure_]) * kMaxShareOfGap) return false;
   }
   for (std::size_t higher = 0; is_whole_cluster_ && higher < measure_; ++higher) {
-    const auto penalty = [&](std::int64_t moved) {
-      const double left = bands_[higher].distance(source[higher] - moved);
-      const double right = bands_[higher].distance(target[higher] + moved);
-      return (left * left) + (right * right);
-    };
-    if (penalty(change[higher]) > penalty(0)) return false;
+    if (bands_[higher].is_worse_after(source[higher], target[higher], change[higher])) return false;
   }
   return true;
 }

@@ -39,6 +39,8 @@ class EvenLoads {
     double min_gap = 0;  // brokers that differ by no more are not evened out
 
     [[nodiscard]] double distance(std::int64_t load) const;
+    // Whether moving `amount` between two loads raises the sum of their squared distances.
+    [[nodiscard]] bool is_worse_after(std::int64_t source, std::int64_t target, std::int64_t amount) const;
   };
   struct Member {
     Load load{};

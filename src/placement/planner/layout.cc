@@ -1,7 +1,6 @@
 #include "planner/layout.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace dohle::placement {
 namespace {
@@ -9,6 +8,12 @@ namespace {
 constexpr std::int64_t kTargetBelowLimitPercent = 5;
 
 std::uint64_t topic_node_key(Index topic, Index node) { return (std::uint64_t{topic} << 32U) | node; }
+
+bool is_excluded(const std::string& topic, const std::vector<std::string>& patterns) {
+  return std::ranges::any_of(patterns, [&](std::string_view pattern) {
+    return pattern.ends_with('*') ? topic.starts_with(pattern.substr(0, pattern.size() - 1)) : topic == pattern;
+  });
+}
 
 }  // namespace
 

@@ -3,10 +3,8 @@
 #pragma once
 
 #include <array>
-#include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <ranges>
 #include <string>
 #include <vector>

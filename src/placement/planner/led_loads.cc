@@ -90,12 +90,9 @@ bool EvenLoads::trade_leaders(Index from, Index to, const std::vector<Index>& on
     const double share = static_cast<double>(weight_of(given) - weight_of(taken)) / static_cast<double>(gap);
     return share >= kMinTradedShare && share <= kMaxTradedShare &&
            std::ranges::all_of(kept_led_bands_, [&](const std::pair<Measure, Band>& kept) {
-             const auto penalty = [&](std::int64_t moved) {
-               const double left = kept.second.distance(source[kept.first] - moved);
-               const double right = kept.second.distance(target[kept.first] + moved);
-               return (left * left) + (right * right);
-             };
-             return penalty(led_weight(given)[kept.first] - led_weight(taken)[kept.first]) <= penalty(0);
+             const auto& [measure, band] = kept;
+             const std::int64_t amount = led_weight(given)[measure] - led_weight(taken)[measure];
+             return !band.is_worse_after(source[measure], target[measure], amount);
            });
   };
   std::optional<std::tuple<std::int64_t, bool, Index, Index>> best;

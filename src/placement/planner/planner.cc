@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -162,7 +163,7 @@ Plan plan_of(Layout& layout) {
   }
   std::ranges::sort(plan.moves, {}, [](const Move& move) { return std::tie(move.reason, move.partition); });
   report_unknown_sizes(layout);
-  for (const auto& [kind, issue] : layout.issues) plan.issues.push_back(issue);
+  plan.issues = map_values(layout.issues);
   for (const Node& node : layout.nodes) {
     const Load& load = node.load;
     BrokerLoad after{node.source->id, load[kByteLoad], load[kTrafficLoad], load[kReplicaLoad], load[kLeaderLoad]};
@@ -216,12 +217,6 @@ std::vector<BrokerLoad> current_loads(const Cluster& cluster) {
     }
   }
   return loads;
-}
-
-bool is_excluded(const std::string& topic, const std::vector<std::string>& patterns) {
-  return std::ranges::any_of(patterns, [&](std::string_view pattern) {
-    return pattern.ends_with('*') ? topic.starts_with(pattern.substr(0, pattern.size() - 1)) : topic == pattern;
-  });
 }
 
 std::string Move::reason_text() const {

@@ -119,6 +119,5 @@ struct Plan {
 
 // What the brokers hold and lead now, in the order of Cluster::brokers.
 [[nodiscard]] std::vector<BrokerLoad> current_loads(const Cluster& cluster);
-[[nodiscard]] bool is_excluded(const std::string& topic, const std::vector<std::string>& patterns);
 
 }  // namespace dohle::placement
