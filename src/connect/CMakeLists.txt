@@ -25,7 +25,7 @@ endif()
 target_link_libraries(dohle_connect PRIVATE ZLIB::ZLIB PkgConfig::ZSTD)  # compressed binlogs
 dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validation.cc rest/*.cc
                         runtime/herder.cc runtime/logger_levels.cc runtime/task_clients.cc state/config_state.cc state/file_offsets.cc state/status_state.cc
-                        worker/listeners.cc worker/mirror_maker.cc worker/work*.cc
+                        worker/mirror_maker.cc worker/work*.cc
                         sql/url/*_options.cc sql/url/*url*.cc sql/url/oracle_descriptor.cc sql/drivers/libpq.cc sql/drivers/*_library.cc
                         connectors/*/*settings.cc connectors/datagen/annotations.cc connectors/datagen/quickstarts.cc connectors/debezium/capture_filter.cc
                         connectors/debezium/postgres/catalog.cc connectors/debezium/postgres/postgres_t*.cc connectors/debezium/postgres/replica_identity.cc
@@ -41,7 +41,7 @@ dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validati
                         connectors/elasticsearch/search_server.cc connectors/jdbc/source_query.cc connectors/jdbc/source_tables.cc
                         connectors/mirror/mirror_clients.cc connectors/mysql/captured_table.cc connectors/mysql/exact_labels.cc
                         connectors/mysql/replication_filter.cc connectors/mysql/resume_position.cc connectors/mysql/ddl/table_definition.cc
-                        plugins/*_plugins.cc runtime/abandoned_threads.cc runtime/task_health.cc runtime/task_reports.cc
+                        plugins/*_plugins.cc runtime/abandoned_threads.cc runtime/task_health.cc
                         connectors/*/*_identity.cc connectors/debezium/postgres/wal_identity.cc
                         runtime/sensor_table.cc runtime/worker_sensors.cc
                         schema_registry/*_schemas.cc java/java_host.cc java/launch.cc runtime/java_*.cc worker/java_support.cc)

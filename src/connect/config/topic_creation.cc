@@ -33,7 +33,7 @@ bool matches_any(const PropertyMap& group, std::string_view key, const std::stri
   });
 }
 
-void apply(const PropertyMap& group, v1::NewTopic& out) {
+void apply_group(const PropertyMap& group, v1::NewTopic& out) {
   for (const auto& [key, value] : group) {
     if (key == "partitions") {
       out.partitions = number_of<std::int32_t>(value).value_or(-1);
@@ -66,21 +66,17 @@ void check_group(const PropertyMap& connector, const std::string& group, ConfigE
 }  // namespace
 
 std::optional<v1::NewTopic> topic_settings(const PropertyMap& connector, const std::string& topic) {
-  const auto first = connector.lower_bound(kPrefix);
-  if (first == connector.end() || !first->first.starts_with(kPrefix)) return std::nullopt;
+  if (settings_under(connector, kPrefix).empty()) return std::nullopt;
   v1::NewTopic out{.name = topic};
-  const PropertyMap common = settings_of(connector, kDefault);
+  apply_group(settings_of(connector, kDefault), out);
   for (const std::string& name : groups_of(connector)) {
     const PropertyMap group = settings_of(connector, name);
     if (!matches_any(group, "include", topic) || matches_any(group, "exclude", topic)) continue;
     // Of the default a group takes the two numbers alone.
-    for (const char* key : {"partitions", "replication.factor"}) {
-      if (const auto at = common.find(key); at != common.end()) apply({*at}, out);
-    }
-    apply(group, out);
-    return out;
+    out.configs.clear();
+    apply_group(group, out);
+    break;
   }
-  apply(common, out);
   return out;
 }
 

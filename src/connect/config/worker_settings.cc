@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 
 #include <base/property_lists.h>
+#include <fmt/format.h>
 #include <http/rest_options.h>
 
 namespace dohle::connect {
@@ -12,6 +12,7 @@ namespace {
 
 using enum KeyType;
 
+constexpr std::uint16_t kDefaultRestPort = 8083;
 constexpr std::string_view kShutdownTimeoutKey = "task.shutdown.graceful.timeout.ms";
 
 }  // namespace
@@ -80,20 +81,52 @@ std::vector<std::string> worker_settings_without_effect(const PropertyMap& setti
                                                        "value.converter.",
                                                        "config.providers",
                                                        "connector.client.config.override."};
-  // A file for both kinds of workers has the other one's too.
-  ConfigKeys known = worker_keys(true);
-  std::ranges::copy(worker_keys(false), std::back_inserter(known));
+  // These and the prefixes also cover the settings of a standalone worker.
+  const ConfigKeys known = worker_keys(true);
   std::vector<std::string> out;
   for (const auto& [key, value] : settings) {
     if (key.starts_with("audit.log.") || key.starts_with("authorization.")) continue;
     if (key.starts_with("offset.flush.") && settings.contains("plugin.path")) continue;  // for Java tasks
-    const bool has_effect = std::ranges::find(known, key, &ConfigKey::name) != known.end() ||
+    const bool has_effect = defines_key(known, key) ||
                             std::ranges::find(kOthers, key) != kOthers.end() || http::is_rest_setting(key) ||
                             (key.starts_with("header.converter.") && settings.contains("header.converter")) ||
                             (key == "rest.extension.classes" && value.contains("BasicAuth")) ||
                             std::ranges::any_of(kPrefixes, [&](std::string_view one) { return key.starts_with(one); });
     if (!has_effect) out.push_back(key);
   }
+  return out;
+}
+
+bool has_exactly_once_sources(const PropertyMap& worker) {
+  return Config({}, worker).is("exactly.once.source.support", "enabled");
+}
+
+std::string transactional_id(const PropertyMap& worker, const std::string& connector, std::int32_t task) {
+  return fmt::format("{}-{}-{}", Config({}, worker).text("group.id"), connector, task);
+}
+
+Result<RestListeners> rest_listeners(const PropertyMap& worker, const std::string& host) {
+  const Config config({}, worker);
+  RestListeners out;
+  for (const std::string& text : config.list("listeners")) {
+    auto url = http::parse_url(text, http::UrlForm::kListener);
+    if (!url) {
+      return fail(Errc::kInvalidConfig,
+                  fmt::format("listeners has '{}'; expected a list of http://HOST:PORT and https://HOST:PORT", text));
+    }
+    out.urls.push_back(std::move(*url));
+  }
+  const std::string& advertised = config.text("rest.advertised.host.name");
+  if (out.urls.empty()) {
+    out.is_local_only = advertised.empty();
+    out.urls.push_back({.host = out.is_local_only ? "127.0.0.1" : "", .port = kDefaultRestPort});
+  }
+  const http::Url& first = out.urls.front();
+  const bool is_any = first.host.empty() || first.host == "0.0.0.0" || first.host == "::";
+  const std::string name = !advertised.empty() ? advertised : (is_any ? host : first.host);
+  const std::string& port = config.text("rest.advertised.port");
+  out.advertised = fmt::format("{}:{}", name, port.empty() ? std::to_string(first.port) : port);
+  DOHLE_ASSIGN(out.options, http::rest_options(worker, name));
   return out;
 }
 

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include <connect/config.h>
+#include <http/server.h>
+#include <http/url.h>
 
 namespace dohle::connect {
 
@@ -17,5 +19,19 @@ namespace dohle::connect {
 [[nodiscard]] PropertyMap settings_of_topic(const PropertyMap& worker, const std::string& what);
 // Those that do nothing here.
 [[nodiscard]] std::vector<std::string> worker_settings_without_effect(const PropertyMap& settings);
+
+// KIP-618: a source task writes its records and its offsets in one transaction.
+[[nodiscard]] bool has_exactly_once_sources(const PropertyMap& worker);
+// The same on every worker of the group, Kafka's included, so that a task fences its predecessor.
+[[nodiscard]] std::string transactional_id(const PropertyMap& worker, const std::string& connector, std::int32_t task);
+
+struct RestListeners {
+  std::vector<http::Url> urls;
+  std::string advertised;      // host:port
+  bool is_local_only = false;  // nobody has said otherwise
+  http::ServerOptions options = {};
+};
+// listeners, rest.advertised.host.name and rest.advertised.port. `host` is this machine's name.
+[[nodiscard]] Result<RestListeners> rest_listeners(const PropertyMap& worker, const std::string& host);
 
 }  // namespace dohle::connect

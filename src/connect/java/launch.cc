@@ -1,6 +1,5 @@
 #include "java/launch.h"
 
-#include <algorithm>
 #include <cstdlib>
 #include <ranges>
 #include <utility>

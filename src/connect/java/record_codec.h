@@ -8,7 +8,6 @@
 //            ["l", element...], ["m", key, value...] or ["s", field...]
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

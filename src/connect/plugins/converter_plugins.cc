@@ -4,10 +4,10 @@
 #include <array>
 #include <bit>
 #include <iterator>
-#include <utility>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <base/collections.h>
 #include <base/property_lists.h>
 
 #include "data/converter_rows.h"
@@ -146,8 +146,8 @@ ConfigKey converter_type() {
           .allowed = {"key", "value", "header"}};
 }
 
-const ConfigKeys& json_keys() {
-  static const ConfigKeys kKeys{
+ConfigKeys json_keys() {
+  return {
       converter_type(),
       flag("schemas.enable", "true", "Whether each record has its schema beside its value."),
       {.name = "schemas.cache.size", .type = kInt, .otherwise = "1000", .about = "How many schemas are cached."},
@@ -155,7 +155,6 @@ const ConfigKeys& json_keys() {
       decimal_format_key(),
       flag("replace.null.with.default", "true", "Whether a field's default replaces null."),
   };
-  return kKeys;
 }
 
 // The settings that all Schema Registry converters share, and those of one converter.
@@ -180,35 +179,30 @@ ConfigKeys registry_keys(ConfigKeys own) {
   return out;
 }
 
-const ConfigKeys& avro_keys() {
-  static const ConfigKeys kKeys = registry_keys({
+ConfigKeys avro_keys() {
+  return registry_keys({
       flag("enhanced.avro.schema.support", "false", "Whether enums stay enums."),
       flag("scrub.invalid.names", "false", "Whether names that Avro does not allow are changed."),
       flag("connect.meta.data", "true", "Whether schemas keep Connect metadata that Avro cannot express."),
       flag("allow.optional.map.keys", "false", "Whether keys of maps may be null."),
   });
-  return kKeys;
 }
 
-const ConfigKeys& json_schema_keys() {
-  static const ConfigKeys kKeys = registry_keys({
+ConfigKeys json_schema_keys() {
+  return registry_keys({
       decimal_format_key(),
       flag("json.fail.invalid.schema", "false", "Whether each value is validated against its schema."),
       flag("object.additional.properties", "true", "Whether schemas allow more properties than they name."),
       flag("use.optional.for.nonrequired", "false", "Whether a property that is not required is optional."),
   });
-  return kKeys;
 }
 
-const ConfigKeys& plain_converter_keys() {
-  static const ConfigKeys kKeys{converter_type()};
-  return kKeys;
-}
+ConfigKeys plain_converter_keys() { return {converter_type()}; }
 
 struct Known {
   std::string_view class_name;
   Result<std::unique_ptr<Converter>> (*make)(const PropertyMap& settings, bool is_key);
-  const ConfigKeys& (*keys)() = plain_converter_keys;
+  ConfigKeys (*keys)() = plain_converter_keys;
 };
 constexpr std::array kConverters{
     Known{"io.confluent.connect.avro.AvroConverter", make_avro_converter, avro_keys},
@@ -225,14 +219,6 @@ constexpr std::array kConverters{
     Known{"org.apache.kafka.connect.storage.StringConverter", plain<StringConverter>},
 };
 
-// Null for a Java class.
-const Known* find_converter(std::string_view class_name) {
-  const auto at = std::ranges::find_if(kConverters, [&](const Known& known) {
-    return known.class_name == class_name || known.class_name.substr(known.class_name.rfind('.') + 1) == class_name;
-  });
-  return at == kConverters.end() ? nullptr : &*at;
-}
-
 bool is_simple_header_converter(std::string_view name) {
   return name == kSimpleHeaderConverter || name == "SimpleHeaderConverter";
 }
@@ -241,29 +227,19 @@ bool is_simple_header_converter(std::string_view name) {
 
 Result<std::unique_ptr<Converter>> make_converter(std::string_view class_name, const PropertyMap& settings,
                                                   bool is_key) {
-  if (const Known* known = find_converter(class_name)) return known->make(settings, is_key);
+  if (const Known* known = find_class(kConverters, class_name)) return known->make(settings, is_key);
   auto java = JavaStage::open("converter", class_name, settings, is_key);
   if (java || java.error().code != Errc::kNotFound) return java;
-  std::string names;
-  for (const Known& known : kConverters) {
-    names += (names.empty() ? "" : ", ") + std::string(known.class_name.substr(known.class_name.rfind('.') + 1));
-  }
+  const auto names = fmt::format("{}", fmt::join(to_vector(converter_classes(), simple_name), ", "));
   return fail(Errc::kInvalidConfig, fmt::format("unknown converter {}; supported are {}. {}", class_name, names,
                                                 java.error().message));
 }
 
-const std::vector<std::string_view>& converter_classes() {
-  static const std::vector<std::string_view> kClasses = [] {
-    std::vector<std::string_view> out;
-    for (const Known& known : kConverters) out.push_back(known.class_name);
-    return out;
-  }();
-  return kClasses;
-}
+std::vector<std::string_view> converter_classes() { return to_vector(kConverters, &Known::class_name); }
 
 Result<std::unique_ptr<Converter>> make_header_converter(std::string_view class_name, const PropertyMap& settings) {
   if (is_simple_header_converter(class_name)) return std::make_unique<SimpleHeaderConverter>();
-  if (find_converter(class_name) == nullptr) {
+  if (find_class(kConverters, class_name) == nullptr) {
     auto java = JavaStage::open("header_converter", class_name, settings);
     if (java || java.error().code != Errc::kNotFound) return java;
   }
@@ -279,9 +255,9 @@ Result<std::unique_ptr<Converter>> make_converter_for(const std::string& key, st
   return out;
 }
 
-const ConfigKeys* converter_keys(std::string_view class_name) {
-  if (const Known* known = find_converter(class_name)) return &known->keys();
-  return is_simple_header_converter(class_name) ? &plain_converter_keys() : nullptr;
+std::optional<ConfigKeys> converter_keys(std::string_view class_name) {
+  if (const Known* known = find_class(kConverters, class_name)) return known->keys();
+  return is_simple_header_converter(class_name) ? std::optional(plain_converter_keys()) : std::nullopt;
 }
 
 }  // namespace dohle::connect

@@ -17,7 +17,7 @@ inline constexpr std::string_view kSimpleHeaderConverter = "org.apache.kafka.con
 // and the message of an error.
 [[nodiscard]] Result<std::unique_ptr<Converter>> make_converter_for(const std::string& key, std::string_view class_name,
                                                                     const PropertyMap& config);
-// Null if the converter is not built in.
-[[nodiscard]] const ConfigKeys* converter_keys(std::string_view class_name);
+// Nothing if the converter is not built in.
+[[nodiscard]] std::optional<ConfigKeys> converter_keys(std::string_view class_name);
 
 }  // namespace dohle::connect

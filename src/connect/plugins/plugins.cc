@@ -1,6 +1,5 @@
 #include <connect/plugins.h>
 
-#include <algorithm>
 #include <map>
 
 #include <base/trim.h>
@@ -171,13 +170,9 @@ const std::vector<Plugin>& plugins() {
 
 const Plugin* find_plugin(std::string_view class_name) {
   class_name = trimmed(class_name);
-  const auto at = std::ranges::find_if(plugins(), [&](const Plugin& plugin) {
-    std::string_view last = plugin.class_name.substr(plugin.class_name.rfind('.') + 1);
-    if (last == class_name || plugin.class_name == class_name) return true;
-    last.remove_suffix(std::string_view("Connector").size());  // as in Kafka, "FileStreamSource" will do
-    return last == class_name;
-  });
-  return at == plugins().end() ? nullptr : &*at;
+  if (const Plugin* plugin = find_class(plugins(), class_name)) return plugin;
+  // As in Kafka, "FileStreamSource" is an alias too.
+  return class_name.contains('.') ? nullptr : find_class(plugins(), std::string(class_name) + "Connector");
 }
 
 const ConfigKeys& all_keys(const Plugin& plugin) {

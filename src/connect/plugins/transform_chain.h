@@ -30,10 +30,6 @@ class TransformChain {
   std::vector<Stage> stages_;
 };
 
-// By their class names, or the last part of those; null when there is none.
-[[nodiscard]] const TransformPlugin* find_transform(std::string_view class_name);
-[[nodiscard]] const PredicatePlugin* find_predicate(std::string_view class_name);
-
 // One setting of a transform or predicate, under its whole name.
 struct TransformKey {
   std::string name;  // "transforms.a.field"

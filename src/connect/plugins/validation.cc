@@ -4,12 +4,15 @@
 #include <array>
 #include <iterator>
 
+#include <base/collections.h>
 #include <base/java_regex.h>
 #include <base/property_lists.h>
 #include <base/trim.h>
 #include <connect/plugins.h>
+#include <fmt/ranges.h>
 
 #include "config/topic_creation.h"
+#include "config/worker_settings.h"
 #include "plugins/converter_plugins.h"
 #include "plugins/transform_chain.h"
 
@@ -25,16 +28,14 @@ void check_topics(const Config& config, ConfigErrors& out) {
     out.push_back({"topics.regex", "topics.regex: " + regex.error().message});
   }
   const std::string& dead = config.text("errors.deadletterqueue.topic.name");
-  const auto topics = config.list("topics");
-  if (!dead.empty() && std::ranges::find(topics, dead) != topics.end()) {
+  if (std::ranges::count(config.list("topics"), dead) > 0) {
     out.push_back({"errors.deadletterqueue.topic.name", "the dead letter queue topic is one of the consumed topics"});
   }
 }
 
 // All sources here go on from the last stored offset: what is asked for lies with the worker.
 void check_exactly_once(const Config& config, const PropertyMap& worker, ConfigErrors& out) {
-  if (!config.is("exactly.once.support", "required")) return;
-  if (Config({}, worker).is("exactly.once.source.support", "enabled")) return;
+  if (!config.is("exactly.once.support", "required") || has_exactly_once_sources(worker)) return;
   out.push_back({"exactly.once.support",
                  "exactly.once.support is 'required', and needs distributed workers with "
                  "exactly.once.source.support=enabled"});
@@ -55,9 +56,8 @@ void check_overrides(const PropertyMap& config, const PropertyMap& worker, Confi
     const auto prefix = std::ranges::find_if(kPrefixes, [&](std::string_view one) { return key.starts_with(one); });
     if (prefix == kPrefixes.end()) continue;
     const std::string_view name = std::string_view(key).substr(prefix->size());
-    const bool is_allowed = is_policy("Principal")   ? std::ranges::find(kOfPrincipal, name) != kOfPrincipal.end()
-                            : is_policy("Allowlist") ? std::ranges::find(allowed, name) != allowed.end()
-                                                     : false;
+    const bool is_allowed = (is_policy("Principal") && std::ranges::count(kOfPrincipal, name) > 0) ||
+                            (is_policy("Allowlist") && std::ranges::count(allowed, name) > 0);
     if (is_allowed) continue;
     out.push_back({key, key + " is not allowed by the worker's connector.client.config.override.policy"});
   }
@@ -111,8 +111,7 @@ std::vector<std::string> without_effect(const Plugin& plugin, const PropertyMap&
   const std::vector<TransformKey> transforms = transform_keys(config);
   std::vector<std::string> out;
   for (const auto& [key, value] : config) {
-    const bool is_known = defines_key(all_keys(plugin), key) ||
-                          std::ranges::find(transforms, key, &TransformKey::name) != transforms.end();
+    const bool is_known = defines_key(all_keys(plugin), key) || find_by(transforms, &TransformKey::name, key);
     const bool is_passed_on =
         plugin.takes_any_key || (plugin.takes_key != nullptr && plugin.takes_key(key)) ||
         (plugin.is_source && is_of_topic_creation(key)) ||
@@ -125,9 +124,7 @@ std::vector<std::string> without_effect(const Plugin& plugin, const PropertyMap&
 }
 
 std::string sentence(const ConfigErrors& errors) {
-  std::string out;
-  for (const ConfigError& error : errors) out += (out.empty() ? "" : "; ") + error.why;
-  return out;
+  return fmt::format("{}", fmt::join(to_vector(errors, &ConfigError::why), "; "));
 }
 
 }  // namespace dohle::connect

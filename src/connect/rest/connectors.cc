@@ -1,4 +1,3 @@
-
 #include <base/ascii.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
@@ -38,17 +37,18 @@ Value info(const std::string& name, const ConnectorState& connector) {
                  {"type", type_of(connector.config)}});
 }
 
-Value::Map state_json(const Status* status) {
-  Value::Map out{{"state", status == nullptr ? "UNASSIGNED" : std::string_view(status->state)},
-                 {"worker_id", status == nullptr ? "" : std::string_view(status->worker_id)},
-                 {"version", kVersion}};
-  if (status != nullptr && !status->trace.empty()) out.push_back({"trace", status->trace});
+Value::Map state_json(const Status& status, const RestartRequest* restart) {
+  const bool restarts = restart != nullptr && (!restart->only_failed || status.state == "FAILED");
+  Value::Map out{
+      {"state", restarts ? "RESTARTING" : status.state}, {"worker_id", status.worker_id}, {"version", kVersion}};
+  if (!status.trace.empty()) out.push_back({"trace", status.trace});
   // Beside what Kafka's workers say: whether it goes on.
-  if (status != nullptr && !status->progress.is_null()) out.push_back({"progress", status->progress});
+  if (!status.progress.is_null()) out.push_back({"progress", status.progress});
   return out;
 }
 
-Value status_of(const Herder& herder, const std::string& name) {
+// The connector and the tasks that `restart` applies to are shown as RESTARTING.
+Value status_of(const Herder& herder, const std::string& name, const RestartRequest* restart = nullptr) {
   Value::Map connector;
   Value::List tasks;
   std::string type;
@@ -56,32 +56,18 @@ Value status_of(const Herder& herder, const std::string& name) {
     const ConnectorState* known = view.configs.find(name);
     if (known == nullptr) return;
     type = type_of(known->config);
-    connector = state_json(view.statuses.find({name, StatusState::kConnector}));
-    for (std::size_t task = 0; task < known->tasks.size(); ++task) {
-      const TaskId id{name, static_cast<std::int32_t>(task)};
-      Value::Map one{{"id", task}};
+    connector = state_json(view.statuses.or_unassigned({name, StatusState::kConnector}), restart);
+    for (TaskId id{name, 0}; id.task < std::ssize(known->tasks); ++id.task) {
       // What runs here is known better than its topic knows it.
-      const Status* stored = view.statuses.find(id);
-      const auto running = view.runs.find(id);
-      std::optional<Status> latest = stored == nullptr ? std::nullopt : std::optional(*stored);
-      if (latest && running != view.runs.end() && !running->second->is_interrupted()) {
-        latest = running->second->status();
-        latest->worker_id = herder.options().worker_id;
-      }
-      if (latest) {
-        latest->progress = progress_as_of(std::move(latest->progress), latest->reported_ms, herder.options().clock.wall_ms());
-      }
-      for (auto& entry : state_json(latest ? &*latest : nullptr)) one.push_back(std::move(entry));
+      const auto run = view.statuses.find(id) == nullptr ? nullptr : find_or(view.runs, id);
+      Status last = run && !run->is_interrupted() ? run->status() : view.statuses.or_unassigned(id);
+      last.progress = progress_as_of(std::move(last.progress), last.reported_ms, herder.options().clock.wall_ms());
+      Value::Map one = state_json(last, restart != nullptr && restart->include_tasks ? restart : nullptr);
+      one.insert(one.begin(), Value::Entry{"id", id.task});
       tasks.emplace_back(std::move(one));
     }
   });
   return object({{"name", name}, {"connector", std::move(connector)}, {"tasks", std::move(tasks)}, {"type", type}});
-}
-
-void mark_restarting(Value& status, bool only_failed) {
-  for (auto& [key, value] : *status.as<Value::Map>()) {
-    if (*key.as<std::string>() == "state" && (!only_failed || value == Value("FAILED"))) value = Value("RESTARTING");
-  }
 }
 
 bool is_valid_connector_name(const std::string& name) {
@@ -97,18 +83,14 @@ std::optional<TargetState> target_of(std::string_view text) {
 }  // namespace
 
 Reply RestFace::list(const http::Request& request) {
-  std::map<std::string, ConnectorState> connectors;
-  herder_.look([&](const Herder::View& view) { connectors = view.configs.connectors(); });
+  auto connectors = herder_.look([](const Herder::View& view) { return view.configs.connectors(); });
   const security::Rights rights = access_.rights_of(request);
   std::erase_if(connectors, [&](const auto& one) { return !rights.may_see(security::kConnectorType, one.first); });
   // Both may be asked for: ?expand=info&expand=status
   const bool with_info = request.query.find("expand=info") != std::string::npos;
   const bool with_status = request.query.find("expand=status") != std::string::npos;
-  if (!with_info && !with_status) {
-    Value::List names;
-    for (const auto& [name, connector] : connectors) names.emplace_back(name);
-    return {.body = std::move(names)};
-  }
+  const auto name_json = [](const auto& one) { return Value(one.first); };
+  if (!with_info && !with_status) return {.body = to_vector(connectors, name_json)};
   Value::Map out;
   for (const auto& [name, connector] : connectors) {
     Value::Map one;
@@ -198,8 +180,7 @@ Reply RestFace::show(const http::Request& request) {
 Reply RestFace::remove(const http::Request& request) {
   const ConnectorLocks::Hold lock(locks_, name_of(request));
   if (!find(name_of(request))) return no_connector(name_of(request));
-  const auto removed = herder_.remove(name_of(request));
-  return removed ? Reply{.status = 204} : refusal(500, removed.error().message);
+  return outcome_reply(herder_.remove(name_of(request)), 204);
 }
 
 Reply RestFace::show_config(const http::Request& request) {
@@ -271,43 +252,29 @@ Reply RestFace::restart(const http::Request& request) {
   if (!find(name_of(request))) return no_connector(name_of(request));
   const bool with_tasks = request.find_query("includeTasks") == "true";
   const bool only_failed = request.find_query("onlyFailed") == "true";
-  Value status = status_of(herder_, name_of(request));
-  const auto done = herder_.restart(
-      {.connector = name_of(request), .task = std::nullopt, .include_tasks = with_tasks, .only_failed = only_failed});
-  if (!done) return refusal(500, done.error().message);
-  if (!with_tasks && !only_failed) return {.status = 204};
-  for (auto& [key, value] : *status.as<Value::Map>()) {
-    if (*key.as<std::string>() == "connector") mark_restarting(value, only_failed);
-    if (*key.as<std::string>() != "tasks" || !with_tasks) continue;
-    for (Value& task : *value.as<Value::List>()) mark_restarting(task, only_failed);
-  }
+  const RestartRequest wanted{name_of(request), std::nullopt, with_tasks, only_failed};
+  Value status = status_of(herder_, wanted.connector, &wanted);
+  const auto done = herder_.restart(wanted);
+  if (!done || (!with_tasks && !only_failed)) return outcome_reply(done, 204);
   return {.status = 202, .body = std::move(status)};
 }
 
 Reply RestFace::restart_task(const http::Request& request) {
   const auto task = find_task(request);
   if (!task) return task.error();
-  const auto done = herder_.restart({.connector = name_of(request), .task = *task});
-  return done ? Reply{.status = 204} : refusal(500, done.error().message);
+  return outcome_reply(herder_.restart({.connector = name_of(request), .task = *task}), 204);
 }
 
-Reply RestFace::set_target(const http::Request& request, TargetState target, int status) {
+Reply RestFace::set_target(const http::Request& request, TargetState target) {
   const ConnectorLocks::Hold lock(locks_, name_of(request));
   if (!find(name_of(request))) return no_connector(name_of(request));
-  const auto done = herder_.set_target(name_of(request), target);
-  return done ? Reply{.status = status} : refusal(500, done.error().message);
+  return outcome_reply(herder_.set_target(name_of(request), target), target == TargetState::kStopped ? 204 : 202);
 }
-Reply RestFace::pause(const http::Request& request) { return set_target(request, TargetState::kPaused, 202); }
-Reply RestFace::resume(const http::Request& request) { return set_target(request, TargetState::kStarted, 202); }
-Reply RestFace::stop(const http::Request& request) { return set_target(request, TargetState::kStopped, 204); }
 
 // As with Kafka's workers, there need be no such connector: its topics may be known still.
 Reply RestFace::show_topics(const http::Request& request) {
-  Value::List topics;
-  herder_.look([&](const Herder::View& view) {
-    for (const std::string& topic : view.statuses.topics(name_of(request))) topics.emplace_back(topic);
-  });
-  return {.body = object({{name_of(request), object({{"topics", std::move(topics)}})}})};
+  const auto topics = herder_.look([&](const Herder::View& view) { return view.statuses.topics(name_of(request)); });
+  return {.body = object({{name_of(request), object({{"topics", Value::List(topics.begin(), topics.end())}})}})};
 }
 
 Reply RestFace::reset_topics(const http::Request& request) {

@@ -1,4 +1,4 @@
-// The parts of the REST API that the JVM serves. All but is_java_connector() may block until it has started.
+// The parts of the REST API that the JVM serves. They may block until it has started.
 #pragma once
 
 #include <string>
@@ -9,7 +9,6 @@
 
 namespace dohle::connect {
 
-[[nodiscard]] bool is_java_connector(const PropertyMap& config);
 // The settings that the connector's class declares as passwords.
 [[nodiscard]] const ConfigKeys& java_password_keys(const PropertyMap& config);
 

@@ -35,10 +35,7 @@ Reply RestFace::set_logger(const http::Request& request) {
   const auto level = read_level(text);
   if (!level)
     return refusal(404, fmt::format("\"level\" is '{}'; expected one of {}", text, fmt::join(kLevelNames, ", ")));
-  if (request.find_query("scope") == "cluster") {
-    const auto written = herder_.put_logger({name, text});
-    return written ? Reply{.status = 204} : refusal(500, written.error().message);
-  }
+  if (request.find_query("scope") == "cluster") return outcome_reply(herder_.put_logger({name, text}), 204);
   herder_.loggers().set(name, *level, herder_.options().clock.wall_ms());
   return {.body = Value::List{name}};
 }

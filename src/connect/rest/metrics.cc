@@ -1,7 +1,8 @@
-#include "rest/metrics.h"
-
+// GET /metrics of a worker.
 #include <algorithm>
+#include <array>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,14 +13,81 @@
 #include <runtime/live/system.h>
 #include <runtime/process_metrics.h>
 
-#include "rest/reply.h"
+#include "data/json_members.h"
+#include "rest/rest_face.h"
 #include "runtime/sensor_table.h"
-#include "runtime/task_reports.h"
 
 namespace dohle::connect {
 namespace {
 
 using prometheus::label_text;
+
+std::optional<double> sample_of(const Status& task, std::string_view key, double unit = 1) {
+  const auto number = json_integer(task.progress, key);
+  return number ? std::optional(static_cast<double>(*number) / unit) : std::nullopt;
+}
+
+constexpr prometheus::Definition kStateMetric{"dohle_connect_connector_state", prometheus::Type::kGauge,
+                                              "connector, state",
+                                              "1 for the state of each connector of the worker's group."};
+constexpr prometheus::Definition kTasksMetric{"dohle_connect_worker_tasks", prometheus::Type::kGauge, "",
+                                              "Tasks that run on this worker."};
+constexpr prometheus::Definition kHealthMetric{"dohle_connect_task_health", prometheus::Type::kGauge,
+                                               "connector, task, health", "1 for the current health of each task."};
+
+struct ProgressMetric {
+  std::string_view name;
+  std::string_view help;
+  std::optional<double> (*sample)(const Status&);
+
+  [[nodiscard]] prometheus::Definition definition() const {
+    return {name, prometheus::type_of(name), "connector, task", help};
+  }
+};
+
+constexpr auto kProgressMetrics = std::to_array<ProgressMetric>({
+    {"dohle_connect_task_failed", "1 from a failure of the task until it is past that failure.",
+     [](const Status& task) -> std::optional<double> { return task.state != "RUNNING"; }},
+    {"dohle_connect_task_waiting", "1 if it waits for another system.",
+     [](const Status& task) -> std::optional<double> {
+       return task.state != "FAILED" && !task.progress.text_at("waits_for").empty();
+     }},
+    {"dohle_connect_task_records_total", "Records stored or delivered.",
+     [](const Status& task) { return sample_of(task, "records"); }},
+    {"dohle_connect_task_errors_total", "Records skipped by errors.tolerance.",
+     [](const Status& task) { return sample_of(task, "errors"); }},
+    {"dohle_connect_task_lag_records", "Records that the task has yet to copy, if known.",
+     [](const Status& task) { return sample_of(task, "lag"); }},
+    {"dohle_connect_task_lag_bytes", "Bytes of a log or file that the task has yet to read, if known.",
+     [](const Status& task) { return sample_of(task, "lag_bytes"); }},
+    {"dohle_connect_task_lag_seconds", "How far the task is behind its source, if known.",
+     [](const Status& task) { return sample_of(task, "lag_ms", 1000); }},
+    {"dohle_connect_task_stalled_seconds", "How long it has had work without progress; 0 below task.stall.timeout.ms.",
+     [](const Status& task) -> std::optional<double> {
+       const std::int64_t since_ms = json_integer(task.progress, "stalled_since_ms").value_or(task.reported_ms);
+       return static_cast<double>(task.reported_ms - since_ms) / 1000;
+     }},
+});
+
+void add_progress(const Herder& herder, prometheus::Page& page) {
+  std::map<TaskId, Status> tasks;
+  herder.look([&](const Herder::View& view) {
+    for (const auto& [id, run] : view.runs) tasks.emplace(id, run->status());
+    // Connectors are listed for the whole group, from the status topic, so that one without tasks shows too.
+    for (const auto& [name, connector] : view.configs.connectors()) {
+      const std::string state = view.statuses.or_unassigned({name, StatusState::kConnector}).state;
+      page.add(kStateMetric, label_text({{"connector", name}, {"state", state}}), 1);
+    }
+  });
+  page.add(kTasksMetric, "", static_cast<double>(tasks.size()));
+  for (const auto& [id, status] : tasks) {
+    const std::string labels = label_text({{"connector", id.connector}, {"task", std::to_string(id.task)}});
+    for (const ProgressMetric& metric : kProgressMetrics) {
+      if (const auto value = metric.sample(status)) page.add(metric.definition(), labels, *value);
+    }
+    page.add(kHealthMetric, labels + "," + label_text({{"health", status.progress.text_at("health")}}), 1);
+  }
+}
 
 // An alert with a `for` clause would never fire if each automatic restart interrupted the failure.
 bool counts_as_failed(std::string_view state) { return state == "FAILED" || state == "RESTARTING"; }
@@ -45,10 +113,7 @@ void measure_connector(const Herder& herder, const Herder::View& view, const std
       state == "RUNNING" && (plugin == nullptr || (failed > 0 && failed == connector->tasks.size()));
   describe(Sensor::kConnectorStatus, "status", has_failed ? "failed" : ascii_lower(state));
   describe(Sensor::kConnectorClass, "connector_class", plugin == nullptr ? class_name : plugin->class_name);
-  describe(Sensor::kConnectorType, "connector_type",
-           plugin == nullptr   ? "unknown"
-           : plugin->is_source ? "source"
-                               : "sink");
+  describe(Sensor::kConnectorType, "connector_type", plugin == nullptr ? "unknown" : type_of(connector->config));
   describe(Sensor::kConnectorVersion, "connector_version", kVersion);
 }
 
@@ -124,7 +189,8 @@ Sensors::Readings read_all_sensors(Herder& herder) {
 }  // namespace
 
 std::vector<prometheus::Definition> metric_definitions() {
-  std::vector<prometheus::Definition> out = progress_definitions();
+  std::vector out{kStateMetric, kTasksMetric, kHealthMetric};
+  for (const ProgressMetric& metric : kProgressMetrics) out.push_back(metric.definition());
   for (const prometheus::Definition& definition : sensor_definitions()) out.push_back(definition);
   return out;
 }

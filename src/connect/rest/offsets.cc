@@ -129,9 +129,8 @@ Result<OffsetList> RestFace::offsets_of(const std::string& name, bool is_source)
   if (is_source) return herder_.offsets().all(name);
   OffsetList out;
   DOHLE_ASSIGN(kafka::Admin client, admin());
-  const auto offsets = client.list_group_offsets(group_of(name)).get();
-  if (!offsets) return fail(error_of(offsets.error()));
-  for (const auto& [partition, committed] : *offsets) {
+  DOHLE_ASSIGN(const auto offsets, to_result(client.list_group_offsets(group_of(name)).get()));
+  for (const auto& [partition, committed] : offsets) {
     out.emplace_back(object({{"kafka_topic", partition.topic}, {"kafka_partition", partition.partition}}),
                      object({{"kafka_offset", committed.offset}}));
   }
@@ -141,7 +140,8 @@ Result<OffsetList> RestFace::offsets_of(const std::string& name, bool is_source)
 Reply RestFace::show_offsets(const http::Request& request) {
   const auto connector = find(name_of(request));
   if (!connector) return no_connector(name_of(request));
-  if (is_java_connector(connector->config)) return list_java_offsets(connector->config, herder_.options().look_up);
+  const PropertyMap& config = connector->config;
+  if (runs_in_java(config, plugin_of(config))) return list_java_offsets(config, herder_.options().look_up);
   const auto offsets = offsets_of(name_of(request), type_of(connector->config) == "source");
   if (!offsets) return refusal(500, offsets.error().message);
   Value::List out;
@@ -193,7 +193,7 @@ Reply RestFace::change_offsets(const http::Request& request) {
 
   const std::string outcome = deletes_all ? "deleted" : "altered";
   Reply reply{.body = object({{"message", "The offsets of the connector have been " + outcome}})};
-  if (is_java_connector(connector->config)) {
+  if (runs_in_java(connector->config, plugin)) {
     const Value body = deletes_all ? Value() : *parse_json(plain_text(request.body));
     reply = modify_java_offsets(connector->config, herder_.options().look_up, body);
   } else {

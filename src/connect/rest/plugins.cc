@@ -1,9 +1,7 @@
 #include <algorithm>
 
-#include <base/text_encoding.h>
 #include <fmt/format.h>
 
-#include <base/log.h>
 #include <connect/plugins.h>
 
 #include "plugins/converter_plugins.h"
@@ -83,15 +81,13 @@ Reply RestFace::root(const http::Request& /*request*/) {
 
 Reply RestFace::list_plugins(const http::Request& request) {
   Value::List out;
+  const auto add = [&](std::string_view name, std::string_view type) {
+    out.emplace_back(object({{"class", name}, {"type", type}, {"version", kVersion}}));
+  };
   for (const Plugin& plugin : plugins()) {
-    if (!allows(plugin)) continue;
-    out.emplace_back(
-        object({{"class", plugin.class_name}, {"type", plugin.is_source ? "source" : "sink"}, {"version", kVersion}}));
+    if (allows(plugin)) add(plugin.class_name, plugin.is_source ? "source" : "sink");
   }
   if (request.find_query("connectorsOnly") == "false") {
-    const auto add = [&](std::string_view name, std::string_view type) {
-      out.emplace_back(object({{"class", name}, {"type", type}, {"version", kVersion}}));
-    };
     for (const std::string_view name : converter_classes()) add(name, "converter");
     for (const std::string_view name : converter_classes()) add(name, "header_converter");
     add(kSimpleHeaderConverter, "header_converter");
@@ -104,15 +100,11 @@ Reply RestFace::list_plugins(const http::Request& request) {
 
 Reply RestFace::plugin_keys(const http::Request& request) {
   const std::string& name = request.parameters.at("plugin");
-  const Plugin* plugin = find_plugin(name);
-  const TransformPlugin* transform = find_transform(name);
-  const PredicatePlugin* predicate = find_predicate(name);
-  const auto keys = plugin != nullptr && allows(*plugin) ? plugin->keys
-                    : transform != nullptr               ? transform->keys
-                    : predicate != nullptr               ? predicate->keys
-                                                         : nullptr;
-  const ConfigKeys* settings = keys == nullptr ? converter_keys(name) : &keys();
-  if (settings == nullptr) return java_plugin_keys(name);
+  std::optional<ConfigKeys> settings = converter_keys(name);
+  if (const auto* predicate = find_class(predicate_plugins(), name)) settings = predicate->keys();
+  if (const auto* transform = find_class(transform_plugins(), name)) settings = transform->keys();
+  if (const Plugin* plugin = find_plugin(name); plugin != nullptr && allows(*plugin)) settings = plugin->keys();
+  if (!settings) return java_plugin_keys(name);
   Value::List out;
   for (const ConfigKey& key : *settings) out.push_back(definition(key, key.name, out.size() + 1));
   return {.body = std::move(out)};
@@ -125,9 +117,8 @@ Reply RestFace::validate_config(const http::Request& request) {
   if (!config) return refusal(400, "The body cannot be read: " + config.error().message);
   if (runs_in_java(*config, plugin)) return java_validation(name, *config, herder_.options().look_up);
   if (!allows(*plugin)) return refusal(404, "There is no plug-in " + name);
-  if (const auto named = config->find("connector.class");
-      named != config->end() && find_plugin(named->second) != plugin) {
-    return refusal(400, fmt::format("connector.class is '{}', and the request is about {}", named->second, name));
+  if (const std::string named = find_or(*config, "connector.class", name); find_plugin(named) != plugin) {
+    return refusal(400, fmt::format("connector.class is '{}', and the request is about {}", named, name));
   }
   const auto errors = check(*plugin, *config);
   if (!errors) return not_validated(errors.error());

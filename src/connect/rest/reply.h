@@ -24,4 +24,9 @@ using Action = std::function<Reply(const http::Request&)>;
   return {status, object({{"error_code", status}, {"message", why}})};
 }
 
+// `status` without a body, or 500 with the error.
+[[nodiscard]] inline Reply outcome_reply(const Result<>& done, int status) {
+  return done ? Reply{.status = status} : refusal(500, done.error().message);
+}
+
 }  // namespace dohle::connect

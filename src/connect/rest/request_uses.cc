@@ -1,5 +1,4 @@
-#include "rest/request_uses.h"
-
+// What a request to the REST API does with which resources, for authorization and the audit log. No I/O.
 #include <algorithm>
 #include <array>
 #include <string>

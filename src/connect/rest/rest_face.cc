@@ -1,18 +1,13 @@
 #include "rest/rest_face.h"
 
-#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <utility>
 
 #include <base/ascii.h>
 #include <base/property_lists.h>
-#include <connect/plugins.h>
 
 #include "plugins/validation.h"
-
-#include "rest/metrics.h"
-#include "rest/request_uses.h"
 
 namespace dohle::connect {
 namespace {
@@ -98,67 +93,52 @@ runtime::Task<http::Response> RestFace::guard(const http::Handler& handler, cons
   co_return response;
 }
 
-void RestFace::add_guarded(http::Routes& routes, const std::string& method, const std::string& path,
-                           http::Handler handler) {
-  routes.add(method, path,
-             [this, handler = std::move(handler)](const http::Request& request) { return guard(handler, request); });
-}
-
-void RestFace::add(http::Routes& routes, const std::string& method, const std::string& path,
-                   Reply (RestFace::*action)(const http::Request&), Speed speed) {
-  add_guarded(routes, method, path,
-              [this, speed, bound = Action(std::bind_front(action, this))](const http::Request& request) {
-                return answer(speed, bound, request);
-              });
-}
-
 http::Routes RestFace::routes(Part part) {
   http::Routes out;
   out.refuse = [](int status, std::string_view why) { return response_of(refusal(status, why)); };
-  if (part != Part::kWithoutAdmin) add_admin(out);
+  const auto add_guarded = [&](const std::string& method, const std::string& path, const http::Handler& handler) {
+    out.add(method, path, [this, handler](const http::Request& request) { return guard(handler, request); });
+  };
+  const auto add = [&](const std::string& method, const std::string& path, auto action, Speed speed = Speed::kSlow) {
+    add_guarded(method, path, std::bind_front(&RestFace::answer, this, speed, Action(std::bind_front(action, this))));
+  };
+  const auto change_to = [](TargetState target) {
+    return [target](RestFace* self, const http::Request& request) { return self->set_target(request, target); };
+  };
+  if (part != Part::kWithoutAdmin) {
+    add("GET", "/admin/loggers", &RestFace::list_loggers, Speed::kQuick);
+    add("GET", "/admin/loggers/{logger}", &RestFace::show_logger, Speed::kQuick);
+    add("PUT", "/admin/loggers/{logger}", &RestFace::set_logger);
+  }
   if (part == Part::kOnlyAdmin) return out;
-  add_connectors(out);
-  add_plugins(out);
-  return out;
-}
-
-void RestFace::add_connectors(http::Routes& routes) {
   const std::string one = "/connectors/{connector}";
-  add(routes, "GET", "/connectors", &RestFace::list);
-  add(routes, "POST", "/connectors", &RestFace::create);
-  add(routes, "GET", one, &RestFace::show);
-  add(routes, "DELETE", one, &RestFace::remove);
-  add(routes, "GET", one + "/config", &RestFace::show_config);
-  add(routes, "PUT", one + "/config", &RestFace::put_config);
-  add(routes, "PATCH", one + "/config", &RestFace::patch_config);
-  add(routes, "GET", one + "/status", &RestFace::show_status, Speed::kQuick);
-  add(routes, "GET", one + "/tasks", &RestFace::show_tasks);
-  add(routes, "GET", one + "/tasks/{task}/status", &RestFace::show_task_status, Speed::kQuick);
-  add(routes, "POST", one + "/tasks/{task}/restart", &RestFace::restart_task);
-  add(routes, "POST", one + "/restart", &RestFace::restart);
-  add(routes, "PUT", one + "/pause", &RestFace::pause);
-  add(routes, "PUT", one + "/resume", &RestFace::resume);
-  add(routes, "PUT", one + "/stop", &RestFace::stop);
-  add(routes, "GET", one + "/topics", &RestFace::show_topics, Speed::kQuick);
-  add(routes, "PUT", one + "/topics/reset", &RestFace::reset_topics);
-  add(routes, "GET", one + "/offsets", &RestFace::show_offsets);
-  add(routes, "PATCH", one + "/offsets", &RestFace::change_offsets);
-  add(routes, "DELETE", one + "/offsets", &RestFace::change_offsets);
-}
-
-void RestFace::add_plugins(http::Routes& routes) {
-  add(routes, "GET", "/", &RestFace::root);
-  routes.add("GET", "/health", [this](const http::Request& request) { return health(request); });
-  add_guarded(routes, "GET", "/metrics", [this](const http::Request& /*request*/) { return metrics_response(herder_); });
-  add(routes, "GET", "/connector-plugins", &RestFace::list_plugins);
-  add(routes, "GET", "/connector-plugins/{plugin}/config", &RestFace::plugin_keys);
-  add(routes, "PUT", "/connector-plugins/{plugin}/config/validate", &RestFace::validate_config);
-}
-
-void RestFace::add_admin(http::Routes& routes) {
-  add(routes, "GET", "/admin/loggers", &RestFace::list_loggers, Speed::kQuick);
-  add(routes, "GET", "/admin/loggers/{logger}", &RestFace::show_logger, Speed::kQuick);
-  add(routes, "PUT", "/admin/loggers/{logger}", &RestFace::set_logger);
+  add("GET", "/connectors", &RestFace::list);
+  add("POST", "/connectors", &RestFace::create);
+  add("GET", one, &RestFace::show);
+  add("DELETE", one, &RestFace::remove);
+  add("GET", one + "/config", &RestFace::show_config);
+  add("PUT", one + "/config", &RestFace::put_config);
+  add("PATCH", one + "/config", &RestFace::patch_config);
+  add("GET", one + "/status", &RestFace::show_status, Speed::kQuick);
+  add("GET", one + "/tasks", &RestFace::show_tasks);
+  add("GET", one + "/tasks/{task}/status", &RestFace::show_task_status, Speed::kQuick);
+  add("POST", one + "/tasks/{task}/restart", &RestFace::restart_task);
+  add("POST", one + "/restart", &RestFace::restart);
+  add("PUT", one + "/pause", change_to(TargetState::kPaused));
+  add("PUT", one + "/resume", change_to(TargetState::kStarted));
+  add("PUT", one + "/stop", change_to(TargetState::kStopped));
+  add("GET", one + "/topics", &RestFace::show_topics, Speed::kQuick);
+  add("PUT", one + "/topics/reset", &RestFace::reset_topics);
+  add("GET", one + "/offsets", &RestFace::show_offsets);
+  add("PATCH", one + "/offsets", &RestFace::change_offsets);
+  add("DELETE", one + "/offsets", &RestFace::change_offsets);
+  add("GET", "/", &RestFace::root);
+  out.add("GET", "/health", [this](const http::Request& request) { return health(request); });
+  add_guarded("GET", "/metrics", [this](const http::Request& /*request*/) { return metrics_response(herder_); });
+  add("GET", "/connector-plugins", &RestFace::list_plugins);
+  add("GET", "/connector-plugins/{plugin}/config", &RestFace::plugin_keys);
+  add("PUT", "/connector-plugins/{plugin}/config/validate", &RestFace::validate_config);
+  return out;
 }
 
 std::string name_of(const http::Request& request) { return request.parameters.at("connector"); }
@@ -194,11 +174,10 @@ Result<ConfigErrors> RestFace::check(const Plugin& plugin, const PropertyMap& co
 }
 
 std::optional<ConnectorState> RestFace::find(const std::string& name) const {
-  std::optional<ConnectorState> out;
-  herder_.look([&](const Herder::View& view) {
-    if (const ConnectorState* connector = view.configs.find(name)) out = *connector;
+  return herder_.look([&](const Herder::View& view) {
+    const ConnectorState* connector = view.configs.find(name);
+    return connector == nullptr ? std::nullopt : std::optional(*connector);
   });
-  return out;
 }
 
 // What reaches into the worker's own machine is there when plugin.path names it, as with Kafka's own workers.

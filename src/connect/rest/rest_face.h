@@ -36,18 +36,12 @@ class RestFace {
   void stop_validations() { validator_.stop(); }
 
  private:
-  // Authorizes the requests of a route, and audits them.
-  void add_guarded(http::Routes& routes, const std::string& method, const std::string& path, http::Handler handler);
+  // Authorizes a request, and audits it.
   [[nodiscard]] runtime::Task<http::Response> guard(const http::Handler& handler, const http::Request& request);
   // An action may wait for brokers or databases, and so gets a thread of its own, unless it is quick.
   enum class Speed : bool { kSlow, kQuick };
-  void add(http::Routes& routes, const std::string& method, const std::string& path,
-           Reply (RestFace::*action)(const http::Request&), Speed speed = Speed::kSlow);
   [[nodiscard]] runtime::Task<http::Response> answer(Speed speed, const Action& action, const http::Request& request);
   [[nodiscard]] runtime::Task<Reply> run_on_own_thread(const Action& action, const http::Request& request);
-  void add_connectors(http::Routes& routes);
-  void add_plugins(http::Routes& routes);
-  void add_admin(http::Routes& routes);
 
   // connectors.cc
   Reply list(const http::Request& request);
@@ -62,12 +56,9 @@ class RestFace {
   Reply show_task_status(const http::Request& request);
   Reply restart(const http::Request& request);
   Reply restart_task(const http::Request& request);
-  Reply pause(const http::Request& request);
-  Reply resume(const http::Request& request);
-  Reply stop(const http::Request& request);
   Reply show_topics(const http::Request& request);
   Reply reset_topics(const http::Request& request);
-  Reply set_target(const http::Request& request, TargetState target, int status);
+  Reply set_target(const http::Request& request, TargetState target);
   // The task that the request names, or the response that it does not exist.
   [[nodiscard]] std::expected<std::int32_t, Reply> find_task(const http::Request& request) const;
   // Whether the connector, as it is when the new settings have been validated, may be replaced; null if there is none.
@@ -105,6 +96,12 @@ class RestFace {
   runtime::StopSource start_ended_;
   bool has_started_ = false;
 };
+
+[[nodiscard]] runtime::Task<http::Response> metrics_response(Herder& herder);
+// `request` has been routed. `response` is the body of its successful response, and otherwise null. A route that is
+// not known here needs a role for everything.
+[[nodiscard]] security::ResourceUses request_uses(const http::Request& request, const Json* response);
+[[nodiscard]] bool is_changing_request(const http::Request& request);
 
 [[nodiscard]] std::string name_of(const http::Request& request);
 [[nodiscard]] Reply not_validated(const Error& why);

@@ -5,19 +5,15 @@
 #include <fmt/format.h>
 
 namespace dohle::connect {
-namespace {
-
-kafka::Bytes view_of(const std::optional<std::string>& text) { return text ? kafka::Bytes(*text) : kafka::Bytes(); }
-
-}  // namespace
 
 kafka::ProducerRecord view_of(const kafka::OutgoingRecord& record) {
+  const auto bytes = [](const auto& text) { return text ? kafka::Bytes(*text) : kafka::Bytes(); };
   kafka::ProducerRecord out{.topic = record.topic,
                             .partition = record.partition,
                             .timestamp_ms = record.timestamp_ms,
-                            .key = view_of(record.key),
-                            .value = view_of(record.value)};
-  for (const auto& [key, value] : record.headers) out.headers.push_back({key, view_of(value)});
+                            .key = bytes(record.key),
+                            .value = bytes(record.value)};
+  for (const auto& [key, value] : record.headers) out.headers.push_back({key, bytes(value)});
   return out;
 }
 
@@ -26,28 +22,11 @@ std::string trouble_with(std::string_view record, const Stage& stage, std::strin
   return fmt::format("{} failed in {}: {}", record, stage.class_name, why);
 }
 
-Result<std::optional<DeadLetters>> DeadLetters::open(const TaskId& id, const Config& config, const PropertyMap& worker,
-                                                     TaskClients& clients, runtime::Cancellation& interruption) {
-  const std::string& topic = config.text("errors.deadletterqueue.topic.name");
-  if (topic.empty() || !config.is("errors.tolerance", "all")) return std::nullopt;
-  const std::int64_t replicas = config.number("errors.deadletterqueue.topic.replication.factor");
-  const auto created = clients.create_topic(
-      client_settings(worker, "admin", config.all()),
-      {.name = topic, .partitions = 1, .replication_factor = static_cast<std::int16_t>(replicas)}, interruption);
-  if (!created) {
-    return fail(created.error().code, fmt::format(
-        "the dead letter queue topic, {}, cannot be created with {} replicas: {}",
-                                                  topic, replicas, created.error().message));
-  }
-  return DeadLetters(id, topic, config.flag("errors.deadletterqueue.context.headers.enable"),
-                     config.text("connector.class"));
-}
-
-kafka::OutgoingRecord DeadLetters::letter(kafka::OutgoingRecord record, Place place, const Stage& stage,
-                                          const Error& why) const {
-  const std::string topic = std::exchange(record.topic, topic_);
+kafka::OutgoingRecord dead_letter(const TaskId& id, const Config& config, kafka::OutgoingRecord record,
+                                  RecordOrigin place, const Stage& stage, const Error& why) {
+  const std::string topic = std::exchange(record.topic, config.text("errors.deadletterqueue.topic.name"));
   record.partition.reset();
-  if (!with_reason_) return record;
+  if (!config.flag("errors.deadletterqueue.context.headers.enable")) return record;
   const std::string prefix = "__connect.errors.";
   const bool is_data = why.code == Errc::kMalformed;
   const auto add = [&](std::string_view name, std::string value) {
@@ -56,10 +35,10 @@ kafka::OutgoingRecord DeadLetters::letter(kafka::OutgoingRecord record, Place pl
   add("topic", topic);
   add("partition", std::move(place.partition));
   add("offset", std::move(place.offset));
-  add("connector.name", id_.connector);
-  add("task.id", std::to_string(id_.task));
+  add("connector.name", id.connector);
+  add("task.id", std::to_string(id.task));
   add("stage", std::string(stage.name));
-  add("class.name", stage.class_name.empty() ? class_name_ : std::string(stage.class_name));
+  add("class.name", stage.class_name.empty() ? config.text("connector.class") : std::string(stage.class_name));
   add("exception.class.name",
       is_data ? "org.apache.kafka.connect.errors.DataException" : "org.apache.kafka.connect.errors.ConnectException");
   add("exception.message", why.message);

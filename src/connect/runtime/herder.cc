@@ -12,7 +12,6 @@
 #include "config/worker_settings.h"
 #include "java/java_host.h"
 #include "runtime/abandoned_threads.h"
-#include "runtime/source_transactions.h"
 
 namespace dohle::connect {
 
@@ -23,8 +22,7 @@ constexpr runtime::Duration kBetweenProgress = std::chrono::seconds(5);
 // The configurations of a connector's tasks. If its references cannot be resolved there is at least one, which reports
 // why.
 std::vector<PropertyMap> task_configs(const ConnectorState& connector, const HerderOptions& options) {
-  const auto name = connector.config.find("connector.class");
-  const Plugin* plugin = name == connector.config.end() ? nullptr : options.find_plugin(name->second);
+  const Plugin* plugin = options.find_plugin(setting_text(connector.config, "connector.class"));
   if (plugin == nullptr || connector.target == TargetState::kStopped) return {};
   const ResolvedConfig resolved(connector.config, options.look_up);
   if (!resolved.errors().empty()) {
@@ -35,21 +33,29 @@ std::vector<PropertyMap> task_configs(const ConnectorState& connector, const Her
   return std::vector<PropertyMap>(plugin->tasks(config, most), connector.config);
 }
 
+// Aborts the open transactions of a connector's tasks on all workers. The tasks fail at their next record. Blocks.
+Result<> shut_out_tasks(const PropertyMap& worker, const std::string& connector, std::size_t tasks) {
+  constexpr auto kLongest = std::chrono::seconds(30);
+  for (std::size_t task = 0; task < tasks; ++task) {
+    kafka::Settings settings = client_settings(worker, "producer");
+    settings["transactional.id"] = transactional_id(worker, connector, static_cast<std::int32_t>(task));
+    DOHLE_ASSIGN(auto producer, open_client<kafka::Producer>(settings));
+    // Whoever comes last with an id is the only one who may use it.
+    DOHLE_TRY(to_result(producer.init_transactions().get(kLongest)));
+  }
+  return {};
+}
+
 }  // namespace
 
 Herder::Herder(HerderOptions options)
     : services_{std::move(options)}, shutdown_timeout_(task_shutdown_timeout(services_.worker)) {
-  services_.worker_sensors = &sensors_.sensors();
+  services_.worker_sensors = &sensors_;
   services_.uses_topic = [this](const TaskId& id, const std::string& topic) {
-    {
-      const auto hold = monitor_.enter();
-      if (statuses_.topics(id.connector).contains(topic)) return;
-    }
+    if (locked([&] { return statuses_.topics(id.connector).contains(topic); })) return;
     statuses_log_->write_soon(StatusState::topic_record(id, topic, services_.clock.wall_ms()));
   };
 }
-
-Herder::~Herder() = default;
 
 StateLog::Listener Herder::config_listener() {
   return [this](const StateRecord& record) {
@@ -63,10 +69,7 @@ StateLog::Listener Herder::config_listener() {
   };
 }
 StateLog::Listener Herder::status_listener() {
-  return [this](const StateRecord& record) {
-    const auto hold = monitor_.enter();
-    statuses_.apply(record);
-  };
+  return [this](const StateRecord& record) { locked([&] { statuses_.apply(record); }); };
 }
 StateLog::Listener Herder::offset_listener() {
   return [this](const StateRecord& record) { services_.offsets->apply(record); };
@@ -103,31 +106,19 @@ void Herder::work() {
   constexpr runtime::Duration kAtLeast = std::chrono::seconds(1);
   constexpr runtime::Duration kWhileStopping = std::chrono::milliseconds(100);
   for (;;) {
-    step();
+    const bool leads = locked([&] { return work_.leads && !stopping_; });
+    update_java_connectors();
+    if (leads) write_tasks();
+    const std::set<TaskId> wanted = wanted_tasks();
+    end_tasks(wanted);
+    start_tasks(wanted);
+    write_statuses();
     const bool is_stopping_tasks = !stopping_tasks().empty();
     const auto hold = monitor_.enter();
     if (stopping_ && runs_.empty() && java_connectors_.empty()) return;
     if (!changed_) static_cast<void>(monitor_.wait(is_stopping_tasks ? kWhileStopping : kAtLeast));
     changed_ = false;
   }
-}
-
-void Herder::step() {
-  std::map<TaskId, std::size_t> wanted;
-  bool leads = false;
-  {
-    const auto hold = monitor_.enter();
-    leads = work_.leads && !stopping_;
-  }
-  update_java_connectors();
-  if (leads) write_tasks();
-  {
-    const auto hold = monitor_.enter();
-    if (!stopping_) wanted = wanted_tasks();
-  }
-  end_tasks(wanted);
-  start_tasks(wanted);
-  write_statuses();
 }
 
 bool Herder::is_java(const ConnectorState& connector) const {
@@ -169,28 +160,24 @@ void Herder::write_tasks() {
     }
   }
   for (const auto& [name, change] : others) {
-    const auto& tasks = change.tasks;
     // Work may go from one task to another: none of before may write after the first one of now has begun.
     if (const auto done = shut_out_tasks(services_.worker, name, change.older); !done) {
       log::warn("connect", "Failed to fence zombie tasks of {}: {}", name, done.error().message);
       continue;
     }
-    if (const auto written = configs_log_->write(ConfigState::task_records(name, tasks)); !written) {
+    if (const auto written = configs_log_->write(ConfigState::task_records(name, change.tasks)); !written) {
       log::warn("connect", "The tasks of {} cannot be stored: {}", name, written.error().message);
     }
   }
   if (!others.empty() && new_tasks_) new_tasks_();
 }
 
-std::map<TaskId, std::size_t> Herder::wanted_tasks() const {
-  std::map<TaskId, std::size_t> out;
-  for (const auto& [name, connector] : configs_.connectors()) {
-    if (connector.target != TargetState::kStarted) continue;
-    for (std::size_t task = 0; task < connector.tasks.size(); ++task) {
-      const TaskId id{name, static_cast<std::int32_t>(task)};
-      if (is_mine(id)) out.emplace(id, connector.tasks.size());
-    }
-  }
+std::set<TaskId> Herder::wanted_tasks() const {
+  const auto hold = monitor_.enter();
+  std::set<TaskId> out = configs_.tasks();
+  std::erase_if(out, [this](const TaskId& id) {
+    return stopping_ || !is_mine(id) || configs_.find(id.connector)->target != TargetState::kStarted;
+  });
   return out;
 }
 
@@ -203,11 +190,23 @@ std::vector<std::shared_ptr<TaskRun>> Herder::stopping_tasks() const {
   return out;
 }
 
-void Herder::end_tasks(const std::map<TaskId, std::size_t>& wanted) {
+void Herder::end_tasks(const std::set<TaskId>& wanted) {
   for (const auto& run : stopping_tasks()) run->enforce_stop(shutdown_timeout_);
   std::vector<std::shared_ptr<TaskRun>> ended;
   bool others_may_go_on = false;
-  take_ended(wanted, ended, others_may_go_on);
+  const auto take_if_ended = [&](const auto& entry) {
+    const auto& [id, run] = entry;
+    // The connector may have changed since `wanted` was computed.
+    const ConnectorState* connector = configs_.find(id.connector);
+    const bool stays = wanted.contains(id) && connector != nullptr && connector->tasks.size() == run->tasks() &&
+                       run->config() == run_config(*connector, id.task);
+    if (!stays) run->interrupt();
+    if (!run->has_ended() && !run->is_abandoned()) return false;
+    others_may_go_on = others_may_go_on || (!stopping_ && !is_mine(id));
+    ended.push_back(run);
+    return true;
+  };
+  locked([&] { std::erase_if(runs_, take_if_ended); });
   for (const auto& run : ended) {
     if (!run->has_ended()) keep_abandoned_thread(run, [task = run.get()] { return task->has_ended(); });
   }
@@ -216,46 +215,23 @@ void Herder::end_tasks(const std::map<TaskId, std::size_t>& wanted) {
   if (others_may_go_on && new_tasks_) new_tasks_();
 }
 
-void Herder::take_ended(const std::map<TaskId, std::size_t>& wanted, std::vector<std::shared_ptr<TaskRun>>& ended,
-                        bool& others_may_go_on) {
-  const auto hold = monitor_.enter();
-  for (auto at = runs_.begin(); at != runs_.end();) {
-    TaskRun& run = *at->second;
-    const auto plan = wanted.find(at->first);
-    // The connector may have changed since `wanted` was computed.
-    const ConnectorState* connector = configs_.find(at->first.connector);
-    const bool stays = plan != wanted.end() && connector != nullptr && connector->tasks.size() == run.tasks() &&
-                       run.config() == run_config(*connector, at->first.task);
-    if (!stays) run.interrupt();
-    if (run.has_ended() || run.is_abandoned()) {
-      others_may_go_on = others_may_go_on || (!stopping_ && !is_mine(at->first));
-      ended.push_back(std::move(at->second));
-      at = runs_.erase(at);
-    } else {
-      ++at;
-    }
-  }
-}
-
-void Herder::start_tasks(const std::map<TaskId, std::size_t>& wanted) {
-  for (const auto& [id, tasks] : wanted) {
+void Herder::start_tasks(const std::set<TaskId>& wanted) {
+  for (const TaskId& id : wanted) {
+    std::size_t tasks = 0;
     PropertyMap config;
     std::optional<std::string> failure;
     {
       const auto hold = monitor_.enter();
       const ConnectorState* connector = configs_.find(id.connector);
       // One that is to end yet is waited for.
-      if (runs_.contains(id) || connector == nullptr || static_cast<std::size_t>(id.task) >= connector->tasks.size()) {
-        continue;
-      }
+      if (runs_.contains(id) || connector == nullptr || id.task >= std::ssize(connector->tasks)) continue;
+      tasks = connector->tasks.size();
       config = run_config(*connector, id.task);
       const Status* last = statuses_.find(id);
       if (last != nullptr && (last->state == "FAILED" || last->state == "RESTARTING")) failure = last->trace;
     }
-    auto run = std::make_shared<TaskRun>(id, tasks, std::move(config), services_, std::move(failure), [this] {
-      const auto hold = monitor_.enter();
-      notify();
-    });
+    const auto changed = [this] { locked([this] { notify(); }); };
+    auto run = std::make_shared<TaskRun>(id, tasks, std::move(config), services_, std::move(failure), changed);
     const auto hold = monitor_.enter();
     runs_.emplace(id, std::move(run));
   }
@@ -265,9 +241,7 @@ std::map<TaskId, std::optional<Status>> Herder::wanted_statuses() const {
   std::map<TaskId, std::optional<Status>> out;
   for (const auto& [id, run] : runs_) {
     if (configs_.find(id.connector) == nullptr) continue;  // it is ending
-    Status status = run->status();
-    status.worker_id = services_.worker_id;
-    out.emplace(id, std::move(status));
+    out.emplace(id, run->status());
   }
   for (const auto& [name, connector] : configs_.connectors()) {
     const std::string state =
@@ -320,11 +294,6 @@ void Herder::set_work(Work work) {
   notify();
 }
 
-void Herder::look(const std::function<void(const View&)>& at) const {
-  const auto hold = monitor_.enter();
-  at({configs_, statuses_, runs_});
-}
-
 std::set<TaskId> Herder::running() const {
   std::set<TaskId> out;
   const auto hold = monitor_.enter();
@@ -345,13 +314,9 @@ Result<> Herder::set_target(const std::string& connector, TargetState target) {
 }
 
 Result<> Herder::remove(const std::string& connector) {
-  std::vector<StateRecord> gone;
-  {
-    const auto hold = monitor_.enter();
-    for (const auto& [id, status] : statuses_.all(connector)) gone.push_back(StatusState::record(id, std::nullopt));
-  }
+  const auto gone = locked([&] { return statuses_.all(connector); });
   DOHLE_TRY(configs_log_->write(ConfigState::removal_records(connector)));
-  for (StateRecord& record : gone) statuses_log_->write_soon(std::move(record));
+  for (const auto& [id, status] : gone) statuses_log_->write_soon(StatusState::record(id, std::nullopt));
   forget_topics(connector);
   return {};
 }
@@ -371,19 +336,12 @@ void Herder::apply_restart(const RestartRequest& request) {
 }
 
 Result<> Herder::put_offsets(const std::string& connector, const std::vector<std::pair<Value, Value>>& offsets) {
-  std::vector<StateRecord> records;
-  for (const auto& [partition, offset] : offsets) {
-    records.push_back(services_.offsets->record(connector, partition, offset));
-  }
-  return services_.offsets_log->write(std::move(records));
+  const auto to_record = [&](const auto& one) { return services_.offsets->record(connector, one.first, one.second); };
+  return services_.offsets_log->write(to_vector(offsets, to_record));
 }
 
 void Herder::forget_topics(const std::string& connector) {
-  std::set<std::string> topics;
-  {
-    const auto hold = monitor_.enter();
-    topics = statuses_.topics(connector);
-  }
+  const auto topics = locked([&] { return statuses_.topics(connector); });
   for (const std::string& topic : topics) statuses_log_->write_soon(StatusState::topic_removal(connector, topic));
 }
 

@@ -15,8 +15,6 @@
 #include <string>
 #include <vector>
 
-#include <connect/plugins.h>
-
 #include "runtime/java_connectors.h"
 #include "runtime/logger_levels.h"
 #include "runtime/task_run.h"
@@ -38,9 +36,6 @@ struct Work {
 class Herder {
  public:
   explicit Herder(HerderOptions options);
-  ~Herder();  // after stop()
-  Herder(const Herder&) = delete;
-  Herder& operator=(const Herder&) = delete;
 
   // For the logs: told of every record.
   [[nodiscard]] StateLog::Listener config_listener();
@@ -48,7 +43,7 @@ class Herder {
   [[nodiscard]] StateLog::Listener offset_listener();
   // What the logs hold is known by now.
   void start(StateLog& configs, StateLog& statuses, StateLog& offsets);
-  // Waits until all tasks have ended or been abandoned.
+  // Waits until all tasks have ended or been abandoned. Must precede destruction.
   void stop();
   void set_work(Work work);
   // An error says why the worker is not in its group, and so gets no tasks; kWouldBlock while it first joins.
@@ -62,7 +57,10 @@ class Herder {
     const StatusState& statuses;
     const std::map<TaskId, std::shared_ptr<TaskRun>>& runs;  // of this worker
   };
-  void look(const std::function<void(const View&)>& at) const;
+  auto look(const auto& at) const {
+    const auto hold = monitor_.enter();
+    return at(View{configs_, statuses_, runs_});
+  }
   [[nodiscard]] std::set<TaskId> running() const;
   [[nodiscard]] const HerderOptions& options() const { return services_; }
   [[nodiscard]] const OffsetState& offsets() const { return *services_.offsets; }
@@ -88,9 +86,12 @@ class Herder {
   [[nodiscard]] Result<> check_health(std::chrono::milliseconds at_most);
 
  private:
+  auto locked(const auto& work) const {
+    const auto hold = monitor_.enter();
+    return work();
+  }
   void work();
   void notify();
-  void step();
   // Tasks as the configuration asks for them, where they are others: one worker does this for all.
   void write_tasks();
   void write_statuses();
@@ -99,12 +100,10 @@ class Herder {
   // What a TaskRun gets.
   [[nodiscard]] PropertyMap run_config(const ConnectorState& connector, std::int32_t task) const;
   [[nodiscard]] std::vector<std::shared_ptr<TaskRun>> stopping_tasks() const;
-  void end_tasks(const std::map<TaskId, std::size_t>& wanted);
-  void take_ended(const std::map<TaskId, std::size_t>& wanted, std::vector<std::shared_ptr<TaskRun>>& ended,
-                  bool& others_may_go_on);
-  void start_tasks(const std::map<TaskId, std::size_t>& wanted);
+  void end_tasks(const std::set<TaskId>& wanted);
+  void start_tasks(const std::set<TaskId>& wanted);
   void apply_restart(const RestartRequest& request);
-  [[nodiscard]] std::map<TaskId, std::size_t> wanted_tasks() const;
+  [[nodiscard]] std::set<TaskId> wanted_tasks() const;
   [[nodiscard]] std::map<TaskId, std::optional<Status>> wanted_statuses() const;
   [[nodiscard]] bool is_mine(const TaskId& id) const { return work_.is_mine_alone || work_.tasks.contains(id); }
 

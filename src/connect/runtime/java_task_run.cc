@@ -52,9 +52,7 @@ void JavaTaskRun::observe(const Value& status) {
   const std::uint64_t skipped = increase(status, "skipped");
   const bool has_progress = records + skipped + increase(status, "read") > 0;
   run_.report([&](Progress& progress) {
-    progress.errors += skipped;
-    progress.recent_errors.add(skipped, now.ms() / 1000);
-    for (std::uint64_t i = 0; i < skipped; ++i) progress.health.note_skipped();
+    progress.note_skipped(skipped, now);
     if (has_progress) progress.health.note_records(now);
     if (records > 0) progress.health.note_checkpoint(now);
   });

@@ -3,13 +3,9 @@
 #include <algorithm>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 
 namespace dohle::connect {
-namespace {
-
-constexpr std::string_view kRoot = "root";
-
-}  // namespace
 
 std::optional<log::Level> read_level(std::string_view name) {
   const auto at = std::ranges::find(kLevelNames, ascii_upper(name));
@@ -19,7 +15,7 @@ std::optional<log::Level> read_level(std::string_view name) {
 
 void LoggerLevels::set(const std::string& logger, log::Level level, std::int64_t now_ms) {
   const auto hold = monitor_.enter();
-  if (logger == kRoot) {
+  if (logger == "root") {
     for (const auto& [name, before] : log::levels()) {
       log::set_level(name, level);
       changed_ms_[name] = now_ms;
@@ -32,10 +28,7 @@ void LoggerLevels::set(const std::string& logger, log::Level level, std::int64_t
 std::map<std::string, LoggerLevel> LoggerLevels::all() const {
   std::map<std::string, LoggerLevel> out;
   const auto hold = monitor_.enter();
-  for (const auto& [name, level] : log::levels()) {
-    const auto changed = changed_ms_.find(name);
-    out.emplace(name, LoggerLevel{level, changed == changed_ms_.end() ? std::nullopt : std::optional(changed->second)});
-  }
+  for (const auto& [name, level] : log::levels()) out.emplace(name, LoggerLevel{level, find_or(changed_ms_, name)});
   return out;
 }
 

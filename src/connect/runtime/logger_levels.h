@@ -32,7 +32,7 @@ class LoggerLevels {
 
  private:
   mutable runtime::Monitor monitor_;
-  std::map<std::string, std::int64_t> changed_ms_;
+  std::map<std::string, std::optional<std::int64_t>> changed_ms_;
 };
 
 }  // namespace dohle::connect

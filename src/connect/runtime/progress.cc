@@ -3,34 +3,32 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdlib>
-#include <utility>
 
 #include <fmt/format.h>
 
 namespace dohle::connect {
 
-void RecentCount::add(std::uint64_t count, std::int64_t now_s) {
+void RecentCount::add(std::uint64_t count, runtime::MonotonicTime now) {
+  const std::int64_t now_s = now.ms() / 1000;
   Second& second = seconds_[static_cast<std::size_t>(now_s) % seconds_.size()];
   if (second.time_s != now_s) second = {.time_s = now_s};
   second.count += count;
 }
 
-std::uint64_t RecentCount::at(std::int64_t now_s) const {
+std::uint64_t RecentCount::at(runtime::MonotonicTime now) const {
   std::uint64_t out = 0;
   for (const Second& second : seconds_) {
-    const bool is_recent = second.time_s >= 0 && now_s - second.time_s < static_cast<std::int64_t>(seconds_.size());
-    if (is_recent) out += second.count;
+    if (now.ms() / 1000 - second.time_s < std::ssize(seconds_)) out += second.count;
   }
   return out;
 }
 
 Value progress_json(const Progress& progress, runtime::MonotonicTime now, std::int64_t wall_ms) {
-  const std::int64_t now_s = now.ms() / 1000;
   const HealthVerdict verdict = progress.health.verdict(now, progress.trouble);
   Value::Map out{{"records", progress.records},
                  {"errors", progress.errors},
-                 {"records_per_minute", progress.recent_records.at(now_s)},
-                 {"errors_per_minute", progress.recent_errors.at(now_s)}};
+                 {"records_per_minute", progress.recent_records.at(now)},
+                 {"errors_per_minute", progress.recent_errors.at(now)}};
   if (progress.last_record_ms >= 0) out.push_back({"last_record_ms", progress.last_record_ms});
   if (verdict.lag) out.push_back({"lag", *verdict.lag});
   if (verdict.lag_ms) out.push_back({"lag_ms", *verdict.lag_ms});
@@ -42,9 +40,8 @@ Value progress_json(const Progress& progress, runtime::MonotonicTime now, std::i
   if (progress.has_opaque_offsets) out.push_back({"source_verified", false});
   out.push_back({"health", to_string(verdict.health)});
   if (!verdict.reason.empty()) out.push_back({"health_reason", verdict.reason});
-  if (verdict.stalled_for) {
-    const std::int64_t stalled_ms = std::chrono::duration_cast<std::chrono::milliseconds>(*verdict.stalled_for).count();
-    out.push_back({"stalled_since_ms", wall_ms - stalled_ms});
+  if (const auto time = verdict.stalled_for) {
+    out.push_back({"stalled_since_ms", wall_ms - *time / std::chrono::milliseconds(1)});
   }
   return out;
 }
@@ -55,9 +52,8 @@ Value progress_as_of(Value progress, std::int64_t reported_ms, std::int64_t wall
   members->push_back({"reported_ms", reported_ms});
   const std::int64_t age_ms = wall_ms - reported_ms;
   if (std::abs(age_ms) <= 3 * kStatusRefreshMs) return progress;
-  std::erase_if(*members, [](const auto& member) {
-    const auto& [key, value] = member;
-    const auto* name = key.template as<std::string>();
+  std::erase_if(*members, [](const Value::Entry& member) {
+    const auto* name = member.key.as<std::string>();
     return name != nullptr && (name->starts_with("lag") || name->starts_with("health") || name->ends_with("_per_minute"));
   });
   members->push_back({"health", to_string(Health::kUnknown)});

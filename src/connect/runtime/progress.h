@@ -15,8 +15,8 @@ namespace dohle::connect {
 // How much has come within the last minute.
 class RecentCount {
  public:
-  void add(std::uint64_t count, std::int64_t now_s);
-  [[nodiscard]] std::uint64_t at(std::int64_t now_s) const;
+  void add(std::uint64_t count, runtime::MonotonicTime now);
+  [[nodiscard]] std::uint64_t at(runtime::MonotonicTime now) const;
 
  private:
   struct Second {
@@ -38,6 +38,12 @@ struct Progress {
   std::string trouble = {};              // what it waits for to get better
   std::int64_t polls = 0;                // of a source, that have succeeded
   bool has_opaque_offsets = false;       // the worker cannot compare them with the source
+
+  void note_skipped(std::uint64_t count, runtime::MonotonicTime now) {
+    errors += count;
+    recent_errors.add(count, now);
+    health.note_skipped(count);
+  }
 };
 
 [[nodiscard]] Value progress_json(const Progress& progress, runtime::MonotonicTime now, std::int64_t wall_ms);

@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
@@ -174,10 +175,7 @@ const std::vector<SensorAttribute>& sensor_attributes() {
 }  // namespace
 
 std::vector<prometheus::Definition> sensor_definitions() {
-  std::vector<prometheus::Definition> out;
-  out.reserve(sensor_attributes().size());
-  for (const SensorAttribute& attribute : sensor_attributes()) out.push_back(attribute.definition());
-  return out;
+  return to_vector(sensor_attributes(), &SensorAttribute::definition);
 }
 
 void add_sensors(const Sensors::Readings& readings, std::int64_t now_ms, prometheus::Page& page) {

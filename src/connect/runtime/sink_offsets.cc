@@ -3,6 +3,8 @@
 #include <iterator>
 #include <utility>
 
+#include <base/collections.h>
+
 namespace dohle::connect {
 
 void SinkOffsets::update(const BufferedOffsets& buffered) {
@@ -10,7 +12,7 @@ void SinkOffsets::update(const BufferedOffsets& buffered) {
     const auto& [partition, next_offset] = *at;
     const auto first = buffered.find({partition.topic, partition.partition});
     const std::int64_t offset = first == buffered.end() ? next_offset : first->second;
-    if (!is_confirmed(partition, offset)) committable_[partition] = {.offset = offset};
+    if (find_or(confirmed_, partition) != offset) committable_[partition] = {.offset = offset};
     at = first == buffered.end() ? accepted_.erase(at) : std::next(at);
   }
 }
@@ -33,7 +35,7 @@ kafka::Offsets SinkOffsets::unconfirmed(const BufferedOffsets& buffered) const {
   kafka::Offsets out;
   for (const auto& [source, offset] : buffered) {
     const kafka::TopicPartition partition{source.first, source.second};
-    if (!is_confirmed(partition, offset)) out[partition] = {.offset = offset};
+    if (find_or(confirmed_, partition) != offset) out[partition] = {.offset = offset};
   }
   return with_metadata(std::move(out));
 }
@@ -48,8 +50,7 @@ void SinkOffsets::confirm(const kafka::Offsets& committed) {
 std::int64_t SinkOffsets::count(const BufferedOffsets& buffered) const {
   std::int64_t out = 0;
   for (const auto& [source, first] : buffered) {
-    const auto accepted = accepted_.find({source.first, source.second});
-    if (accepted != accepted_.end()) out += accepted->second - first;
+    out += find_or(accepted_, {source.first, source.second}, first) - first;
   }
   return out;
 }
@@ -60,11 +61,6 @@ void SinkOffsets::forget(const kafka::TopicPartition& partition) {
   accepted_.erase(partition);
   confirmed_.erase(partition);
   committable_.erase(partition);
-}
-
-bool SinkOffsets::is_confirmed(const kafka::TopicPartition& partition, std::int64_t offset) const {
-  const auto at = confirmed_.find(partition);
-  return at != confirmed_.end() && at->second == offset;
 }
 
 }  // namespace dohle::connect

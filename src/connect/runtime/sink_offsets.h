@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <vector>
 
 #include "api/clients.h"
 
@@ -39,13 +38,12 @@ class SinkOffsets {
   void forget(const kafka::TopicPartition& partition);
 
  private:
-  [[nodiscard]] bool is_confirmed(const kafka::TopicPartition& partition, std::int64_t offset) const;
   [[nodiscard]] kafka::Offsets with_metadata(kafka::Offsets offsets) const;
 
   std::map<kafka::TopicPartition, std::string> metadata_;
   std::map<kafka::TopicPartition, std::int32_t> epochs_;
   std::map<kafka::TopicPartition, std::int64_t> accepted_;
-  std::map<kafka::TopicPartition, std::int64_t> confirmed_;
+  std::map<kafka::TopicPartition, std::optional<std::int64_t>> confirmed_;
   kafka::Offsets committable_;
 };
 

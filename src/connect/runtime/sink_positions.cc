@@ -21,10 +21,6 @@ Value with_note(const Value& entry, std::string_view name, Value note) {
       {{kSourceIdentity, entry.text_at(kSourceIdentity)}, {"since_ms", since_ms_of(entry)}, {name, std::move(note)}});
 }
 
-bool starts_partition(SinkPositions::RecordSpan records, std::size_t i) {
-  return i == 0 || records[i - 1].partition != records[i].partition || records[i - 1].topic != records[i].topic;
-}
-
 }  // namespace
 
 Value acknowledged_entry(const Value& entry) { return with_note(entry, "acknowledged", true); }

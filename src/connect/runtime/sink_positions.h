@@ -19,13 +19,17 @@
 
 namespace dohle::connect {
 
+using RecordSpan = std::span<const kafka::ConsumerRecord>;
+
+[[nodiscard]] inline bool starts_partition(RecordSpan records, std::size_t i) {
+  return i == 0 || records[i - 1].partition != records[i].partition || records[i - 1].topic != records[i].topic;
+}
+
 // What replaces a partition's entry when an operator alters or resets its offset.
 [[nodiscard]] Value acknowledged_entry(const Value& entry);
 
 class SinkPositions {
  public:
-  using RecordSpan = std::span<const kafka::ConsumerRecord>;
-
   SinkPositions(const TaskServices& services, std::string connector, TaskConsumer& consumer,
                 runtime::Cancellation& interruption)
       : services_(services), connector_(std::move(connector)), consumer_(consumer), interruption_(interruption) {}

@@ -35,7 +35,7 @@ void measure_sink_commit(Sensors& sensors, runtime::MonotonicTime start, bool ha
 
 Result<> SinkRun::open() {
   DOHLE_ASSIGN(pipeline_, run_.open_pipeline());
-  if (pipeline_.dead_letters) {
+  if (pipeline_.has_dead_letters) {
     DOHLE_ASSIGN(letters_, run_.services_.clients.open_producer(run_.settings_for("producer")));
   }
   kafka::Settings settings = run_.settings_for("consumer");
@@ -215,9 +215,8 @@ Result<> SinkRun::resume_partitions(RecordSpan records) {
   if (resuming_ == nullptr) return {};
   std::vector<kafka::TopicPartition> partitions;
   for (std::size_t i = 0; i < records.size(); ++i) {
-    const auto& record = records[i];
-    if (i > 0 && records[i - 1].partition == record.partition && records[i - 1].topic == record.topic) continue;
-    kafka::TopicPartition partition{std::string(record.topic), record.partition};
+    if (!starts_partition(records, i)) continue;
+    kafka::TopicPartition partition{std::string(records[i].topic), records[i].partition};
     if (!offsets_.has_metadata(partition)) partitions.push_back(std::move(partition));
   }
   if (partitions.empty()) return {};
@@ -309,18 +308,16 @@ Result<> SinkRun::put_one_by_one(RecordSpan& left, const std::vector<std::size_t
 Result<Record> SinkRun::read(const kafka::ConsumerRecord& record, Stage& stage) {
   Record out{.topic = std::string(record.topic), .partition = record.partition, .offset = record.offset};
   if (record.timestamp_ms >= 0) out.timestamp_ms = record.timestamp_ms;
-  const auto id_header = [&record](serde::RecordPart part) { return record.header(serde::header_name(part)).text(); };
-  for (Converter* converter : {pipeline_.key.converter.get(), pipeline_.value.converter.get()}) {
-    if (auto* java = dynamic_cast<JavaStage*>(converter)) java->set_headers(record.headers);
-  }
-  stage = {.name = "KEY_CONVERTER", .class_name = pipeline_.key.class_name};
-  DOHLE_ASSIGN(out.key, pipeline_.key.converter->read_field(view_of(record.key), record.topic,
-                                                            id_header(serde::RecordPart::kKey)));
-  DOHLE_TRY(RecordBudget::charge_expansion(out.key.schema.get(), out.key.value));
-  stage = {.name = "VALUE_CONVERTER", .class_name = pipeline_.value.class_name};
-  DOHLE_ASSIGN(out.value, pipeline_.value.converter->read_field(view_of(record.value), record.topic,
-                                                                id_header(serde::RecordPart::kValue)));
-  DOHLE_TRY(RecordBudget::charge_expansion(out.value.schema.get(), out.value.value));
+  const auto read_part = [&](std::string_view name, NamedConverter& named, const kafka::Bytes& bytes,
+                             serde::RecordPart part, SchemaAndValue& data) -> Result<> {
+    stage = {.name = name, .class_name = named.class_name};
+    if (auto* java = dynamic_cast<JavaStage*>(named.converter.get())) java->set_headers(record.headers);
+    const std::string_view schema_header = record.header(serde::header_name(part)).text();
+    DOHLE_ASSIGN(data, named.converter->read_field(view_of(bytes), record.topic, schema_header));
+    return RecordBudget::charge_expansion(data.schema.get(), data.value);
+  };
+  DOHLE_TRY(read_part("KEY_CONVERTER", pipeline_.key, record.key, serde::RecordPart::kKey, out.key));
+  DOHLE_TRY(read_part("VALUE_CONVERTER", pipeline_.value, record.value, serde::RecordPart::kValue, out.value));
   stage = {.name = "HEADER_CONVERTER", .class_name = pipeline_.header.class_name};
   for (const kafka::Header& header : record.headers) {
     DOHLE_ASSIGN(SchemaAndValue value, pipeline_.header.converter->to_connect(view_of(header.value)));
@@ -333,10 +330,8 @@ Result<Record> SinkRun::read(const kafka::ConsumerRecord& record, Stage& stage) 
 Result<std::optional<SinkRecord>> SinkRun::convert(const kafka::ConsumerRecord& record, Stage& stage) {
   DOHLE_ASSIGN(std::optional<Record> out, read(record, stage));
   if (!pipeline_.transforms.empty()) {
-    std::string_view at;
-    auto changed = pipeline_.transforms.apply(std::move(*out), at);
-    stage = {.name = "TRANSFORMATION", .class_name = at};
-    DOHLE_ASSIGN(out, std::move(changed));
+    stage = {.name = "TRANSFORMATION"};
+    DOHLE_ASSIGN(out, pipeline_.transforms.apply(std::move(*out), stage.class_name));
   }
   if (!out) return std::nullopt;
   return SinkRecord{.topic = std::move(out->topic),
@@ -356,22 +351,20 @@ Result<> SinkRun::give_up(const kafka::ConsumerRecord& record, const Stage& stag
   // The others of its poll may have to wait for the other side, and then it comes with them once more.
   if (!given_up_.emplace(std::string(record.topic), record.partition, record.offset).second) return {};
   run_.pass_over(what, why);
-  if (!pipeline_.dead_letters) return {};
-  const auto text_of = [](const kafka::Bytes& bytes) {
-    return bytes.is_null() ? std::nullopt : std::optional(bytes.str());
-  };
+  if (!pipeline_.has_dead_letters) return {};
+  const auto text_of = [](const kafka::Bytes& bytes) { return std::optional<std::string>(view_of(bytes)); };
   kafka::OutgoingRecord as_it_was{
       .topic = std::string(record.topic), .key = text_of(record.key), .value = text_of(record.value)};
   if (record.timestamp_ms >= 0) as_it_was.timestamp_ms = record.timestamp_ms;
   for (const auto& header : record.headers) as_it_was.headers.emplace_back(header.key, text_of(header.value));
-  const kafka::OutgoingRecord letter = pipeline_.dead_letters->letter(
-      std::move(as_it_was), {std::to_string(record.partition), std::to_string(record.offset)}, stage,
-      {why.code, run_.resolved_.concealed(why.message)});
-  const auto stored = send_dead_letter(letter);
+  const kafka::OutgoingRecord letter = dead_letter(
+      run_.id_, run_.settings_, std::move(as_it_was), {std::to_string(record.partition), std::to_string(record.offset)},
+      stage, {why.code, run_.resolved_.concealed(why.message)});
+  Result<> stored = send_dead_letter(letter);
   run_.sensors_.record(Sensor::kLetters, 1);
   run_.sensors_.record(Sensor::kFailedLetters, !stored);
   if (!stored) given_up_.erase({std::string(record.topic), record.partition, record.offset});
-  return stored ? Result<>() : fail(stored.error());
+  return stored;
 }
 
 Result<> SinkRun::send_dead_letter(const kafka::OutgoingRecord& letter) {
@@ -397,9 +390,7 @@ void SinkRun::note_delivered(RecordSpan& left, std::size_t count) {
   for (std::size_t i = 0; i < count; ++i) {
     const auto& record = left[i];
     if (!given_up_.empty()) skipped += given_up_.erase({std::string(record.topic), record.partition, record.offset});
-    const bool is_last =
-        i + 1 == count || left[i + 1].partition != record.partition || left[i + 1].topic != record.topic;
-    if (!is_last) continue;
+    if (i + 1 < count && !starts_partition(left, i + 1)) continue;
     const kafka::TopicPartition partition{std::string(record.topic), record.partition};
     offsets_.accept(partition, record.offset + 1);
     offsets_.set_leader_epoch(partition, record.leader_epoch);

@@ -6,7 +6,6 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <span>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -26,8 +25,6 @@ class SinkRun {
   [[nodiscard]] Result<> run();
 
  private:
-  using RecordSpan = std::span<const kafka::ConsumerRecord>;
-
   [[nodiscard]] Result<> open();
   [[nodiscard]] Result<> subscribe();
   [[nodiscard]] Result<> poll_until_stopped();

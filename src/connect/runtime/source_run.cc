@@ -12,9 +12,9 @@
 #include <connect/plugins.h>
 
 #include "config/topic_creation.h"
+#include "config/worker_settings.h"
 #include "data/record_budget.h"
 #include "java/java_stage.h"
-#include "runtime/source_transactions.h"
 
 namespace dohle::connect {
 namespace {
@@ -72,14 +72,18 @@ Result<> SourceRun::open() {
     settings["enable.idempotence"] = "false";
   }
   is_exactly_once_ = has_exactly_once_sources(run_.services_.worker);
-  if (is_exactly_once_) settings["transactional.id"] = transactional_id(run_.services_.worker, run_.id_);
+  if (is_exactly_once_) {
+    settings["transactional.id"] = transactional_id(run_.services_.worker, run_.id_.connector, run_.id_.task);
+  }
   run_.sensors_.watch(ClientRole::kProducer, settings["client.id"]);
   run_.sensors_.declare({Sensor::kPolled, Sensor::kWritten, Sensor::kPollTime});
   run_.sensors_.record(Sensor::kSourceActive, active_records_);
   DOHLE_ASSIGN(producer_, run_.services_.clients.open_producer(settings));
   run_.gate_.on_abandon([this] { producer_->close({}); });
   if (is_exactly_once_) {
-    DOHLE_TRY(begin_exactly_once());
+    // Fence the task's predecessor, and then read the offsets that it has committed.
+    DOHLE_TRY(try_until_done([&] { return producer_->init_transactions(); }, run_.interruption_));
+    DOHLE_TRY(run_.services_.offsets_log->catch_up(kLongestCatchUp));
   } else {
     static_cast<void>(run_.services_.offsets_log->catch_up(kShortCatchUp));
   }
@@ -90,11 +94,6 @@ Result<> SourceRun::open() {
   if (run_.settings_.text("errors.tolerance") == "all") rewinding_ = nullptr;
   fates_->rewinds = rewinding_ != nullptr;
   return {};
-}
-
-Result<> SourceRun::begin_exactly_once() {
-  DOHLE_TRY(try_until_done([&] { return producer_->init_transactions(); }, run_.interruption_));
-  return run_.services_.offsets_log->catch_up(kLongestCatchUp);
 }
 
 Result<> SourceRun::run() {
@@ -147,9 +146,7 @@ Result<> SourceRun::store(std::vector<SourceRecord> records) {
     progress.health.begin_work(run_.services_.clock.now());
     progress.health.note_polled(records.size());
   });
-  if (is_exactly_once_) {
-    if (const auto begun = producer_->begin_transaction(); !begun) return fail(error_of(begun.error()));
-  }
+  if (is_exactly_once_) DOHLE_TRY(to_result(producer_->begin_transaction()));
   Poll& poll = in_flight_.emplace_back(*fates_, records.size());
   for (const SourceRecord* last : last_of_each(records)) poll.offsets.emplace_back(last->partition, last->offset);
   std::size_t flushed_bytes = 0;
@@ -164,7 +161,7 @@ Result<> SourceRun::store(std::vector<SourceRecord> records) {
     if (stopped_partitions_ > 0 && skip_if_stopped(record)) continue;
     ++poll.records;
     Original& original = poll.sources[sending_].original;
-    if (pipeline_.dead_letters) original = std::make_shared<const SourceRecord>(record);
+    if (pipeline_.has_dead_letters) original = std::make_shared<const SourceRecord>(record);
     Stage stage;
     const auto sent = catching(Errc::kMalformed, [&] { return send(record, stage); });
     if (!sent && rewinding_ != nullptr && sent.error().code == Errc::kMalformed) {
@@ -241,7 +238,7 @@ Result<> SourceRun::settle(std::size_t max_polls) {
 Result<> SourceRun::finish_oldest_poll() {
   const std::size_t before = passed_over_;
   DOHLE_TRY(give_up_refused());
-  if (passed_over_ > before || (passed_over_ > 0 && pipeline_.dead_letters && task_->max_polls_in_flight() > 1)) {
+  if (passed_over_ > before || (passed_over_ > 0 && pipeline_.has_dead_letters && task_->max_polls_in_flight() > 1)) {
     DOHLE_TRY(wait_for(producer_->flush(), run_.interruption_));
   }
   DOHLE_TRY(fates_->result());
@@ -296,28 +293,24 @@ void SourceRun::report_health(const std::string& trouble) {
   });
 }
 
-void SourceRun::Fates::take(const kafka::Error& error, const Original& record, const std::string& topic) {
-  using enum kafka::ErrorCode;
-  const Error why = error_of_record(error);
-  const auto hold = monitor.enter();
-  if (why.code == Errc::kMalformed) {
-    refused.push_back({record, {.name = "KAFKA_PRODUCE"}, why, error.code == kMessageTooLarge, topic});
-  } else if (!first_error) {
-    first_error = why;
-  }
-}
-
 Result<> SourceRun::Fates::result() {
   const auto hold = monitor.enter();
   return first_error ? fail(*first_error) : Result<>();
 }
 
 void SourceRun::Poll::acknowledge(std::size_t index, const kafka::Result<kafka::RecordMetadata>& stored) {
-  if (!stored && fates.rewinds && is_rejection(stored.error())) {
+  if (!stored) {
+    const auto& [topic, original] = sources[index];
+    const Error why = error_of_record(stored.error());
+    const bool is_too_large = stored.error().code == kafka::ErrorCode::kMessageTooLarge;
     const auto hold = fates.monitor.enter();
-    rejections.push_back({index, fmt::format("{} (topic {})", stored.error().message, *sources[index].topic)});
-  } else if (!stored) {
-    fates.take(stored.error(), sources[index].original, *sources[index].topic);
+    if (fates.rewinds && is_rejection(stored.error())) {
+      rejections.push_back({index, fmt::format("{} (topic {})", why.message, *topic)});
+    } else if (why.code == Errc::kMalformed) {
+      fates.refused.push_back({original, {.name = "KAFKA_PRODUCE"}, why, is_too_large, *topic});
+    } else if (!fates.first_error) {
+      fates.first_error = why;
+    }
   }
   acks.done(index, stored ? stored->offset : -1);
 }
@@ -360,18 +353,16 @@ void SourceRun::send_letter(const Refused& refused) {
     }
   }
   const Error why{refused.why.code, run_.resolved_.concealed(refused.why.message)};
-  const auto letter = pipeline_.dead_letters->letter(
-      std::move(out), {to_json(record.partition), to_json(record.offset)}, refused.stage, why);
+  const auto letter = dead_letter(run_.id_, run_.settings_, std::move(out),
+                                  {to_json(record.partition), to_json(record.offset)}, refused.stage, why);
   run_.sensors_.record(Sensor::kLetters, 1);
-  const auto note = [fates = fates_, &sensors = run_.sensors_](const kafka::Error& error) {
+  const auto note = [fates = fates_, &sensors = run_.sensors_](const auto& result) {
+    if (result) return;
     sensors.record(Sensor::kFailedLetters, 1);
     const auto hold = fates->monitor.enter();
-    if (!fates->first_error) fates->first_error = error_of(error);
+    if (!fates->first_error) fates->first_error = error_of(result.error());
   };
-  const auto sent = producer_->send(view_of(letter), [note](const kafka::Result<kafka::RecordMetadata>& stored) {
-    if (!stored) note(stored.error());
-  });
-  if (!sent) note(sent.error());
+  note(producer_->send(view_of(letter), note));
 }
 
 Result<> SourceRun::end_transaction() {
@@ -433,13 +424,10 @@ Result<kafka::Bytes> SourceRun::convert(Converter& converter, const SchemaAndVal
   if (const std::string* bytes = converter.serialized(data)) return kafka::Bytes(*bytes);
   auto out = converter.from_connect(data, topic);
   // A converter may need a Schema Registry, which may be away.
-  if (!out && is_worth_another_try(out.error())) {
-    TaskRun::Retries retries;
-    while (!out && is_worth_another_try(out.error()) && !run_.interruption_.is_cancelled()) {
-      run_.report([&](Progress& progress) { progress.trouble = out.error().message; });
-      if (!run_.wait_to_retry(retries)) break;
-      out = converter.from_connect(data, topic);
-    }
+  for (TaskRun::Retries retries; !out && is_worth_another_try(out.error()) && !run_.interruption_.is_cancelled();) {
+    run_.report([&](Progress& progress) { progress.trouble = out.error().message; });
+    if (!run_.wait_to_retry(retries)) break;
+    out = converter.from_connect(data, topic);
   }
   if (!out) return fail(out.error());
   if (!*out) return kafka::Bytes();

@@ -69,8 +69,6 @@ class SourceRun {
   // Those that brokers will never take.
   [[nodiscard]] Result<> give_up_refused();
   void send_letter(const Refused& refused);
-  // Makes the producer the only one of this task, and has its offsets as the one before has left them.
-  [[nodiscard]] Result<> begin_exactly_once();
   // Aborts the transaction if the task is to rewind, and otherwise commits it.
   [[nodiscard]] Result<> end_transaction();
   // With the offsets, in one transaction.
@@ -85,7 +83,6 @@ class SourceRun {
     std::vector<Refused> refused;
     bool rewinds = false;  // set before the first record is sent
 
-    void take(const kafka::Error& error, const Original& record, const std::string& topic);
     [[nodiscard]] Result<> result();
   };
   // A callback holds only a pointer to its poll and an index, which std::function stores without an allocation. So a

@@ -17,21 +17,17 @@
 namespace dohle::connect {
 namespace {
 
-// The consumer matches topics on its own thread.
-class SharedTopicName {
- public:
-  void set(std::string_view name) {
-    const auto hold = monitor_.enter();
-    name_ = name;
-  }
-  [[nodiscard]] std::string get() {
-    const auto hold = monitor_.enter();
-    return name_;
-  }
+// What the consumer's callbacks write, on its own thread.
+struct Subscription {
+  std::atomic<bool> has_joined = false;
+  std::atomic<bool> has_rebalanced = false;
+  runtime::Monitor monitor;  // guards `topic`
+  std::string topic;         // any one that is subscribed
 
- private:
-  runtime::Monitor monitor_;
-  std::string name_;
+  [[nodiscard]] std::string any_topic() {
+    const auto hold = monitor.enter();
+    return topic;
+  }
 };
 
 // Finds records that retention has deleted before the task read them. The consumer moves past them without an error.
@@ -117,21 +113,22 @@ class KafkaTaskConsumer final : public TaskConsumer {
       : consumer_(std::move(consumer)), settings_(std::move(settings)) {}
 
   kafka::Result<> subscribe(std::vector<std::string> topics, kafka::RebalanceListener listener) override {
-    if (!topics.empty()) known_topic_->set(topics.front());
+    if (!topics.empty()) subscription_->topic = topics.front();
     topics_ = topics;
     return consumer_.subscribe(std::move(topics), watching_membership(std::move(listener)));
   }
   kafka::Result<> subscribe(std::function<bool(std::string_view)> matches, kafka::RebalanceListener listener) override {
-    auto noting_matches = [known = known_topic_, matches = std::move(matches)](std::string_view topic) {
-      const bool is_match = matches(topic);
-      if (is_match) known->set(topic);
-      return is_match;
+    auto noting_matches = [state = subscription_, matches = std::move(matches)](std::string_view topic) {
+      if (!matches(topic)) return false;
+      const auto hold = state->monitor.enter();
+      state->topic = topic;
+      return true;
     };
     return consumer_.subscribe(std::move(noting_matches), watching_membership(std::move(listener)));
   }
   kafka::Result<kafka::Records> poll(std::chrono::milliseconds timeout) override {
     auto records = consumer_.poll(timeout).get();
-    if (has_rebalanced_->exchange(false)) deleted_.forget_positions();
+    if (subscription_->has_rebalanced.exchange(false)) deleted_.forget_positions();
     if (records) deleted_.observe(consumer_, *records);
     return records;
   }
@@ -156,9 +153,7 @@ class KafkaTaskConsumer final : public TaskConsumer {
       out.warning += (out.warning.empty() ? "" : "; ") + out.unknown_because;
     }
     if (end_request_ && end_request_->is_ready()) {
-      auto ends = end_request_->get();
-      end_request_.reset();
-      end_offsets_ = ends ? std::move(*ends) : EndOffsets();
+      end_offsets_ = std::exchange(end_request_, std::nullopt)->get().value_or(EndOffsets());
       out.is_confirmed =
           std::ranges::all_of(out.partitions, [this](const auto& one) { return end_offsets_.contains(one); });
     }
@@ -215,21 +210,19 @@ class KafkaTaskConsumer final : public TaskConsumer {
   using EndOffsets = std::map<kafka::TopicPartition, std::int64_t>;
 
   kafka::RebalanceListener watching_membership(kafka::RebalanceListener listener) {
-    return {.assigned =
-                [joined = has_joined_, rebalanced = has_rebalanced_](const auto& /*partitions*/) {
-                  *joined = true;
-                  *rebalanced = true;
-                },
-            .revoked =
-                [joined = has_joined_, revoked = std::move(listener.revoked)](const auto& partitions) {
-                  *joined = false;
-                  return revoked(partitions);
-                },
-            .lost =
-                [joined = has_joined_, lost = std::move(listener.lost)](const auto& partitions) {
-                  *joined = false;
-                  lost(partitions);
-                }};
+    listener.assigned = [state = subscription_](const auto& /*partitions*/) {
+      state->has_joined = true;
+      state->has_rebalanced = true;
+    };
+    const auto after_leaving = [this](auto callback) {
+      return [state = subscription_, callback = std::move(callback)](const auto& partitions) {
+        state->has_joined = false;
+        return callback(partitions);
+      };
+    };
+    listener.revoked = after_leaving(std::move(listener.revoked));
+    listener.lost = after_leaving(std::move(listener.lost));
+    return listener;
   }
 
   // The consumer's partitions_for() would create the topic.
@@ -273,14 +266,12 @@ class KafkaTaskConsumer final : public TaskConsumer {
 
   // A member without partitions has nothing to do if its topics exist.
   ConsumerLag lag_without_partitions(bool confirm) {
-    if (!*has_joined_) return {.unknown_because = "The task has not joined its consumer group yet"};
+    if (!subscription_->has_joined) return {.unknown_because = "The task has not joined its consumer group yet"};
     ConsumerLag out;
     if (topic_request_ && topic_request_->is_ready()) {
-      const auto described = topic_request_->get();
-      topic_request_.reset();
-      out.is_confirmed = has_topic_ = described.has_value();
+      out.is_confirmed = has_topic_ = std::exchange(topic_request_, std::nullopt)->get().has_value();
     }
-    const std::string topic = known_topic_->get();
+    const std::string topic = subscription_->any_topic();
     if (confirm && !topic_request_ && !topic.empty()) topic_request_ = describe(topic);
     if (has_topic_) out.records = 0;
     if (!has_topic_) out.unknown_because = "No partition is assigned to the task; its topics may not exist";
@@ -290,9 +281,7 @@ class KafkaTaskConsumer final : public TaskConsumer {
   kafka::Consumer consumer_;
   kafka::Settings settings_;
   std::optional<kafka::Admin> admin_;  // opened when first needed
-  std::shared_ptr<std::atomic<bool>> has_joined_ = std::make_shared<std::atomic<bool>>(false);
-  std::shared_ptr<SharedTopicName> known_topic_ = std::make_shared<SharedTopicName>();  // one of the subscription
-  std::shared_ptr<std::atomic<bool>> has_rebalanced_ = std::make_shared<std::atomic<bool>>(false);
+  std::shared_ptr<Subscription> subscription_ = std::make_shared<Subscription>();
   DeletedRecords deleted_;
   std::set<std::string> denied_configs_;  // topics; asking again would fill the audit log
   std::vector<std::string> topics_;       // that the subscription names

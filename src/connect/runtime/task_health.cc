@@ -9,9 +9,7 @@
 namespace dohle::connect {
 namespace {
 
-std::int64_t whole_seconds(runtime::Duration duration) {
-  return std::chrono::duration_cast<std::chrono::seconds>(duration).count();
-}
+std::int64_t whole_seconds(runtime::Duration duration) { return duration / std::chrono::seconds(1); }
 
 Backlog backlog_of(const SourceHealth& report) {
   if (!report.unknown_because.empty() && report.backlog != Backlog::kSome) return Backlog::kUnknown;

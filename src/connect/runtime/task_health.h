@@ -51,8 +51,8 @@ class TaskHealth {
   void note_polled(std::uint64_t records) { attempt_.polled += records; }
   // Those of the oldest poll are stored. Without a new offset, a restart may repeat them.
   void note_stored(std::uint64_t records, bool has_new_offset);
-  // errors.tolerance has let a record pass.
-  void note_skipped() { ++skipped_in_a_row_; }
+  // errors.tolerance has let records pass.
+  void note_skipped(std::uint64_t records = 1) { skipped_in_a_row_ += records; }
   // A record has reached its destination.
   void note_delivered() { skipped_in_a_row_ = 0; }
   // What the task knows after a poll. `may_fail_again`: it is known not to be past the cause of its last failure.

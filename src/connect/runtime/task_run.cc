@@ -26,11 +26,6 @@ constexpr std::chrono::milliseconds kFirstPause = std::chrono::seconds(1);
 constexpr runtime::Duration kLongestNews = std::chrono::seconds(15);
 constexpr runtime::Duration kCancelInterval = std::chrono::seconds(1);
 
-std::int64_t seconds_of(const runtime::Clock& clock) {
-  constexpr std::int64_t kMsPerSecond = 1000;
-  return clock.now().ms() / kMsPerSecond;
-}
-
 }  // namespace
 
 TaskRun::TaskRun(TaskId id, std::size_t tasks, PropertyMap config, TaskServices services, std::optional<std::string> failure, std::function<void()> changed)
@@ -45,11 +40,8 @@ TaskRun::TaskRun(TaskId id, std::size_t tasks, PropertyMap config, TaskServices 
       gate_(services_.clock),
       thread_(services_.make_thread(fmt::format("{}-{}", id_.connector, id_.task))) {
   if (plugin_ != nullptr) settings_ = Config(all_keys(*plugin_), config_);
-  status_.state = failure ? "RESTARTING" : "RUNNING";
-  if (failure) {
-    status_.trace = std::move(*failure);
-    progress_.health.inherit_failure();
-  }
+  status_ = {failure ? "RESTARTING" : "RUNNING", failure.value_or(""), services_.worker_id};
+  if (failure) progress_.health.inherit_failure();
   sensors_.declare({Sensor::kBatchSize, Sensor::kRecordErrors, Sensor::kSkipped, Sensor::kLogged, Sensor::kRetries,
                     Sensor::kLetters, Sensor::kFailedLetters});
   thread_->post([this] { work(); });
@@ -81,13 +73,13 @@ void TaskRun::work() {
   std::int64_t failures = 0;
   while (!interruption_.is_cancelled()) {
     set_running();
-    const std::uint64_t before = records_done();
+    const std::uint64_t before = progress().records;
     has_advanced_ = false;
     const Result<> ended = work_once();
     const bool is_shut_out = !ended && ended.error().code == Errc::kFencedEpoch;
     if (interruption_.is_cancelled() || (is_shut_out && interruption_.wait(kLongestNews))) break;
     const std::string why = ended ? "it stopped unexpectedly" : resolved_.concealed(ended.error().message);
-    if (has_advanced_ && records_done() != before) failures = 0;
+    if (has_advanced_ && progress().records != before) failures = 0;
     log::error("connect", "Task {} of {} has failed: {}", id_.task, id_.connector, why);
     if (!ended && ended.error().code == Errc::kMalformed) sensors_.record(Sensor::kRecordErrors, 1);
     set_failed(why);
@@ -148,14 +140,9 @@ Status TaskRun::status() {
   return out;
 }
 
-std::int64_t TaskRun::polls() {
+Progress TaskRun::progress() {
   const auto hold = monitor_.enter();
-  return progress_.polls;
-}
-
-std::uint64_t TaskRun::records_done() {
-  const auto hold = monitor_.enter();
-  return progress_.records;
+  return progress_;
 }
 
 void TaskRun::report(const std::function<void(Progress&)>& change) {
@@ -186,17 +173,13 @@ void TaskRun::report_done(std::size_t records) {
   report([&](Progress& progress) {
     progress.records += records;
     progress.health.note_delivered();
-    progress.recent_records.add(records, seconds_of(services_.clock));
+    progress.recent_records.add(records, services_.clock.now());
     progress.last_record_ms = services_.clock.wall_ms();
   });
 }
 
 void TaskRun::pass_over(std::string_view what, const Error& why) {
-  report([&](Progress& progress) {
-    ++progress.errors;
-    progress.health.note_skipped();
-    progress.recent_errors.add(1, seconds_of(services_.clock));
-  });
+  report([&](Progress& progress) { progress.note_skipped(1, services_.clock.now()); });
   sensors_.record(Sensor::kRecordErrors, 1);
   sensors_.record(Sensor::kSkipped, 1);
   if (!settings_.flag("errors.log.enable")) return;
@@ -220,8 +203,16 @@ Result<Pipeline> TaskRun::open_pipeline() {
   DOHLE_ASSIGN(out.value, converter("value.converter"));
   DOHLE_ASSIGN(out.header, converter("header.converter"));
   DOHLE_ASSIGN(out.transforms, TransformChain::make(resolved_.values()));
-  DOHLE_ASSIGN(out.dead_letters, DeadLetters::open(id_, settings_, services_.worker, services_.clients, interruption_));
-  return out;
+  const std::string& topic = settings_.text("errors.deadletterqueue.topic.name");
+  out.has_dead_letters = !topic.empty() && settings_.is("errors.tolerance", "all");
+  if (!out.has_dead_letters) return out;
+  const std::int64_t replicas = settings_.number("errors.deadletterqueue.topic.replication.factor");
+  const kafka::NewTopic dlq{.name = topic, .partitions = 1, .replication_factor = static_cast<std::int16_t>(replicas)};
+  const auto created = services_.clients.create_topic(settings_for("admin"), dlq, interruption_);
+  if (created) return out;
+  return fail(created.error().code,
+              fmt::format("the dead letter queue topic, {}, cannot be created with {} replicas: {}", topic, replicas,
+                          created.error().message));
 }
 
 bool TaskRun::wait_to_retry(Retries& retries) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <atomic>
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -39,7 +38,7 @@ struct Pipeline {
   NamedConverter value;
   NamedConverter header;
   TransformChain transforms;
-  std::optional<DeadLetters> dead_letters;
+  bool has_dead_letters = false;
 };
 
 struct HerderOptions {
@@ -88,9 +87,9 @@ class TaskRun {
   [[nodiscard]] bool is_abandoned() const { return gate_.is_abandoned(); }
   [[nodiscard]] const PropertyMap& config() const { return config_; }
   [[nodiscard]] std::size_t tasks() const { return tasks_; }
-  // With the progress, and without the worker.
+  // With the progress.
   [[nodiscard]] Status status();
-  [[nodiscard]] std::int64_t polls();
+  [[nodiscard]] Progress progress();
   [[nodiscard]] const Sensors& sensors() const { return sensors_; }
 
  private:
@@ -130,7 +129,6 @@ class TaskRun {
   void report_health(SourceHealth health, bool may_fail_again = false);
   // Records that have been stored, or delivered.
   void report_done(std::size_t records);
-  [[nodiscard]] std::uint64_t records_done();
   // A record that errors.tolerance=all lets pass.
   void pass_over(std::string_view what, const Error& why);
 

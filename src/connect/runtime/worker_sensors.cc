@@ -6,10 +6,9 @@
 
 namespace dohle::connect {
 
-WorkerSensors::WorkerSensors(const runtime::Clock& clock)
-    : clock_(clock), sensors_(clock, ""), state_{clock.wall_ms()} {
+WorkerSensors::WorkerSensors(const runtime::Clock& clock) : Sensors(clock, ""), clock_(clock), state_{clock.wall_ms()} {
   using enum Sensor;
-  sensors_.declare({kConnectorStarts, kConnectorStartFailures, kTaskStarts, kTaskStartFailures});
+  declare({kConnectorStarts, kConnectorStartFailures, kTaskStarts, kTaskStartFailures});
 }
 
 void WorkerSensors::observe(const std::map<TaskId, std::optional<Status>>& statuses,
@@ -25,19 +24,19 @@ void WorkerSensors::observe(const std::map<TaskId, std::optional<Status>>& statu
     const auto [at, is_new] = state_.owned.try_emplace(id, Owned{"", now_ms});
     at->second.state = status->state;
     if (!is_new || id.task != StatusState::kConnector) continue;
-    sensors_.record(has_class(id.connector) ? Sensor::kConnectorStarts : Sensor::kConnectorStartFailures, 1);
+    record(has_class(id.connector) ? Sensor::kConnectorStarts : Sensor::kConnectorStartFailures, 1);
   }
   record_group_traffic();
 }
 
 void WorkerSensors::record_group_traffic() {
-  Sensors::Readings before = sensors_.read();
+  Sensors::Readings before = read();
   for (const auto& [client, traffic] : before.clients) {
     const std::string labels = prometheus::label_text({{"client_id", client.second}});
     const auto advance = [&](Sensor sensor, std::uint64_t total) {
-      sensors_.record(sensor, static_cast<double>(total) - before.stats[{sensor, labels}].total(), labels);
+      record(sensor, static_cast<double>(total) - before.stats[{sensor, labels}].total(), labels);
     };
-    sensors_.record(Sensor::kGroupConnections, traffic->connections.load(), labels);
+    record(Sensor::kGroupConnections, traffic->connections.load(), labels);
     advance(Sensor::kGroupRequests, traffic->requests);
     advance(Sensor::kGroupResponses, traffic->responses);
     advance(Sensor::kGroupOperations, traffic->requests + traffic->responses);
@@ -51,14 +50,14 @@ void WorkerSensors::record_group_traffic() {
 void WorkerSensors::begin_rebalance() {
   const auto hold = monitor_.enter();
   rebalancing_since_ = rebalancing_since_.value_or(clock_.now());
-  sensors_.record(Sensor::kRebalancing, 1);
+  record(Sensor::kRebalancing, 1);
 }
 
 void WorkerSensors::end_rebalance() {
   const auto hold = monitor_.enter();
-  if (const auto since = std::exchange(rebalancing_since_, {})) sensors_.record_time(Sensor::kRebalanceTime, *since);
-  sensors_.record(Sensor::kRebalancing, 0);
-  sensors_.record(Sensor::kRebalances, 1);
+  if (const auto since = std::exchange(rebalancing_since_, {})) record_time(Sensor::kRebalanceTime, *since);
+  record(Sensor::kRebalancing, 0);
+  record(Sensor::kRebalances, 1);
   state_.rebalanced_at = clock_.now();
 }
 

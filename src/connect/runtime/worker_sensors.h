@@ -12,11 +12,10 @@
 
 namespace dohle::connect {
 
-class WorkerSensors {
+class WorkerSensors : public Sensors {
  public:
   explicit WorkerSensors(const runtime::Clock& clock);
 
-  [[nodiscard]] Sensors& sensors() { return sensors_; }
   // Called after each change and once a second, with the statuses that this worker is responsible for.
   void observe(const std::map<TaskId, std::optional<Status>>& statuses,
                const std::function<bool(const std::string& connector)>& has_class);
@@ -35,13 +34,11 @@ class WorkerSensors {
     std::optional<runtime::MonotonicTime> rebalanced_at = {};
   };
   [[nodiscard]] State state() const;
-  [[nodiscard]] Sensors::Readings read() const { return sensors_.read(); }
 
  private:
   void record_group_traffic();
 
   const runtime::Clock& clock_;
-  Sensors sensors_;
   mutable runtime::Monitor monitor_;  // of what follows
   State state_;
   std::optional<runtime::MonotonicTime> rebalancing_since_;

@@ -34,9 +34,12 @@ std::string_view to_string(TargetState state) {
   return state == TargetState::kPaused ? "PAUSED" : "STARTED";
 }
 
-const ConnectorState* ConfigState::find(const std::string& connector) const {
-  const auto at = connectors_.find(connector);
-  return at == connectors_.end() ? nullptr : &at->second;
+std::set<TaskId> ConfigState::tasks() const {
+  std::set<TaskId> out;
+  for (const auto& [name, connector] : connectors_) {
+    for (std::int32_t task = 0; task < std::ssize(connector.tasks); ++task) out.insert({name, task});
+  }
+  return out;
 }
 
 std::optional<RestartRequest> ConfigState::apply(const StateRecord& record) {

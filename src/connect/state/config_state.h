@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/properties.h>
 #include <connect/value.h>
 
@@ -51,7 +53,8 @@ class ConfigState {
   // A request to restart is no state, and given back. What makes no sense is passed over.
   std::optional<RestartRequest> apply(const StateRecord& record);
   [[nodiscard]] const std::map<std::string, ConnectorState>& connectors() const { return connectors_; }
-  [[nodiscard]] const ConnectorState* find(const std::string& connector) const;
+  [[nodiscard]] std::set<TaskId> tasks() const;  // of all connectors
+  [[nodiscard]] const ConnectorState* find(const std::string& name) const { return find_or_null(connectors_, name); }
 
   [[nodiscard]] static StateRecord config_record(const std::string& connector, const PropertyMap& config);
   [[nodiscard]] static StateRecord target_record(const std::string& connector, TargetState target);

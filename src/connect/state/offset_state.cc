@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <base/collections.h>
 #include <connect/json_text.h>
 
 namespace dohle::connect {
@@ -33,31 +34,26 @@ void OffsetState::apply(const StateRecord& record) {
   }
 }
 
-std::optional<OffsetState::Known> OffsetState::find_known(const std::string& connector, const Value& partition) const {
+OffsetState::Known OffsetState::find_known(const std::string& connector, const Value& partition) const {
   const auto hold = monitor_.enter();
-  const auto partitions = connectors_.find(connector);
-  if (partitions == connectors_.end()) return std::nullopt;
-  const auto at = partitions->second.find(sorted_text(partition));
-  return at == partitions->second.end() ? std::nullopt : std::optional(at->second);
+  const auto* partitions = find_or_null(connectors_, connector);
+  return partitions == nullptr ? Known{} : find_or(*partitions, sorted_text(partition));
 }
 
 Value OffsetState::find(const std::string& connector, const Value& partition) const {
-  return find_known(connector, partition).value_or(Known{}).offset;
+  return find_known(connector, partition).offset;
 }
 
 std::vector<std::pair<Value, Value>> OffsetState::all(const std::string& connector) const {
-  std::vector<std::pair<Value, Value>> out;
   const auto hold = monitor_.enter();
-  const auto partitions = connectors_.find(connector);
-  if (partitions == connectors_.end()) return out;
-  for (const auto& [text, known] : partitions->second) out.emplace_back(known.partition, known.offset);
-  return out;
+  return to_vector(find_or(connectors_, connector),
+                   [](const auto& entry) { return std::pair(entry.second.partition, entry.second.offset); });
 }
 
 StateRecord OffsetState::record(const std::string& connector, const Value& partition, const Value& offset) const {
   StateRecord out{to_json(Value::List{connector, partition}), std::nullopt};
   if (!offset.is_null()) out.value = to_json(offset);
-  if (auto known = find_known(connector, partition)) out.key = std::move(known->key);
+  if (auto known = find_known(connector, partition); !known.key.empty()) out.key = std::move(known.key);
   return out;
 }
 

@@ -29,7 +29,8 @@ class OffsetState {
     Value partition;
     Value offset;
   };
-  [[nodiscard]] std::optional<Known> find_known(const std::string& connector, const Value& partition) const;
+  // With an empty key if there is none.
+  [[nodiscard]] Known find_known(const std::string& connector, const Value& partition) const;
 
   mutable runtime::Monitor monitor_;
   std::map<std::string, std::map<std::string, Known>> connectors_;  // by the partition's text with its entries sorted

@@ -19,10 +19,6 @@ std::optional<TaskId> id_of(std::string_view key) {
   return key.starts_with(kTask) ? TaskId::parse(key.substr(kTask.size())) : std::nullopt;
 }
 
-std::string topic_key(const std::string& connector, const std::string& topic) {
-  return fmt::format("{}{}{}{}", kTopic, topic, kOfConnector, connector);
-}
-
 }  // namespace
 
 void StatusState::apply(const StateRecord& record) {
@@ -50,11 +46,6 @@ void StatusState::apply(const StateRecord& record) {
   }
 }
 
-const Status* StatusState::find(const TaskId& id) const {
-  const auto at = statuses_.find(id);
-  return at == statuses_.end() ? nullptr : &at->second;
-}
-
 std::map<TaskId, Status> StatusState::all(const std::string& connector) const {
   return {statuses_.lower_bound({connector, kConnector}), statuses_.upper_bound({connector, INT32_MAX})};
 }
@@ -79,14 +70,12 @@ StateRecord StatusState::record(const TaskId& id, const std::optional<Status>& s
 }
 
 StateRecord StatusState::topic_record(const TaskId& id, const std::string& topic, std::int64_t now_ms) {
-  return {topic_key(id.connector, topic), to_json(object({{"topic", object({{"name", topic},
-                                                                            {"connector", id.connector},
-                                                                            {"task", id.task},
-                                                                            {"discoverTimestamp", now_ms}})}}))};
+  const Value::Map use{{"name", topic}, {"connector", id.connector}, {"task", id.task}, {"discoverTimestamp", now_ms}};
+  return {topic_removal(id.connector, topic).key, to_json(object({{"topic", use}}))};
 }
 
 StateRecord StatusState::topic_removal(const std::string& connector, const std::string& topic) {
-  return {topic_key(connector, topic), std::nullopt};
+  return {fmt::format("{}{}{}{}", kTopic, topic, kOfConnector, connector), std::nullopt};
 }
 
 }  // namespace dohle::connect

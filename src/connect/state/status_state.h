@@ -30,7 +30,8 @@ class StatusState {
   static constexpr std::int32_t kConnector = -1;  // in the place of a task's number: the connector itself
 
   void apply(const StateRecord& record);
-  [[nodiscard]] const Status* find(const TaskId& id) const;
+  [[nodiscard]] const Status* find(const TaskId& id) const { return find_or_null(statuses_, id); }
+  [[nodiscard]] Status or_unassigned(const TaskId& id) const { return find_or(statuses_, id, {"UNASSIGNED", {}, {}}); }
   // Of one connector, ascending; the connector itself first.
   [[nodiscard]] std::map<TaskId, Status> all(const std::string& connector) const;
   [[nodiscard]] const std::set<std::string>& topics(const std::string& connector) const;

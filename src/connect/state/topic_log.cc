@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include <base/log.h>
@@ -156,9 +157,7 @@ kafka::ProducerRecord TopicLog::to_send(const StateRecord& record) const {
 }
 
 Result<> TopicLog::write(std::vector<StateRecord> records) {
-  std::vector<kafka::Future<kafka::RecordMetadata>> sent;
-  sent.reserve(records.size());
-  for (const StateRecord& record : records) sent.push_back(producer_.send(to_send(record)));
+  auto sent = to_vector(records, [this](const StateRecord& record) { return producer_.send(to_send(record)); });
   std::map<std::int32_t, std::int64_t> last;
   for (auto& one : sent) {
     const auto stored = one.get(kLongestWrite);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include <base/property_lists.h>
@@ -14,7 +15,6 @@
 #include "data/record_budget.h"
 #include "java/java_host.h"
 #include "java/record_codec.h"
-#include "plugins/transform_chain.h"
 #include "plugins/validation.h"
 
 namespace dohle::connect {
@@ -25,7 +25,7 @@ class BuiltInStage {
  public:
   Result<> open(const Value& args) {
     const PropertyMap settings = settings_from_json(json_member(args, "settings"));
-    const TransformPlugin* plugin = find_transform(args.text_at("class"));
+    const TransformPlugin* plugin = find_class(transform_plugins(), args.text_at("class"));
     if ((plugin == nullptr) != (args.text_at("type") == "converter")) {
       return fail(Errc::kInvalidConfig, fmt::format("{} is not a {}", args.text_at("class"), args.text_at("type")));
     }
@@ -156,7 +156,7 @@ Result<> JavaSupport::open(runtime::Shards& shards, runtime::FileSystem& files, 
       return catching(Errc::kMalformed, [&] { return stages->handle(method, args); });
     };
   };
-  Value::List built_in(converter_classes().begin(), converter_classes().end());
+  Value::List built_in = to_vector(converter_classes(), [](std::string_view name) { return Value(name); });
   for (const TransformPlugin& plugin : transform_plugins()) built_in.emplace_back(plugin.class_name);
   PropertyMap settings = options.settings;
   if (!options.is_distributed) settings.erase("group.id");

@@ -119,7 +119,7 @@ WorkerOptions flow_worker(const PropertyMap& file, const std::string& source, co
     } else if (plugin.class_name == mirror_source().class_name) {
       connector.try_emplace("batch.forwarding.enabled", "true");
     }
-    connector["name"] = plugin.class_name.substr(plugin.class_name.rfind('.') + 1);
+    connector["name"] = simple_name(plugin.class_name);
     connector["connector.class"] = plugin.class_name;
     worker.connectors.emplace_back(fmt::format("{}->{}", source, target), std::move(connector));
   }

@@ -39,9 +39,9 @@ Result<std::set<TaskId>> tasks_of(std::string_view text) {
   std::set<TaskId> out;
   for (const Value& one : *list) {
     const auto* parts = one.as<Value::List>();
-    if (parts == nullptr || parts->size() != 2) return fail(Errc::kMalformed, "a worker reported a task without an id");
-    const auto* connector = parts->front().as<std::string>();
-    const auto* task = parts->back().as<std::int64_t>();
+    const bool is_pair = parts != nullptr && parts->size() == 2;
+    const auto* connector = is_pair ? parts->front().as<std::string>() : nullptr;
+    const auto* task = is_pair ? parts->back().as<std::int64_t>() : nullptr;
     if (connector == nullptr || task == nullptr)
       return fail(Errc::kMalformed, "a worker reported a task without an id");
     out.insert({*connector, static_cast<std::int32_t>(*task)});

@@ -22,15 +22,14 @@
 #include <security/rest_security.h>
 
 #include "config/worker_settings.h"
+#include "data/json_members.h"
 #include "java/java_host.h"
 #include "plugins/validation.h"
 #include "rest/rest_face.h"
 #include "runtime/herder.h"
-#include "runtime/task_reports.h"
 #include "state/file_offsets.h"
 #include "state/topic_log.h"
 #include "worker/java_support.h"
-#include "worker/listeners.h"
 #include "worker/worker_group.h"
 
 namespace dohle::connect {
@@ -46,11 +45,23 @@ runtime::Clock& process_clock() {
   return *kClock;
 }
 
+std::vector<TaskReport> task_reports(const Herder::View& view) {
+  return to_vector(view.runs, [](const auto& entry) -> TaskReport {
+    const auto& [id, run] = entry;
+    const std::int64_t polls = run->progress().polls;  // first, so that the status is at least as recent
+    const Status status = run->status();
+    const Value& progress = status.progress;
+    return {id.connector, json_integer(progress, "records").value_or(0), json_integer(progress, "lag"),
+            status.state == "FAILED" ? status.trace : std::string(progress.text_at("waits_for")),
+            std::string(progress.text_at("warning")), polls};
+  });
+}
+
 class Worker {
  public:
-  Worker(runtime::Shards& shards, WorkerOptions options, const RestListeners& listeners, JavaSupport& java,
+  Worker(runtime::Shards& shards, const WorkerOptions& options, const RestListeners& listeners, JavaSupport& java,
          security::RestAccess access)
-      : options_(std::move(options)),
+      : options_(options),
         java_(java),
         herder_({.worker = options_.settings,
                  .worker_id = listeners.advertised,
@@ -63,7 +74,12 @@ class Worker {
   }
 
   // Both block until the brokers have answered.
-  Result<> open() { return options_.is_distributed ? open_topics() : open_file(); }
+  Result<> open() {
+    DOHLE_ASSIGN(configs_, open_log("config", herder_.config_listener()));
+    DOHLE_ASSIGN(statuses_, open_log("status", herder_.status_listener()));
+    DOHLE_ASSIGN(offsets_, open_log("offset", herder_.offset_listener()));
+    return {};
+  }
   Result<> start() {
     if (options_.is_distributed) {
       DOHLE_ASSIGN(group_, join_workers(herder_));
@@ -99,21 +115,11 @@ class Worker {
   [[nodiscard]] RestFace& rest() { return rest_; }
 
  private:
-  Result<> open_file() {
-    configs_ = std::make_unique<MemoryLog>(herder_.config_listener());
-    statuses_ = std::make_unique<MemoryLog>(herder_.status_listener());
-    DOHLE_ASSIGN(offsets_, FileOffsets::open(process_files(), options_.settings["offset.storage.file.filename"],
-                                             herder_.offset_listener()));
-    return {};
-  }
-
-  Result<> open_topics() {
-    DOHLE_ASSIGN(configs_, open_topic("config", herder_.config_listener()));
-    DOHLE_ASSIGN(statuses_, open_topic("status", herder_.status_listener()));
-    DOHLE_ASSIGN(offsets_, open_topic("offset", herder_.offset_listener()));
-    return {};
-  }
-  Result<std::unique_ptr<TopicLog>> open_topic(const std::string& what, const StateLog::Listener& listener) {
+  Result<std::unique_ptr<StateLog>> open_log(const std::string& what, const StateLog::Listener& listener) {
+    if (!options_.is_distributed) {
+      if (what != "offset") return std::make_unique<MemoryLog>(listener);
+      return FileOffsets::open(process_files(), options_.settings.at("offset.storage.file.filename"), listener);
+    }
     const Config config(worker_keys(true), options_.settings);
     const PropertyMap configs = settings_of_topic(options_.settings, what);
     const kafka::NewTopic topic{
@@ -150,7 +156,7 @@ class Worker {
     return configs_->write({ConfigState::config_record(name->second, config)});
   }
 
-  WorkerOptions options_;
+  const WorkerOptions& options_;
   JavaSupport& java_;
   Herder herder_;
   RestFace rest_;
@@ -240,13 +246,26 @@ runtime::Task<Result<>> run_started(runtime::Shard& shard, const Worker& worker,
       stopped.stop();
       break;
     }
-    options.on_progress(task_reports(worker.herder()));
+    options.on_progress(worker.herder().look(task_reports));
   }
   runtime::Event end;
   stopped.on_stop([&end] { end.set(); });
   co_await end.wait();
   static_cast<void>(co_await std::move(background_end));
   co_return outcome;
+}
+
+runtime::Task<int> serve_or_stop_all(runtime::Shards& shards, WorkerOptions options, runtime::StopSource& stopped) {
+  const int status = co_await serve_worker(shards, std::move(options), stopped);
+  stopped.stop();
+  co_return status;
+}
+
+runtime::Task<int> serve_workers(runtime::Shards& shards, std::vector<WorkerOptions> workers,
+                                 runtime::StopSource& stopped) {
+  runtime::start_expiry_warnings(shards.at(0));
+  auto served = to_vector(workers, [&](auto& one) { return serve_or_stop_all(shards, std::move(one), stopped); });
+  co_return std::ranges::max(co_await runtime::start_all(std::move(served)));
 }
 
 }  // namespace
@@ -267,26 +286,24 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
     listeners->advertised =
         fmt::format("{}:{}", shard.network().canonical_host_name(), shard.random().below(INT32_MAX));
   }
-  const auto on_ready = options.on_ready;
-  const auto before_tasks = options.before_tasks;
-  const PropertyMap settings = options.settings;
+  const PropertyMap& settings = options.settings;
   auto grants = security::read_grants(settings, kGrantTypes);
   if (!grants) co_return complain(grants.error());
   const auto audit_log = client::open_audit_log(shards, "connect", options.has_rest_api ? settings : PropertyMap(),
                                                 std::string(setting_text(settings, "group.id")));
   if (!audit_log) co_return complain(audit_log.error());
-  Worker worker(shards, std::move(options), *listeners, java, {std::move(*grants), audit_log->get()});
+  Worker worker(shards, options, *listeners, java, {std::move(*grants), audit_log->get()});
   Servers servers;
   const auto ports = listen_on_all(shard, worker, *listeners, settings, servers);
   Result<> started = ports ? Result<>() : fail(ports.error());
-  if (started && worker.options().is_distributed && worker.options().on_bound) worker.options().on_bound();
+  if (started && options.is_distributed && options.on_bound) options.on_bound();
   if (started) started = co_await runtime::run_on(*thread, [&] { return worker.open(); });
-  if (started && before_tasks) started = co_await before_tasks(shard);
+  if (started && options.before_tasks) started = co_await options.before_tasks(shard);
   if (started) started = co_await runtime::run_on(*thread, [&] { return worker.start(); });
   worker.rest().set_started(started.has_value());
   if (started) {
     log::info("connect", "Kafka Connect started");
-    if (on_ready) on_ready(*ports);
+    if (options.on_ready) options.on_ready(*ports);
     started = co_await run_started(shard, worker, stopped);
   }
   if (!started) complain(started.error());
@@ -299,25 +316,6 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
   });
   co_return started ? 0 : 1;
 }
-
-namespace {
-
-runtime::Task<int> serve_or_stop_all(runtime::Shards& shards, WorkerOptions options, runtime::StopSource& stopped) {
-  const int status = co_await serve_worker(shards, std::move(options), stopped);
-  stopped.stop();
-  co_return status;
-}
-
-runtime::Task<int> serve_workers(runtime::Shards& shards, std::vector<WorkerOptions> workers,
-                                 runtime::StopSource& stopped) {
-  runtime::start_expiry_warnings(shards.at(0));
-  std::vector<runtime::Task<int>> served;
-  served.reserve(workers.size());
-  for (WorkerOptions& options : workers) served.push_back(serve_or_stop_all(shards, std::move(options), stopped));
-  co_return std::ranges::max(co_await runtime::start_all(std::move(served)));
-}
-
-}  // namespace
 
 int run_workers(std::vector<WorkerOptions> workers, const std::function<void()>& on_bound,
                 const std::function<void()>& on_ready) {

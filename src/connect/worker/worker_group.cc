@@ -12,13 +12,7 @@ namespace {
 constexpr const char* kProtocol = "dohle";
 
 std::map<std::string, std::string> share_among(const Herder& herder, const std::vector<kafka::GroupPeer>& members) {
-  std::set<TaskId> tasks;
-  herder.look([&](const Herder::View& view) {
-    for (const auto& [name, connector] : view.configs.connectors()) {
-      for (std::size_t task = 0; task < connector.tasks.size(); ++task)
-        tasks.insert({name, static_cast<std::int32_t>(task)});
-    }
-  });
+  const std::set<TaskId> tasks = herder.look([](const Herder::View& view) { return view.configs.tasks(); });
   TasksByMember held;
   for (const auto& member : members) held[member.member_id] = tasks_of(member.metadata).value_or(std::set<TaskId>());
   std::map<std::string, std::string> out;
@@ -38,7 +32,7 @@ Result<std::shared_ptr<kafka::GroupMember>> join_workers(Herder& herder) {
   settings.try_emplace("session.timeout.ms", "10000");
   settings.try_emplace("heartbeat.interval.ms", "3000");
   settings.try_emplace("client.id", "connect-" + herder.options().worker_id);
-  herder.sensors().sensors().watch(ClientRole::kGroupMember, settings["client.id"]);
+  herder.sensors().watch(ClientRole::kGroupMember, settings["client.id"]);
   herder.set_work({.is_mine_alone = false, .tasks = {}, .leads = false});
   herder.set_membership(fail(Errc::kWouldBlock, "The worker has not joined its group yet, and cannot run tasks."));
   kafka::GroupBehaviour behaviour;

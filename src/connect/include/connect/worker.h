@@ -11,12 +11,21 @@
 #include <base/properties.h>
 #include <base/result.h>
 #include <connect/config.h>
-#include <connect/task_report.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 
 namespace dohle::connect {
+
+// Of a task that runs on this worker.
+struct TaskReport {
+  std::string connector;
+  std::int64_t records = 0;  // since it was assigned here
+  std::optional<std::int64_t> lag;
+  std::string trouble;  // why it has failed, or what it is waiting for
+  std::string warning;
+  std::int64_t polls = 0;  // successful ones of a source; its lag and warning are from the last
+};
 
 struct WorkerOptions {
   PropertyMap settings;  // Kafka's worker.properties

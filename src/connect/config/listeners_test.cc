@@ -1,5 +1,5 @@
 // Where a worker's REST API listens, and who can reach it.
-#include "worker/listeners.h"
+#include "config/worker_settings.h"
 
 #include <gtest/gtest.h>
 
