@@ -109,8 +109,7 @@ void measure_connector(const Herder& herder, const Herder::View& view, const std
   const auto describe = [&](Sensor sensor, std::string_view label, std::string_view value) {
     out.record(sensor, 1, label_text({{"connector", name}, {label, value}}));
   };
-  const bool has_failed =
-      state == "RUNNING" && (plugin == nullptr || (failed > 0 && failed == connector->tasks.size()));
+  const bool has_failed = state == "RUNNING" && failed > 0 && failed == connector->tasks.size();
   describe(Sensor::kConnectorStatus, "status", has_failed ? "failed" : ascii_lower(state));
   describe(Sensor::kConnectorClass, "connector_class", plugin == nullptr ? class_name : plugin->class_name);
   describe(Sensor::kConnectorType, "connector_type", plugin == nullptr ? "unknown" : type_of(connector->config));

@@ -47,6 +47,15 @@ def test_built_in_connector_starts_no_jvm(dohle_broker, settings, input_file):
 
 
 @pytest.mark.long
+def test_metrics_report_a_java_connector_as_running(dohle_broker, settings, input_file):
+    worker = Worker(dohle_broker.start_connect(settings))
+    worker.put('lines', SOURCE, {'directory': input_file.parent, 'topic': 'lines'})
+    worker.wait_for_task('lines', records=1)
+    eventually(lambda: worker.request('GET', '/metrics').text.splitlines(),
+               lambda lines: any(line.startswith('kafka_connect_connector_status{') and 'status="running"' in line for line in lines))
+
+
+@pytest.mark.long
 def test_source_whose_records_are_all_rejected_is_failing(dohle_broker, settings, input_file):
     input_file.write_text(f'{"x" * 2000}\n' * 10)
     worker = Worker(dohle_broker.start_connect(settings))
