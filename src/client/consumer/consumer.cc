@@ -646,6 +646,8 @@ void Consumer::seek_to_end(const std::vector<TopicPartition>& partitions) {
     impl_->fetcher().seek_by(one, kLatestTimestamp);
 }
 void Consumer::rewind() { impl_->fetcher().rewind(); }
+void Consumer::give_back(const ConsumerPositions& unread) { impl_->fetcher().give_back(unread); }
+std::vector<TopicPartition> Consumer::take_recreated() { return impl_->fetcher().take_recreated(); }
 Task<Answer<std::int64_t>> Consumer::position(TopicPartition partition, std::int64_t timeout_ms) {
   return impl_->position(std::move(partition), timeout_ms);
 }

@@ -144,6 +144,31 @@ TEST_F(ConsumerFaults, AfterACutItReadsOnWhereTheLogsPart) {
   });
 }
 
+// The parameter is how many records of the last poll were read.
+class GiveBack : public ConsumerFaults, public testing::WithParamInterface<std::size_t> {};
+
+TEST_P(GiveBack, KeepsDetectingTruncation) {
+  with_consumer(2, 2, [&](Consumer& consumer, ScriptedCluster& brokers) -> Task<void> {
+    brokers.add(0, {"a"});
+    brokers.add(0, {"b"});
+    consumer.assign({{"t", 0}});
+    EXPECT_EQ((co_await read(consumer, 2)).size(), 2U);
+    brokers.add(0, {"c", "d"});
+    const ConsumerRecords records = (co_await consumer.poll(10'000)).value();
+    EXPECT_EQ(records.size(), 2U);
+    ConsumerPositions unread;
+    if (GetParam() < records.size()) unread[{"t", 0}] = records.position_before(records[GetParam()]);
+    consumer.give_back(unread);
+    EXPECT_EQ(co_await consumer.position({"t", 0}, 100), 2 + static_cast<std::int64_t>(GetParam()));
+    brokers.cut(0, 1);
+    brokers.move(0, 2);
+    brokers.add(0, {"e", "f", "g", "h"});
+    EXPECT_EQ(co_await read(consumer, 4), (std::vector<std::string>{"e", "f", "g", "h"}));
+  });
+}
+
+INSTANTIATE_TEST_SUITE_P(NoneSomeOrAllRead, GiveBack, testing::Values(0U, 1U, 2U));
+
 TEST_F(ConsumerFaults, ACutIsTheCallersBusinessWithoutAPolicy) {
   config_.auto_offset_reset = OffsetReset::kNone;
   with_consumer(2, 2, [&](Consumer& consumer, ScriptedCluster& brokers) -> Task<void> {

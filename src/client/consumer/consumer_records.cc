@@ -1,11 +1,18 @@
 #include <algorithm>
 
+#include <base/collections.h>
 #include <client/consumer.h>
 
 namespace dohle::client {
 
 namespace {
 constexpr std::size_t kBlockBytes = std::size_t{64} << 10U;
+}
+
+ConsumerPosition ConsumerRecords::position_before(const ConsumerRecord& record) const {
+  const auto index = static_cast<std::size_t>(&record - records_.data());
+  if (const ConsumerPosition* start = find_or_null(starts_, index)) return *start;
+  return {records_[index - 1].offset + 1, records_[index - 1].leader_epoch};
 }
 
 Bytes ConsumerRecords::keep(Bytes bytes) {

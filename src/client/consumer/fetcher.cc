@@ -24,6 +24,7 @@ void Fetcher::set_partitions(const std::vector<TopicPartition>& partitions) {
       kept.insert(std::move(node));
   }
   states_ = std::move(kept);
+  std::erase_if(recreated_, [this](const TopicPartition& partition) { return !has(partition); });
   seen_metadata_.reset();
 }
 
@@ -80,6 +81,17 @@ void Fetcher::rewind() {
   for (auto& [partition, state] : states_) {
     drop_position(state);
     state.not_before = {};
+  }
+}
+
+void Fetcher::give_back(const ConsumerPositions& unread) {
+  notice_leaders();
+  for (auto& [partition, state] : states_) {
+    state.fetched.reset();
+    outdate(state);
+  }
+  for (const auto& [partition, position] : unread) {
+    if (!recreated_.contains(partition)) seek(partition, position.offset, position.leader_epoch);
   }
 }
 
@@ -367,6 +379,7 @@ Answer<> Fetcher::take_from(const std::vector<TopicPartition>& ready, std::size_
   for (const auto& partition : ready) {
     if (out.size() >= max_records || out.bytes() >= kMaxPollBytes) break;
     State& state = states_.at(partition);
+    out.begin_partition(*state.position);
     const Answer<> taken = state.fetched->take(max_records - out.size(), out);
     const std::int32_t epoch = state.fetched->leader_epoch();
     state.position = ConsumerPosition{state.fetched->position(), epoch >= 0 ? epoch : state.position->leader_epoch};

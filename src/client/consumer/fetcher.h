@@ -52,6 +52,8 @@ class Fetcher {
   void seek_by(const TopicPartition& partition, std::int64_t timestamp);
   // Forgets where all stand: they begin at their committed offsets again.
   void rewind();
+  void give_back(const ConsumerPositions& unread);
+  [[nodiscard]] std::vector<TopicPartition> take_recreated() { return to_vector(std::exchange(recreated_, {})); }
   void set_paused(const TopicPartition& partition, bool paused);
   [[nodiscard]] std::vector<TopicPartition> paused() const;
   [[nodiscard]] std::optional<ConsumerPosition> position(const TopicPartition& partition) const;
@@ -178,6 +180,7 @@ class Fetcher {
   std::function<void(const TopicPartition&, Bytes)> observer_;
   Counts counts_;
   std::map<TopicPartition, State> states_;
+  std::set<TopicPartition> recreated_;  // since take_recreated(); all are assigned
   std::uint64_t changes_ = 0;
   std::set<std::int32_t> busy_nodes_;
   std::map<std::int32_t, FetchSession> sessions_;                        // by node

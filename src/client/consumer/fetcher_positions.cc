@@ -44,6 +44,7 @@ void Fetcher::notice_topic_id(const TopicPartition& partition, State& state) {
   const TopicInfo* topic = cluster_.metadata().topic(partition.topic);
   if (topic == nullptr || topic->error != ErrorCode::kNone || topic->id.is_zero() || topic->id == state.topic_id) return;
   if (std::exchange(state.topic_id, topic->id).is_zero()) return;
+  recreated_.insert(partition);
   outdate(state);
   state.fetched.reset();
   state.end_offset.reset();

@@ -127,6 +127,18 @@ TEST_P(RecreatedTopic, GetsNoOldOffsetFromAPausedConsumer) {
   EXPECT_THAT(poll_for_a_while(), testing::ElementsAre("new1", "new2", "new3"));
 }
 
+TEST_P(RecreatedTopic, IgnoresOldRecordsThatAreGivenBack) {
+  read_and_recreate(OffsetReset::kEarliest);
+  ASSERT_TRUE(shards_.run(0, [this] { return cluster_->refresh_metadata(std::vector{partition_.topic}); }));
+  {
+    const auto scope = shards_.enter(0);
+    consumer_->give_back({{partition_, {.offset = 1, .leader_epoch = 0}}});
+  }
+  EXPECT_THAT(poll_for_a_while(), testing::ElementsAre("new1", "new2", "new3"));
+  EXPECT_EQ(consumer_->take_recreated(), std::vector{partition_});
+  EXPECT_TRUE(consumer_->take_recreated().empty());
+}
+
 INSTANTIATE_TEST_SUITE_P(ByNameAndById, RecreatedTopic, testing::Values<std::int16_t>(9, 10));
 
 }  // namespace

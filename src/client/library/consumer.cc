@@ -61,7 +61,12 @@ class OwnConsumer final : public Tenant {
 
   // For calls that move or commit positions: first returns to the records that the application has not received.
   [[nodiscard]] client::Consumer& rewound() {
-    for (const auto& [partition, offset] : first_offsets(last_poll_.withdraw())) consumer_.seek(partition, offset);
+    if (last_poll_.withdraw().empty()) return consumer_;
+    client::ConsumerPositions unread;
+    for (const client::ConsumerRecord& record : *polled_) {
+      unread.try_emplace({std::string(record.topic), record.partition}, polled_->position_before(record));
+    }
+    consumer_.give_back(unread);
     return consumer_;
   }
 
@@ -76,9 +81,12 @@ class OwnConsumer final : public Tenant {
   Task<Result<Records>> poll(std::shared_ptr<Pending<Records>> result, std::int64_t timeout_ms) {
     auto polling = rewound().poll(timeout_ms);
     last_poll_ = {.result = std::move(result), .records = {}};
+    polled_.reset();
     auto polled = co_await std::move(polling);
     if (!polled) co_return error_of(polled.error());
-    Records records = to_public(std::make_shared<const client::ConsumerRecords>(std::move(*polled)));
+    consumer_.take_recreated();  // it holds no records of earlier polls
+    polled_ = std::make_shared<const client::ConsumerRecords>(std::move(*polled));
+    Records records = to_public(polled_);
     last_poll_.records = records;
     for (const auto& interceptor : interceptors_) {
       if (interceptor.on_consume && !records.empty()) {
@@ -103,6 +111,7 @@ class OwnConsumer final : public Tenant {
   client::Consumer consumer_;
   std::vector<ConsumerInterceptor> interceptors_;
   LastPoll last_poll_;
+  std::shared_ptr<const client::ConsumerRecords> polled_;  // the records of last_poll_
 };
 
 class ConsumerCore : public PollingCore<OwnConsumer> {

@@ -88,27 +88,10 @@ Task<void> ConsumerInstance::commit_confirmed() {
   confirmed_.clear();
 }
 
-bool ConsumerInstance::is_recreated(const std::string& topic) {
-  const client::TopicInfo* current = cluster().metadata().topic(topic);
-  const auto known = topic_ids_.find(topic);
-  return current != nullptr && !current->id.is_zero() && known != topic_ids_.end() && known->second != current->id;
-}
-
-// The consumer starts such a topic from its beginning, and offsets of the old topic must not override that.
-void ConsumerInstance::forget_recreated_topics() {
-  const std::vector<TopicPartition> assigned = assignment();
-  for (const TopicPartition& partition : assigned) {
-    if (is_recreated(partition.topic)) forget({partition});
-  }
-  for (const TopicPartition& partition : assigned) {
-    const client::TopicInfo* topic = cluster().metadata().topic(partition.topic);
-    if (topic != nullptr && !topic->id.is_zero()) topic_ids_[partition.topic] = topic->id;
-  }
-}
-
 Task<client::Answer<std::int64_t>> ConsumerInstance::fetch(std::int64_t timeout_ms) {
   DOHLE_CO_ASSIGN(client::ConsumerRecords polled, co_await consumer_.poll(timeout_ms));
-  forget_recreated_topics();
+  // The consumer starts such a topic from its beginning, and offsets of the old topic must not override that.
+  for (const TopicPartition& partition : consumer_.take_recreated()) forget({partition});
   if (polled.empty()) co_return 0;
   const auto records = std::make_shared<const client::ConsumerRecords>(std::move(polled));
   for (const client::ConsumerRecord& record : *records) queue_.push_back({records, &record});
@@ -272,9 +255,11 @@ Task<Outcome<>> ConsumerInstance::commit(std::optional<client::Offsets> offsets)
 
 void ConsumerInstance::drop_read_ahead() {
   if (!std::exchange(has_read_ahead_, false)) return;
-  for (const auto& [partition, position] : positions()) {
-    if (!is_recreated(partition.topic)) consumer_.seek(partition, position.offset);
+  client::ConsumerPositions unread;
+  for (const auto& [owner, record] : queue_) {
+    unread.try_emplace({std::string(record->topic), record->partition}, owner->position_before(*record));
   }
+  consumer_.give_back(unread);
   queue_.clear();
 }
 

@@ -65,9 +65,6 @@ class ConsumerInstance final : public Instance {
   [[nodiscard]] client::RebalanceListener listener();
   [[nodiscard]] client::Offsets positions() const;
   void forget(const std::vector<TopicPartition>& partitions);
-  // Whether the topic has another id than at the last fetch.
-  [[nodiscard]] bool is_recreated(const std::string& topic);
-  void forget_recreated_topics();
   void confirm_responses();
   [[nodiscard]] runtime::Task<void> commit_confirmed();
   [[nodiscard]] runtime::Task<Outcome<>> wait_for_positions();
@@ -82,7 +79,6 @@ class ConsumerInstance final : public Instance {
   bool is_subscribed_ = false;
   std::optional<std::int64_t> joined_ms_;  // of the last assignment since subscribe() or assign()
   std::deque<Queued> queue_;               // fetched, but not returned
-  std::map<std::string, Uuid> topic_ids_;
   bool is_polling_ = false;
   bool has_read_ahead_ = false;
   client::Offsets confirmed_;  // for the next automatic commit

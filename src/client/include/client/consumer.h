@@ -40,6 +40,12 @@ struct ConsumerRecord {
   std::int16_t delivery_count = 0;  // from 1 for a ShareConsumer; 0 otherwise
 };
 
+struct ConsumerPosition {
+  std::int64_t offset = -1;
+  std::int32_t leader_epoch = -1;
+};
+using ConsumerPositions = std::map<TopicPartition, ConsumerPosition>;
+
 // What one poll() gave, with the memory its records lie in. Partition by partition, in the order of offsets.
 class ConsumerRecords {
  public:
@@ -54,7 +60,11 @@ class ConsumerRecords {
   [[nodiscard]] auto begin() const { return records_.begin(); }
   [[nodiscard]] auto end() const { return records_.end(); }
   [[nodiscard]] const ConsumerRecord& operator[](std::size_t index) const { return records_[index]; }
+  // The Consumer's position before it read `record`, which is one of these.
+  [[nodiscard]] ConsumerPosition position_before(const ConsumerRecord& record) const;
 
+  // The records that are added next follow this position.
+  void begin_partition(ConsumerPosition position) { starts_[size()] = position; }
   // Copies a record in.
   void add(std::string_view topic, std::int32_t partition, std::int32_t leader_epoch, const records::RecordView& record,
            std::int16_t delivery_count = 0);
@@ -67,15 +77,11 @@ class ConsumerRecords {
   void keep_record(ConsumerRecord record, const Headers& headers);
 
   std::vector<ConsumerRecord> records_;
+  std::map<std::size_t, ConsumerPosition> starts_;  // by the index of a partition's first record
   std::deque<std::vector<std::uint8_t>> blocks_;
   std::deque<std::vector<records::Header>> headers_;
   std::deque<std::string> topics_;
   std::size_t bytes_ = 0;
-};
-
-struct ConsumerPosition {
-  std::int64_t offset = -1;
-  std::int32_t leader_epoch = -1;
 };
 
 // Told of changes of a group member's assignment, inside poll() and close().
@@ -122,6 +128,12 @@ class Consumer {
   void seek_to_end(const std::vector<TopicPartition>& partitions);
   // All assigned partitions go back to their committed offsets, which are asked for anew. Needs group.id.
   void rewind();
+  // Frees all prefetched records, and returns to the position_before() the first unread record of each partition in
+  // `unread`. Unlike seek(), it still detects a truncation, and does not move the partitions of take_recreated().
+  void give_back(const ConsumerPositions& unread);
+  // The partitions whose topic was re-created since the last call. A caller that may give back records calls it after
+  // each poll(): their records and offsets from earlier polls are obsolete.
+  std::vector<TopicPartition> take_recreated();
   // The offset of the next record; asks where needed.
   [[nodiscard]] runtime::Task<Answer<std::int64_t>> position(TopicPartition partition, std::int64_t timeout_ms);
   void pause(const std::vector<TopicPartition>& partitions);
