@@ -1,7 +1,5 @@
 #include "admission.h"
 
-#include <algorithm>
-
 #include <base/check.h>
 
 namespace dohle::transport {
@@ -24,19 +22,16 @@ Admission::Ticket Admission::request(std::uint64_t bytes) {
   return next_++;
 }
 
-void Admission::admit_from(Lane lane, std::vector<Ticket>& admitted) {
-  auto& queue = queues_[lane];
-  while (!queue.empty() && fits(lane, queue.front().bytes)) {
-    used_[lane] += queue.front().bytes;
-    admitted.push_back(queue.front().ticket);
-    queue.pop_front();
-  }
-}
-
 std::vector<Admission::Ticket> Admission::admit_waiting() {
   std::vector<Ticket> admitted;
-  admit_from(kLarge, admitted);
-  admit_from(kSmall, admitted);
+  for (const Lane lane : {kLarge, kSmall}) {
+    auto& queue = queues_[lane];
+    while (!queue.empty() && fits(lane, queue.front().bytes)) {
+      used_[lane] += queue.front().bytes;
+      admitted.push_back(queue.front().ticket);
+      queue.pop_front();
+    }
+  }
   return admitted;
 }
 

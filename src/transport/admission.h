@@ -43,7 +43,6 @@ class Admission {
   };
   [[nodiscard]] Lane lane_of(std::uint64_t bytes) const { return bytes <= small_ ? kSmall : kLarge; }
   [[nodiscard]] bool fits(Lane lane, std::uint64_t bytes) const;
-  void admit_from(Lane lane, std::vector<Ticket>& admitted);
   [[nodiscard]] std::vector<Ticket> admit_waiting();
 
   std::uint64_t budget_;

@@ -41,16 +41,11 @@ Result<ApiVersionsResponse> decode_answer(const Slice& body, std::int16_t versio
 
 }  // namespace
 
-runtime::Task<Result<ApiVersions>> ask_api_versions(ClientConnection& connection, ClientSoftware software,
-                                                    runtime::Duration timeout) {
-  ApiVersionsRequest request;
-  request.client_software_name = software.name;
-  request.client_software_version = software.version;
+runtime::Task<Result<ApiVersions>> ask_api_versions(ClientConnection& connection, runtime::Duration timeout) {
+  const ApiVersionsRequest request{.client_software_name = "dohle", .client_software_version = "0"};
   std::int16_t version = ApiVersionsRequest::kMaxVersion;
   for (;;) {
-    // Versions below 3 say nothing of the software.
-    const ApiVersionsRequest& sent = version >= 3 ? request : ApiVersionsRequest{};
-    DOHLE_CO_ASSIGN(const Slice body, co_await connection.call_undecoded(sent, version, timeout));
+    DOHLE_CO_ASSIGN(const Slice body, co_await connection.call_undecoded(request, version, timeout));
     DOHLE_CO_ASSIGN(const auto answer, decode_answer(body, version));
     ApiVersions versions;
     for (const auto& api : answer.api_keys) versions.add(api.api_key, {api.min_version, api.max_version});

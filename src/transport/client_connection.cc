@@ -5,7 +5,6 @@
 #include <optional>
 #include <vector>
 
-#include <base/check.h>
 #include <fmt/format.h>
 #include <protocol/api_table.h>
 #include <protocol/messages/sasl_authenticate_request.h>
@@ -41,15 +40,9 @@ class ClientConnection::Core : public std::enable_shared_from_this<Core> {
   // Ends the connection; what is under way fails with `error`.
   void end(Error error);
 
-  [[nodiscard]] bool is_closed() const { return error_.has_value(); }
-  [[nodiscard]] runtime::StopSource& closed() { return closed_; }
-  [[nodiscard]] runtime::Gate& gate() { return gate_; }
-  [[nodiscard]] const runtime::Connection& connection() const { return *connection_; }
-  [[nodiscard]] std::size_t in_flight() const { return pending_.size(); }
-  [[nodiscard]] std::int32_t next_correlation_id() { return next_correlation_id_++; }
-  [[nodiscard]] const std::string& client_id() const { return options_.client_id; }
-
  private:
+  friend class ClientConnection;
+
   struct Pending {
     std::int16_t api_key;
     std::int16_t version;
@@ -233,8 +226,7 @@ void ClientConnection::Core::end(Error error) {
 }
 
 std::unexpected<Error> ClientConnection::Core::closed_error() const {
-  const bool keeps_code = is_authentication_failure(error_->code) || error_->code == Errc::kWrongProtocol;
-  return fail(keeps_code ? error_->code : Errc::kClosed, error_->message);
+  return fail(is_security_failure(error_->code) ? error_->code : Errc::kClosed, error_->message);
 }
 
 Task<Result<>> ClientConnection::Core::start_secured(tls::TlsConnection* encrypted, runtime::StopSource* cancel) {
@@ -342,12 +334,10 @@ ClientConnection::~ClientConnection() {
 }
 
 protocol::RequestHeader ClientConnection::next_header(std::int16_t api_key, std::int16_t version) {
-  protocol::RequestHeader header;
-  header.api_key = api_key;
-  header.api_version = version;
-  header.correlation_id = core_->next_correlation_id();
-  header.client_id = Text::view(core_->client_id());
-  return header;
+  return {.api_key = api_key,
+          .api_version = version,
+          .correlation_id = core_->next_correlation_id_++,
+          .client_id = Text::view(core_->options_.client_id)};
 }
 
 Task<Result<Slice>> ClientConnection::exchange(Outgoing request, runtime::Duration timeout) {
@@ -359,13 +349,11 @@ Task<Result<>> ClientConnection::send(Outgoing request) { return core_->send_onl
 Task<void> ClientConnection::close() {
   const auto core = core_;
   core->end({Errc::kClosed, "connection closed"});
-  co_await core->gate().wait_empty();
+  co_await core->gate_.wait_empty();
 }
 
-bool ClientConnection::is_closed() const { return core_->is_closed(); }
-runtime::StopSource& ClientConnection::closed() { return core_->closed(); }
-const runtime::Endpoint& ClientConnection::peer() const { return core_->connection().peer(); }
-const runtime::Endpoint& ClientConnection::local() const { return core_->connection().local(); }
-std::size_t ClientConnection::in_flight() const { return core_->in_flight(); }
+bool ClientConnection::is_closed() const { return core_->error_.has_value(); }
+runtime::StopSource& ClientConnection::closed() { return core_->closed_; }
+std::size_t ClientConnection::in_flight() const { return core_->pending_.size(); }
 
 }  // namespace dohle::transport

@@ -153,7 +153,7 @@ TEST_P(ClientTest, RefusesWhatAVersionCannotCarry) {
 
 Task<Result<ApiVersions>> negotiate(runtime::Shard* shard, std::uint16_t port) {
   auto connection = co_await connect(shard, port);
-  auto versions = co_await ask_api_versions(*connection, {}, seconds(1));
+  auto versions = co_await ask_api_versions(*connection, seconds(1));
   co_await connection->close();
   co_return versions;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <base/check.h>
+#include <base/collections.h>
 #include <security/ip_address.h>
 
 namespace dohle::transport {
@@ -11,18 +12,15 @@ std::int32_t ConnectionLimits::limit_of(const std::string& address, bool privile
   const auto parsed = security::IpAddress::parse(address);
   const std::string key = parsed ? parsed->to_string() : address;
   const auto limit_in = [&key](const ConnectionLimitOptions& options) {
-    const auto at = options.max_per_address_overrides.find(key);
-    return at == options.max_per_address_overrides.end() ? options.max_per_address : at->second;
+    return find_or(options.max_per_address_overrides, key, options.max_per_address);
   };
   return privileged ? std::max(limit_in(options_), limit_in(initial_)) : limit_in(options_);
 }
 
 bool ConnectionLimits::has_room(const std::string& listener, bool privileged) const {
-  const auto counted = by_listener_.find(listener);
-  const std::int32_t open = counted == by_listener_.end() ? 0 : counted->second.open;
+  const std::int32_t open = find_or(by_listener_, listener).open;
   const auto has_room_in = [&](const ConnectionLimitOptions& options) {
-    const auto at = options.max_per_listener.find(listener);
-    return open < (at == options.max_per_listener.end() ? options.max_connections : at->second);
+    return open < find_or(options.max_per_listener, listener, options.max_connections);
   };
   if (privileged) return has_room_in(options_) || has_room_in(initial_);
   std::int32_t unprivileged = 0;
@@ -31,9 +29,7 @@ bool ConnectionLimits::has_room(const std::string& listener, bool privileged) co
 }
 
 bool ConnectionLimits::add(const std::string& listener, const std::string& address, bool privileged) {
-  const auto at = by_address_.find(address);
-  const std::int32_t have = at == by_address_.end() ? 0 : at->second;
-  if (have >= limit_of(address, privileged)) return false;
+  if (find_or(by_address_, address) >= limit_of(address, privileged)) return false;
   ++by_address_[address];
   ListenerCount& count = by_listener_[listener];
   ++count.open;

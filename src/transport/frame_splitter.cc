@@ -35,13 +35,6 @@ Result<FrameSplitter::Step> FrameSplitter::step(Bytes& bytes) {
   return got_ == size_ ? Step::kFrame : Step::kNeedBytes;
 }
 
-void FrameSplitter::begin_body() {
-  DOHLE_CHECK(state_ == State::kSize);
-  state_ = State::kBody;
-  got_ = 0;
-  body_ = Slice::allocate(size_).first;
-}
-
 void FrameSplitter::begin_body(Slice frame, std::size_t got) {
   DOHLE_CHECK(state_ == State::kSize && frame.size() == size_ && got <= size_);
   state_ = State::kBody;

@@ -24,7 +24,7 @@ class FrameSplitter {
   // After kSize: the frame's length.
   [[nodiscard]] std::uint32_t size() const { return size_; }
   // After kSize: allocates the frame; or takes one of which `got` bytes are there.
-  void begin_body();
+  void begin_body() { begin_body(Slice::allocate(size_).first, 0); }
   void begin_body(Slice frame, std::size_t got);
   // Inside a body: where its missing bytes go, for reading straight into it; tell with filled().
   [[nodiscard]] MutableBytes missing() { return body_.mutable_bytes().subspan(got_); }

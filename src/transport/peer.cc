@@ -13,7 +13,7 @@ Task<Result<>> Peer::ready(runtime::Duration timeout) {
   const auto self = shared_from_this();
   const auto hold = co_await connecting_.lock();
   if (is_connected()) co_return Result<>{};
-  if (closed_) co_return no_longer();
+  if (closing_.stopped()) co_return no_longer();
   co_return co_await connect(timeout);
 }
 
@@ -22,8 +22,7 @@ std::unexpected<Error> Peer::no_longer() const {
 }
 
 std::unexpected<Error> Peer::failed(Error error) {
-  const bool is_security = is_authentication_failure(error.code) || error.code == Errc::kWrongProtocol;
-  if (is_security && std::exchange(logged_failure_, error.message) != error.message) {
+  if (is_security_failure(error.code) && std::exchange(logged_failure_, error.message) != error.message) {
     log::warn("transport", "Failed authentication with the node at {}: {}", endpoint_.to_string(), error.message);
   }
   return fail(std::move(error));
@@ -40,15 +39,15 @@ Task<Result<>> Peer::connect(runtime::Duration timeout) {
   gone_ = !made && made.error().code == Errc::kClosed && reached_;
   if (!made) co_return made.error().code == Errc::kCancelled ? no_longer() : failed(std::move(made).error());
   const std::shared_ptr<ClientConnection> connection = std::move(*made);
-  if (closed_) {
+  if (closing_.stopped()) {
     co_await connection->close();
     co_return no_longer();
   }
   const auto left = std::max<runtime::Duration>(deadline - shard_.clock().now(), std::chrono::milliseconds(1));
   making_ = connection;
-  auto versions = co_await ask_api_versions(*connection, {}, left);
+  auto versions = co_await ask_api_versions(*connection, left);
   making_.reset();
-  if (closed_) co_return no_longer();  // close() has ended the connection.
+  if (closing_.stopped()) co_return no_longer();  // close() has ended the connection.
   if (!versions) {
     co_await connection->close();
     co_return failed(std::move(versions).error());
@@ -71,7 +70,6 @@ Task<void> Peer::lost() {
 
 Task<void> Peer::close() {
   const auto self = shared_from_this();
-  closed_ = true;
   closing_.stop();
   // Who was connected to and says nothing must not hold up the end.
   if (const auto connection = making_) co_await connection->close();

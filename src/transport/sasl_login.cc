@@ -40,7 +40,7 @@ Error as_login_error(Error error) {
 }  // namespace
 
 runtime::Task<Result<std::int16_t>> negotiate_sasl_version(ClientConnection& connection, runtime::Duration timeout) {
-  DOHLE_CO_ASSIGN(const ApiVersions versions, co_await ask_api_versions(connection, {}, timeout));
+  DOHLE_CO_ASSIGN(const ApiVersions versions, co_await ask_api_versions(connection, timeout));
   co_return versions.usable<protocol::SaslAuthenticateRequest>();
 }
 

@@ -30,11 +30,11 @@ Server::Server(runtime::Shards& shards, const std::function<RequestSink&(std::si
   }
 }
 
-Server::~Server() { DOHLE_CHECK(listeners_.empty() || stopping_); }
+Server::~Server() { DOHLE_CHECK(listeners_.empty() || stop_.stopped()); }
 
 Result<std::uint16_t> Server::listen(const ListenerOptions& listener) {
   DOHLE_CHECK(shards_->at(0).executor().is_current());
-  if (stopping_) return fail(Errc::kClosed, "the server is stopping");
+  if (stop_.stopped()) return fail(Errc::kClosed, "the server is stopping");
   DOHLE_ASSIGN(auto opened, shards_->at(0).network().listen_with(listener.bind, listener.backlog, listener.buffers));
   listeners_.push_back(std::make_shared<Accepting>(listener, std::move(opened)));
   spawn(accept(listeners_.back(), accepting_.enter()));
@@ -60,7 +60,7 @@ Task<void> Server::accept(std::shared_ptr<Accepting> accepting, runtime::Gate::P
   ListenerCounts& counts = listener_counts_[accepting->options.name];
   for (;;) {
     auto peer = co_await accepting->listener->accept();
-    while (!limits_.has_room(accepting->options.name, accepting->options.privileged) && !stopping_ &&
+    while (!limits_.has_room(accepting->options.name, accepting->options.privileged) && !stop_.stopped() &&
            !accepting->is_closed) {
       warn_of_limit(accepting->options.name);
       room_.reset();
@@ -78,7 +78,7 @@ Task<void> Server::accept(std::shared_ptr<Accepting> accepting, runtime::Gate::P
       co_await runtime::sleep_for(kEvictionInterval, &stop_);
       if (options_.is_short_of_descriptors()) continue;  // which closes the new connection
     }
-    if (stopping_ || accepting->is_closed) co_return;
+    if (stop_.stopped() || accepting->is_closed) co_return;
     if (!peer && peer.error().code == Errc::kClosed) co_return;
     if (!peer) {
       log::warn("transport", "listener {}: {}", accepting->options.name, peer.error().message);
@@ -110,7 +110,7 @@ void Server::hand_over(const ListenerOptions& listener, std::unique_ptr<runtime:
     return;
   }
   ++listener_counts_[listener.name].opened;
-  const std::size_t id = next_shard_++ % parts_.size();
+  const std::size_t id = next_connection_ % parts_.size();
   auto serve = [part = parts_[id].get(), listener, peer = std::move(peer), number = next_connection_++]() mutable {
     part->serve(listener, std::move(peer), number);
   };
@@ -126,7 +126,7 @@ Task<void> Server::keep_waiting([[maybe_unused]] std::unique_ptr<runtime::Accept
 
 void Server::evict_connections() {
   const auto now = shards_->at(0).clock().now();
-  if (stopping_ || limits_.total() <= kMinConnectionsKept) return;
+  if (stop_.stopped() || limits_.total() <= kMinConnectionsKept) return;
   if (evicted_at_ && now - *evicted_at_ < kEvictionInterval) return;
   evicted_at_ = now;
   if (now >= warn_at_) {
@@ -155,7 +155,6 @@ void Server::update_limits(ConnectionLimitOptions limits) {
 ServerCounts Server::counts_on(std::size_t shard) const { return parts_[shard]->counts(); }
 
 void Server::stop_accepting() {
-  stopping_ = true;
   stop_.stop();
   for (const auto& accepting : listeners_) accepting->listener->close();
   room_.set();

@@ -62,7 +62,7 @@ runtime::Task<void> ShardServer::run(ServerConnectionRef connection, runtime::Ga
 
 void ShardServer::take_over(ServerConnectionRef connection) {
   DOHLE_MARK("transport.connection_moved");
-  ++moves_;
+  ++totals_.moves;
   connection->attach(*this);
   const auto closed = closed_listeners_.find(connection->listener());
   const bool has_listener = closed == closed_listeners_.end() || connection->number() >= closed->second;
@@ -130,7 +130,7 @@ void ShardServer::evict_connections() {
     return std::tuple(usage.has_sent_request || !unused_go_first, usage.is_busy, usage.last_active, each->number());
   });
   for (std::size_t i = 0; i < count; ++i) open[i]->close();
-  evictions_ += count;
+  totals_.evictions += count;
 }
 
 void ShardServer::send_soon(ServerConnection& connection) {
@@ -149,7 +149,7 @@ runtime::Task<void> ShardServer::send_in_turn() {
 bool ShardServer::admit(Pool pool, std::uint64_t bytes, ServerConnection& connection) {
   const Admission::Ticket ticket = admission(pool).request(bytes);
   if (ticket == Admission::kAdmitted) return true;
-  ++waits_for_memory_;
+  ++totals_.waits_for_memory;
   waiting_[static_cast<std::size_t>(pool)].emplace(ticket, &connection);
   return false;
 }
@@ -174,12 +174,8 @@ std::uint32_t ShardServer::largest_frame(Pool pool) const {
 bool ShardServer::is_contended(Pool pool) const { return admission(pool).waiting() > 0; }
 
 ServerCounts ShardServer::counts() const {
-  ServerCounts out{.connections = connections_.size(),
-                   .evictions = evictions_,
-                   .moves = moves_,
-                   .waits_for_memory = waits_for_memory_,
-                   .waits_for_buffers = waits_for_buffers_,
-                   .authentications = authentications_};
+  ServerCounts out = totals_;
+  out.connections = connections_.size();
   for (const auto& pool : admission_) out.frame_bytes += pool.used_bytes();
   for (const auto& [number, connection] : connections_) connection->add_counts(out);
   out.request_times = sampler_.times();

@@ -60,14 +60,14 @@ class ShardServer {
   [[nodiscard]] bool has_room() const { return !buffers_.is_full(); }
   [[nodiscard]] bool has_room_beside_answers() const { return !buffers_.is_half_full(); }
   void wait_for_room(ServerConnection& connection);
-  void count_wait_for_room() { ++waits_for_buffers_; }
+  void count_wait_for_room() { ++totals_.waits_for_buffers; }
 
   // Has its answers sent when what is queued on the shard has run: requests that came together are answered together.
   void send_soon(ServerConnection& connection);
 
   [[nodiscard]] tls::HandshakePacer& pacer() { return pacer_; }
   [[nodiscard]] AuthenticationCounts& authentications(const std::string& listener) {
-    return authentications_[listener];
+    return totals_.authentications[listener];
   }
   // A warning about a peer that has not authenticated, and so could flood the log: only some per second are written.
   void log_failure(std::string_view sentence);
@@ -102,12 +102,8 @@ class ShardServer {
   std::map<std::uint64_t, ServerConnection*> connections_;
   std::atomic<std::size_t> assigned_ = 0;  // those, and the ones that are moving here
   std::map<std::string, std::uint64_t> closed_listeners_;  // the arguments of close_listener()
-  std::uint64_t moves_ = 0;
-  std::uint64_t evictions_ = 0;
-  std::uint64_t waits_for_memory_ = 0;
-  std::uint64_t waits_for_buffers_ = 0;
+  ServerCounts totals_;  // the counters; counts() adds the gauges
   tls::HandshakePacer pacer_;
-  std::map<std::string, AuthenticationCounts> authentications_;
   std::int64_t log_second_ = -1;
   std::uint64_t logged_in_second_ = 0;
   std::uint64_t not_logged_ = 0;

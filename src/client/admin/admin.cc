@@ -5,7 +5,6 @@
 #include <base/config_keys.h>
 #include <base/collections.h>
 #include <client/requests.h>
-#include <fmt/core.h>
 
 #include <protocol/messages/delete_records_request.h>
 #include <protocol/messages/list_offsets_request.h>
@@ -87,14 +86,9 @@ void add_results(const Topics& topics, const Value& value, PerPartition<T>& out)
 }  // namespace
 
 bool Admin::is_coordinator_error(std::int16_t code) {
-  switch (protocol::error_code_from(code)) {
-    case ErrorCode::kNotCoordinator:
-    case ErrorCode::kCoordinatorNotAvailable:
-    case ErrorCode::kCoordinatorLoadInProgress:
-      return true;
-    default:
-      return false;
-  }
+  const ErrorCode error = protocol::error_code_from(code);
+  return error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable ||
+         error == ErrorCode::kCoordinatorLoadInProgress;
 }
 
 Task<void> Admin::look_for_controller(const KafkaError& failure) {
@@ -162,14 +156,32 @@ Task<std::map<std::int32_t, std::vector<TopicPartition>>> Admin::by_leader(std::
   co_return leaders;
 }
 
-template <typename T, typename Ask>
-Task<PerPartition<T>> Admin::ask_leaders(std::vector<TopicPartition> wanted, Ask ask) {
+template <typename T, typename Request, typename Row, typename Value>
+Task<PerPartition<T>> Admin::ask_leaders(Request request, std::int64_t Row::* field,
+                                         std::map<TopicPartition, std::int64_t> arguments, Value value) {
+  request.timeout_ms = static_cast<std::int32_t>(cluster_->config().request_timeout_ms);
+  const std::vector<TopicPartition> wanted = map_keys(arguments);
   PerPartition<T> out;
   const Deadline deadline(*cluster_);
+  // Outlives its tasks, which are awaited below.
+  const auto ask = [&](std::int32_t leader, const std::vector<TopicPartition>& partitions) -> Task<runtime::Unit> {
+    Request part = request;
+    for (const TopicPartition& key : partitions) {
+      Row& row = topic_entry(part.topics, key.topic).partitions.emplace_back();
+      row.partition_index = key.partition;
+      row.*field = arguments.at(key);
+    }
+    if (const auto reply = co_await cluster_->send(leader, std::move(part), deadline.within({}))) {
+      add_results(reply->body.topics, value, out);
+    } else {
+      fail_all(partitions, reply.error(), out);
+    }
+    co_return runtime::Unit{};
+  };
   (void)co_await cluster_->retry(timeout_ms(), [&]() -> Task<Answer<>> {
     const auto leaders = co_await by_leader(unanswered(wanted, out), out);
     std::vector<Task<runtime::Unit>> questions;
-    for (const auto& [leader, partitions] : leaders) questions.push_back(ask(leader, partitions, deadline, out));
+    for (const auto& [leader, partitions] : leaders) questions.push_back(ask(leader, partitions));
     co_await runtime::start_all(std::move(questions));
     if (!unanswered(wanted, out).empty()) co_return failure(ErrorCode::kLeaderNotAvailable);
     co_return Answer<>{};
@@ -180,49 +192,18 @@ Task<PerPartition<T>> Admin::ask_leaders(std::vector<TopicPartition> wanted, Ask
   co_return out;
 }
 
-template <typename T, typename Request, typename Value>
-Task<runtime::Unit> Admin::ask_leader(std::int32_t leader, std::vector<TopicPartition> partitions, Request request,
-                                      Value value, Deadline deadline, PerPartition<T>& out) {
-  auto reply = co_await cluster_->send(leader, std::move(request), deadline.within({}));
-  if (reply) {
-    add_results(reply->body.topics, value, out);
-  } else {
-    fail_all(partitions, reply.error(), out);
-  }
-  co_return runtime::Unit{};
-}
-
 Task<PerPartition<ListedOffset>> Admin::list_offsets(std::map<TopicPartition, std::int64_t> timestamps,
                                                      IsolationLevel isolation) {
-  const auto ask = [&](std::int32_t leader, const std::vector<TopicPartition>& partitions, const Deadline& deadline,
-                       PerPartition<ListedOffset>& out) {
-    protocol::ListOffsetsRequest request;
-    request.replica_id = kConsumerReplicaId;
-    request.isolation_level = static_cast<std::int8_t>(isolation);
-    request.timeout_ms = static_cast<std::int32_t>(cluster_->config().request_timeout_ms);
-    for (const TopicPartition& key : partitions) {
-      auto& rows = topic_entry(request.topics, key.topic).partitions;
-      rows.push_back({.partition_index = key.partition, .timestamp = timestamps.at(key)});
-    }
-    const auto value = [](const auto& got) { return ListedOffset{got.offset, got.timestamp, got.leader_epoch}; };
-    return ask_leader(leader, partitions, std::move(request), value, deadline, out);
-  };
-  co_return co_await ask_leaders<ListedOffset>(map_keys(timestamps), ask);
+  using Request = protocol::ListOffsetsRequest;
+  const Request request{.replica_id = kConsumerReplicaId, .isolation_level = std::to_underlying(isolation)};
+  const auto value = [](const auto& got) { return ListedOffset{got.offset, got.timestamp, got.leader_epoch}; };
+  return ask_leaders<ListedOffset>(request, &Request::ListOffsetsPartition::timestamp, std::move(timestamps), value);
 }
 
 Task<PerPartition<std::int64_t>> Admin::delete_records(std::map<TopicPartition, std::int64_t> before) {
-  const auto ask = [&](std::int32_t leader, const std::vector<TopicPartition>& partitions, const Deadline& deadline,
-                       PerPartition<std::int64_t>& out) {
-    protocol::DeleteRecordsRequest request;
-    request.timeout_ms = static_cast<std::int32_t>(cluster_->config().request_timeout_ms);
-    for (const TopicPartition& key : partitions) {
-      auto& rows = topic_entry(request.topics, key.topic).partitions;
-      rows.push_back({.partition_index = key.partition, .offset = before.at(key)});
-    }
-    const auto value = [](const auto& got) { return got.low_watermark; };
-    return ask_leader(leader, partitions, std::move(request), value, deadline, out);
-  };
-  co_return co_await ask_leaders<std::int64_t>(map_keys(before), ask);
+  using Request = protocol::DeleteRecordsRequest;
+  const auto value = [](const auto& got) { return got.low_watermark; };
+  return ask_leaders<std::int64_t>(Request(), &Request::DeleteRecordsPartition::offset, std::move(before), value);
 }
 
 Task<PerNode<Reply<protocol::DescribeLogDirsResponse>>> Admin::describe_log_dirs(
@@ -251,9 +232,7 @@ Task<Answer<PerPartition<CommittedOffset>>> Admin::list_group_offsets(
   asked.group_id = Text(group);
   if (partitions) {
     for (const auto& [name, indexes] : by_topic(*partitions)) {
-      auto& topic = asked.topics->emplace_back();
-      topic.name = Text(name);
-      topic.partition_indexes = indexes;
+      asked.topics->push_back({.name = name, .partition_indexes = indexes});
     }
   } else {
     asked.topics.reset();

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include <base/collections.h>
 #include <client/requests.h>
 #include <protocol/messages/alter_partition_reassignments_request.h>
 #include <protocol/messages/alter_partition_reassignments_response.h>
@@ -32,11 +33,7 @@ protocol::DescribeClusterResponse from_metadata(const ClusterMetadata& metadata)
   out.cluster_id = Text(metadata.cluster_id);
   out.controller_id = metadata.controller;
   for (const auto& [id, node] : metadata.nodes) {
-    auto& broker = out.brokers.emplace_back();
-    broker.broker_id = id;
-    broker.host = Text(node.endpoint.host);
-    broker.port = node.endpoint.port;
-    if (node.rack) broker.rack = Text(*node.rack);
+    out.brokers.push_back({.broker_id = id, .host = node.endpoint.host, .port = node.endpoint.port, .rack = node.rack});
   }
   return out;
 }
@@ -73,9 +70,8 @@ Task<Answer<Reply<protocol::DescribeQuorumResponse>>> Admin::describe_quorum(pro
   topic.partitions.emplace_back().partition_index = 0;
   using Out = Answer<Reply<protocol::DescribeQuorumResponse>>;
   co_return co_await cluster_->retry(timeout_ms(), [&]() -> Task<Out> {
-    const Answer<std::int32_t> node = co_await cluster_->controller();
-    if (!node) co_return std::unexpected(node.error());
-    Out answer = co_await cluster_->send(*node, request);
+    DOHLE_CO_ASSIGN(const std::int32_t node, co_await cluster_->controller());
+    Out answer = co_await cluster_->send(node, request);
     if (answer) {
       if (const Answer<> outcome = quorum_outcome(answer->body); !outcome) answer = std::unexpected(outcome.error());
     }
@@ -179,9 +175,8 @@ Task<std::map<Replica, Answer<>>> Admin::alter_replica_directories(std::map<Repl
     }
     for (const auto& topic : answer->body.results) {
       for (const auto& partition : topic.partitions) {
-        const auto found = out.find({broker, {topic.topic_name.str(), partition.partition_index}});
-        if (found == out.end()) continue;
-        found->second = outcome_of(partition.error_code);
+        Answer<>* result = find_or_null(out, {broker, {topic.topic_name.str(), partition.partition_index}});
+        if (result != nullptr) *result = outcome_of(partition.error_code);
       }
     }
   }

@@ -1,9 +1,9 @@
 #include <client/assignor.h>
 
 #include <algorithm>
-#include <utility>
 
 #include <base/check.h>
+#include <base/collections.h>
 
 namespace dohle::client {
 
@@ -23,8 +23,7 @@ constexpr Names kNames[] = {
 
 // Static members sort by their instance ids, before the others, so that restarts change nothing.
 std::vector<const GroupMember*> in_order(const std::vector<GroupMember>& members) {
-  std::vector<const GroupMember*> out;
-  for (const auto& member : members) out.push_back(&member);
+  auto out = to_vector(members, [](const GroupMember& member) { return &member; });
   std::ranges::sort(out, [](const GroupMember* a, const GroupMember* b) {
     if (a->instance_id.has_value() != b->instance_id.has_value()) return a->instance_id.has_value();
     return a->instance_id ? *a->instance_id < *b->instance_id : a->id < b->id;
@@ -47,11 +46,8 @@ GroupAssignment assign_range(const std::vector<GroupMember>& members, const Part
   GroupAssignment out = nothing_for(members);
   const auto ordered = in_order(members);
   for (const auto& [topic, count] : topics) {
-    std::vector<const GroupMember*> takers;
-    for (const auto* member : ordered) {
-      if (subscribes(*member, topic)) takers.push_back(member);
-    }
-    if (takers.empty()) continue;
+    auto takers = ordered;
+    std::erase_if(takers, [&](const GroupMember* member) { return !subscribes(*member, topic); });
     const auto n = static_cast<std::int32_t>(takers.size());
     std::int32_t next = 0;
     for (std::int32_t i = 0; i < n; ++i) {
@@ -103,8 +99,7 @@ class StickyAssignment {
     for (std::size_t i = 0; i < members_.size(); ++i) {
       const auto& subscription = members_[i]->subscription;
       for (const auto& partition : subscription.owned) {
-        const auto topic = topics_.find(partition.topic);
-        if (topic == topics_.end() || partition.partition >= topic->second || partition.partition < 0) continue;
+        if (partition.partition < 0 || partition.partition >= find_or(topics_, partition.topic)) continue;
         if (!subscribes(*members_[i], partition.topic)) continue;
         const auto before = claimed_in.find(partition);
         if (before != claimed_in.end() && before->second >= subscription.generation) {
@@ -178,10 +173,7 @@ GroupAssignment hold_back_moves(GroupAssignment assignment, const std::vector<Gr
     for (const auto& partition : member.subscription.owned) owners.emplace(partition, member.id);
   }
   for (auto& [id, partitions] : assignment) {
-    std::erase_if(partitions, [&](const TopicPartition& partition) {
-      const auto owner = owners.find(partition);
-      return owner != owners.end() && owner->second != id;
-    });
+    std::erase_if(partitions, [&](const TopicPartition& partition) { return find_or(owners, partition, id) != id; });
   }
   return assignment;
 }

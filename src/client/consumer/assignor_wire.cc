@@ -22,6 +22,14 @@ std::vector<std::uint8_t> copy(const protocol::Writer& writer) {
   return {bytes.begin(), bytes.end()};
 }
 
+template <typename Message>
+std::vector<std::uint8_t> encode_with_version(const Message& message) {
+  protocol::Writer writer;
+  writer.write(Message::kMaxVersion);
+  message.encode(writer, Message::kMaxVersion);
+  return copy(writer);
+}
+
 // Version 1: an array of (topic, array of partitions), then the generation.
 std::vector<std::uint8_t> sticky_user_data(const Subscription& subscription) {
   protocol::Writer writer;
@@ -57,13 +65,10 @@ void read_sticky_user_data(Bytes bytes, Subscription& out) {
 
 std::vector<std::uint8_t> encode_subscription(Assignor assignor, const Subscription& subscription) {
   ConsumerProtocolSubscription message;
-  std::vector<std::string> topics = subscription.topics;
-  std::ranges::sort(topics);
-  for (const auto& topic : topics) message.topics.emplace_back(topic);
+  message.topics.assign(subscription.topics.begin(), subscription.topics.end());
+  std::ranges::sort(message.topics);
   for (const auto& [topic, partitions] : by_topic(subscription.owned)) {
-    auto& owned = message.owned_partitions.emplace_back();
-    owned.topic = Text(topic);
-    owned.partitions = partitions;
+    message.owned_partitions.push_back({.topic = topic, .partitions = partitions});
   }
   message.generation_id = subscription.generation;
   if (subscription.rack) message.rack_id = Text(*subscription.rack);
@@ -73,10 +78,7 @@ std::vector<std::uint8_t> encode_subscription(Assignor assignor, const Subscript
     generation.write(subscription.generation);
     message.user_data = Blob(copy(generation));
   }
-  protocol::Writer writer;
-  writer.write(ConsumerProtocolSubscription::kMaxVersion);
-  message.encode(writer, ConsumerProtocolSubscription::kMaxVersion);
-  return copy(writer);
+  return encode_with_version(message);
 }
 
 Result<Subscription> decode_subscription(Assignor assignor, Bytes bytes) {
@@ -105,14 +107,9 @@ Result<Subscription> decode_subscription(Assignor assignor, Bytes bytes) {
 std::vector<std::uint8_t> encode_assignment(const std::vector<TopicPartition>& partitions) {
   ConsumerProtocolAssignment message;
   for (const auto& [topic, indexes] : by_topic(partitions)) {
-    auto& assigned = message.assigned_partitions.emplace_back();
-    assigned.topic = Text(topic);
-    assigned.partitions = indexes;
+    message.assigned_partitions.push_back({.topic = topic, .partitions = indexes});
   }
-  protocol::Writer writer;
-  writer.write(ConsumerProtocolAssignment::kMaxVersion);
-  message.encode(writer, ConsumerProtocolAssignment::kMaxVersion);
-  return copy(writer);
+  return encode_with_version(message);
 }
 
 Result<std::vector<TopicPartition>> decode_assignment(Bytes bytes) {

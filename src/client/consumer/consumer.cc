@@ -6,7 +6,6 @@
 
 #include <base/log.h>
 #include <client/requests.h>
-#include <fmt/core.h>
 #include <protocol/messages/offset_commit_request.h>
 #include <protocol/messages/offset_commit_response.h>
 #include <runtime/sync.h>
@@ -51,8 +50,6 @@ class Consumer::Impl {
         admin_(cluster),
         protocol_(cluster, config_),
         fetcher_(cluster, config_, [this] { alarm_.ring(); }) {
-    const auto& strategies = config_.partition_assignment_strategy;
-    cooperative_ = std::ranges::all_of(strategies, is_cooperative);
     if (config_.group_id && config_.uses_consumer_protocol) {
       member_.emplace(cluster, config_, [this] { alarm_.ring(); });
     } else if (config_.group_id) {
@@ -60,44 +57,29 @@ class Consumer::Impl {
     }
   }
 
-  void subscribe(std::vector<std::string> topics, RebalanceListener listener);
-  void subscribe_matching(std::function<bool(std::string_view)> matches, RebalanceListener listener);
-  void subscribe_pattern(std::string pattern, RebalanceListener listener);
-  void assign(std::vector<TopicPartition> partitions);
+ private:
+  friend class Consumer;
+
+  void assign(const std::vector<TopicPartition>& partitions);
   Task<void> unsubscribe();
-  Task<Answer<ConsumerRecords>> poll(std::int64_t timeout_ms);
+  template <typename Out>
+  Task<Answer<Out>> poll(std::int64_t timeout_ms);
   Task<Answer<std::int64_t>> position(TopicPartition partition, std::int64_t timeout_ms);
   Task<Answer<>> commit(Offsets offsets, std::int64_t timeout_ms);
   [[nodiscard]] Offsets positions() const { return fetcher_.positions(); }
   Task<void> close();
-
-  void enforce_rebalance(std::string reason) {
-    if (in_group() && group_) group_->request_join(std::move(reason));
-    if (member_) log::warn("client", "With group.protocol=consumer only the coordinator triggers rebalances");
-  }
-  [[nodiscard]] Fetcher& fetcher() { return fetcher_; }
-  [[nodiscard]] Admin& admin() { return admin_; }
-  [[nodiscard]] const ConsumerConfig& config() const { return config_; }
-  [[nodiscard]] Cluster& cluster() { return cluster_; }
-  void wakeup() {
-    woken_ = true;
-    alarm_.ring();
-  }
   [[nodiscard]] Metrics metrics() const;
   [[nodiscard]] GroupIdentity membership() const;
-  [[nodiscard]] GroupMetadata group_metadata() const {
-    const GroupIdentity as = member_ && subscribed_ ? membership() : assigned_as_;
-    return {config_.group_id.value_or(""), as.generation, as.member_id, config_.group_instance_id};
-  }
-
- private:
+  [[nodiscard]] bool can_commit() const { return membership().generation >= 0 && !(group_ && group_->is_joining()); }
+  // Only logs a failure. `when` completes its sentence.
+  Task<void> try_commit(Offsets offsets, std::string_view when);
   [[nodiscard]] bool in_group() const { return (group_ || member_) && subscribed_; }
   void replace_subscription(std::vector<std::string> topics, RebalanceListener listener);
   void tell_subscription(std::string reason);
   Task<void> leave_group(std::string reason);
   void take_assignment(const std::vector<TopicPartition>& partitions, const std::vector<TopicPartition>& added);
   [[nodiscard]] std::optional<std::vector<TopicPartition>> find_partitions(const MemberState::Partitions& by_id);
-  Task<void> reconcile(const MemberState::Partitions& target);
+  Task<void> reconcile(MemberState::Partitions wanted);
   [[nodiscard]] std::int64_t now_ms() const { return cluster_.now().ms(); }
   Task<Answer<>> work_for_group();
   [[nodiscard]] bool is_committed_before_join();
@@ -128,7 +110,7 @@ class Consumer::Impl {
   // Who the partitions were given to. Once the group has gone on without that member, it takes no offsets from it; the
   // membership itself is forgotten then, and would look like nobody's in particular.
   GroupIdentity assigned_as_;
-  bool cooperative_ = false;
+  bool cooperative_ = std::ranges::all_of(config_.partition_assignment_strategy, is_cooperative);
   bool subscribed_ = false;
   std::vector<std::string> topics_;
   std::function<bool(std::string_view)> matches_;
@@ -173,27 +155,28 @@ void Consumer::Impl::tell_subscription(std::string reason) {
   group_->request_join(std::move(reason));
 }
 
-void Consumer::Impl::subscribe(std::vector<std::string> topics, RebalanceListener listener) {
-  replace_subscription(std::move(topics), std::move(listener));
-  tell_subscription("the subscription has changed");
+void Consumer::subscribe(std::vector<std::string> topics, RebalanceListener listener) {
+  impl_->replace_subscription(std::move(topics), std::move(listener));
+  impl_->tell_subscription("the subscription has changed");
 }
 
-void Consumer::Impl::subscribe_pattern(std::string pattern, RebalanceListener listener) {
-  DOHLE_CHECK(member_.has_value());
-  replace_subscription({}, std::move(listener));
-  pattern_ = std::move(pattern);
-  tell_subscription("the subscription has changed");
+void Consumer::subscribe_pattern(std::string pattern, RebalanceListener listener) {
+  DOHLE_CHECK(impl_->member_.has_value());
+  impl_->replace_subscription({}, std::move(listener));
+  impl_->pattern_ = std::move(pattern);
+  impl_->tell_subscription("the subscription has changed");
 }
 
-void Consumer::Impl::subscribe_matching(std::function<bool(std::string_view)> matches, RebalanceListener listener) {
-  replace_subscription({}, std::move(listener));
-  matches_ = std::move(matches);
-  topics_found_at_.reset();
-  search_error_.reset();
-  if (group_) tell_subscription("the subscription has changed");  // the other protocol joins once there are topics
+void Consumer::subscribe(std::function<bool(std::string_view)> matches, RebalanceListener listener) {
+  impl_->replace_subscription({}, std::move(listener));
+  impl_->matches_ = std::move(matches);
+  impl_->topics_found_at_.reset();
+  impl_->search_error_.reset();
+  // The other protocol joins once there are topics.
+  if (impl_->group_) impl_->tell_subscription("the subscription has changed");
 }
 
-void Consumer::Impl::assign(std::vector<TopicPartition> partitions) {
+void Consumer::Impl::assign(const std::vector<TopicPartition>& partitions) {
   subscribed_ = false;
   assigned_as_ = {};
   fetcher_.watch_topics({}, true);
@@ -209,13 +192,10 @@ Task<void> Consumer::Impl::unsubscribe() {
     co_await let_go(owned);
     co_await leave_group("the consumer unsubscribed from all topics");
   }
-  subscribed_ = false;
-  assigned_as_ = {};
   topics_.clear();
   matches_ = {};
   pattern_.reset();
-  fetcher_.watch_topics({}, true);
-  fetcher_.set_partitions({});
+  assign({});
 }
 
 // The topics a pattern stands for now.
@@ -329,11 +309,7 @@ bool Consumer::Impl::is_committed_before_join() {
 
 Task<void> Consumer::Impl::commit_before_join() {
   const auto pass = gate_.enter();
-  const auto committed = co_await commit(positions(), kRevokeCommitMs);
-  if (!committed) {
-    log::warn("client", "Group {}: offsets were not committed before the rebalance: {}", *config_.group_id,
-              committed.error().message);
-  }
+  co_await try_commit(positions(), "before the rebalance");
   before_join_ = BeforeJoin::kCommitted;
   alarm_.ring();
 }
@@ -343,9 +319,7 @@ Task<void> Consumer::Impl::prepare_join() {
   const auto owned = fetcher_.partitions();
   std::vector<TopicPartition> dropped = owned;
   if (cooperative_) {
-    std::erase_if(dropped, [this](const auto& partition) {
-      return std::ranges::find(topics_, partition.topic) != topics_.end();
-    });
+    std::erase_if(dropped, [this](const auto& partition) { return std::ranges::count(topics_, partition.topic) > 0; });
   }
   if (!dropped.empty()) {
     co_await let_go(dropped);
@@ -359,13 +333,7 @@ Task<void> Consumer::Impl::prepare_join() {
 // Tells that these are about to go, and commits what the listener says.
 Task<void> Consumer::Impl::let_go(std::vector<TopicPartition> partitions) {
   if (partitions.empty()) co_return;
-  if (listener_.done_so_far) {
-    const auto committed = co_await commit(listener_.done_so_far(partitions), kRevokeCommitMs);
-    if (!committed) {
-      log::warn("client", "Group {}: offsets of revoked partitions were not committed: {}", *config_.group_id,
-                committed.error().message);
-    }
-  }
+  if (listener_.done_so_far) co_await try_commit(listener_.done_so_far(partitions), "for revoked partitions");
   listener_.revoked(partitions);
 }
 
@@ -408,8 +376,7 @@ std::optional<std::vector<TopicPartition>> Consumer::Impl::find_partitions(const
 }
 
 // Lets go what others are to have, takes what is new, and has the coordinator told.
-Task<void> Consumer::Impl::reconcile(const MemberState::Partitions& target) {
-  const MemberState::Partitions wanted = target;  // another one may arrive meanwhile
+Task<void> Consumer::Impl::reconcile(MemberState::Partitions wanted) {
   const auto partitions = find_partitions(wanted);
   if (!partitions) co_return;
   const auto before = fetcher_.partitions();
@@ -435,15 +402,16 @@ Task<void> Consumer::Impl::leave_group(std::string reason) {
 
 // --- poll
 
-Task<Answer<ConsumerRecords>> Consumer::Impl::poll(std::int64_t timeout_ms) {
+template <typename Out>
+Task<Answer<Out>> Consumer::Impl::poll(std::int64_t timeout_ms) {
   const auto pass = gate_.enter();
   last_poll_ = cluster_.now();
   const std::int64_t deadline_ms = now_ms() + timeout_ms;
   for (;;) {
     if (in_group()) DOHLE_CO_TRY(co_await work_for_group());
     if (auto error = fetcher_.take_error()) co_return std::unexpected(std::move(*error));
-    ConsumerRecords out;
-    if (before_join_ != BeforeJoin::kCommitting) DOHLE_CO_TRY(fetcher_.take(config_.max_poll_records, out));
+    Out out;
+    if (before_join_ != BeforeJoin::kCommitting) DOHLE_CO_TRY(fetcher_.take(out));
     fetcher_.work();
     if (!out.empty()) co_return out;
     const std::int64_t left_ms = deadline_ms - now_ms();
@@ -472,8 +440,7 @@ Task<Answer<std::int64_t>> Consumer::Impl::position(TopicPartition partition, st
 // --- offsets
 
 void Consumer::Impl::auto_commit_now_and_then() {
-  if (!config_.enable_auto_commit || auto_committing_ || now_ms() < next_auto_commit_ms_) return;
-  if (membership().generation < 0 || (group_ && group_->is_joining())) return;
+  if (!config_.enable_auto_commit || auto_committing_ || now_ms() < next_auto_commit_ms_ || !can_commit()) return;
   next_auto_commit_ms_ = now_ms() + config_.auto_commit_interval_ms;
   auto_committing_ = true;
   runtime::spawn(auto_commit());
@@ -495,6 +462,13 @@ Task<Answer<>> Consumer::Impl::commit(Offsets offsets, std::int64_t timeout_ms) 
   co_return co_await cluster_.retry(timeout_ms, [&] { return commit_once(offsets); });
 }
 
+Task<void> Consumer::Impl::try_commit(Offsets offsets, std::string_view when) {
+  const auto committed = co_await commit(std::move(offsets), kRevokeCommitMs);
+  if (committed) co_return;
+  log::warn("client", "Group {}: offsets were not committed {}: {}", *config_.group_id, when,
+            committed.error().message);
+}
+
 Task<Answer<>> Consumer::Impl::refresh_topics_of(const Offsets& offsets) {
   return cluster_.refresh_metadata(map_keys(by_topic(map_keys(offsets))));
 }
@@ -510,7 +484,7 @@ Task<Answer<bool>> Consumer::Impl::prepare_commit(std::int32_t coordinator, Offs
   const auto has_id = [this](const auto& entry) { return !fetcher_.topic_id(entry.first).is_zero(); };
   const bool by_id = *range && (*range)->max > kLastOffsetCommitByName && std::ranges::all_of(offsets, has_id);
   if (!by_id && std::ranges::any_of(fetcher_.paused(), [&](const auto& paused) { return offsets.contains(paused); })) {
-    if (const auto fresh = co_await refresh_topics_of(offsets); !fresh) co_return std::unexpected(fresh.error());
+    DOHLE_CO_TRY(co_await refresh_topics_of(offsets));
   }
   fetcher_.remove_obsolete(offsets);
   co_return by_id;
@@ -518,10 +492,8 @@ Task<Answer<bool>> Consumer::Impl::prepare_commit(std::int32_t coordinator, Offs
 
 Task<Answer<>> Consumer::Impl::commit_once(Offsets offsets) {
   if (offsets.empty()) co_return Answer<>{};
-  const auto coordinator = co_await cluster_.coordinator(CoordinatorType::kGroup, *config_.group_id);
-  if (!coordinator) co_return std::unexpected(coordinator.error());
-  const auto by_id = co_await prepare_commit(*coordinator, offsets);
-  if (!by_id) co_return std::unexpected(by_id.error());
+  DOHLE_CO_ASSIGN(const auto coordinator, co_await cluster_.coordinator(CoordinatorType::kGroup, *config_.group_id));
+  DOHLE_CO_ASSIGN(const bool by_id, co_await prepare_commit(coordinator, offsets));
   if (offsets.empty()) co_return Answer<>{};
   // Who only assigns commits as nobody's member; who was put out of the group must not look like that.
   const GroupIdentity as = subscribed_ ? membership() : GroupIdentity{};
@@ -536,37 +508,32 @@ Task<Answer<>> Consumer::Impl::commit_once(Offsets offsets) {
   }
   const runtime::MonotonicTime sent = cluster_.now();
   CallOptions options;
-  if (!*by_id) options.max_version = kLastOffsetCommitByName;
+  if (!by_id) options.max_version = kLastOffsetCommitByName;
   if (member_) options.min_version = kFirstOffsetCommitByEpoch;
-  const auto reply = co_await cluster_.send(*coordinator, std::move(request), options);
+  const auto reply = co_await cluster_.send(coordinator, std::move(request), options);
   if (reply) commit_ms_.add(std::chrono::duration<double, std::milli>(cluster_.now() - sent).count());
   if (!reply) {
     cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
     co_return std::unexpected(reply.error());
   }
-  for (const auto& topic : reply->body.topics) {
-    for (const auto& partition : topic.partitions) {
-      const ErrorCode code = protocol::error_code_from(partition.error_code);
-      if (code == ErrorCode::kNone) continue;
-      if (code == ErrorCode::kNotCoordinator || code == ErrorCode::kCoordinatorNotAvailable ||
-          code == ErrorCode::kRequestTimedOut) {
-        cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
-      }
-      if (code == ErrorCode::kUnknownTopicId) (void)co_await refresh_topics_of(offsets);
-      // A commit that overlaps a join has the previous generation, which says nothing about the new one.
-      const bool overlaps_join = group_ && (group_->is_joining() || membership().generation != as.generation);
-      if (overlaps_join && (code == ErrorCode::kIllegalGeneration || code == ErrorCode::kRebalanceInProgress)) {
-        co_return failure(ErrorCode::kRebalanceInProgress);
-      }
-      if (subscribed_) member_ ? member_->note_error(code) : group_->note_error(code);
-      // The member is one still; a heartbeat is about to bring the epoch that it has by now.
-      if (code == ErrorCode::kStaleMemberEpoch && member_ && member_->state().is_member()) {
-        co_return failure(ErrorCode::kCoordinatorLoadInProgress, "The member's epoch has changed");
-      }
-      co_return failure(code);
-    }
+  const ErrorCode code = protocol::error_code_from(first_commit_error(reply->body));
+  if (code == ErrorCode::kNone) co_return Answer<>{};
+  if (code == ErrorCode::kNotCoordinator || code == ErrorCode::kCoordinatorNotAvailable ||
+      code == ErrorCode::kRequestTimedOut) {
+    cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
   }
-  co_return Answer<>{};
+  if (code == ErrorCode::kUnknownTopicId) (void)co_await refresh_topics_of(offsets);
+  // A commit that overlaps a join has the previous generation, which says nothing about the new one.
+  const bool overlaps_join = group_ && (group_->is_joining() || membership().generation != as.generation);
+  if (overlaps_join && (code == ErrorCode::kIllegalGeneration || code == ErrorCode::kRebalanceInProgress)) {
+    co_return failure(ErrorCode::kRebalanceInProgress);
+  }
+  if (subscribed_) member_ ? member_->note_error(code) : group_->note_error(code);
+  // The member is one still; a heartbeat is about to bring the epoch that it has by now.
+  if (code == ErrorCode::kStaleMemberEpoch && member_ && member_->state().is_member()) {
+    co_return failure(ErrorCode::kCoordinatorLoadInProgress, "The member's epoch has changed");
+  }
+  co_return failure(code);
 }
 
 Task<void> Consumer::Impl::close() {
@@ -576,11 +543,7 @@ Task<void> Consumer::Impl::close() {
     alarm_.ring();
     const auto owned = fetcher_.partitions();
     if (in_group()) {
-      const bool member = membership().generation >= 0 && !(group_ && group_->is_joining());
-      if (config_.enable_auto_commit && member) {
-        const auto committed = co_await commit(positions(), kRevokeCommitMs);
-        if (!committed) log::warn("client", "Offsets were not committed at close: {}", committed.error().message);
-      }
+      if (config_.enable_auto_commit && can_commit()) co_await try_commit(positions(), "at close");
       co_await let_go(owned);
       co_await leave_group("the consumer is being closed");
     }
@@ -619,65 +582,77 @@ Consumer::Consumer(Cluster& cluster, ConsumerConfig config)
     : impl_(std::make_unique<Impl>(cluster, std::move(config))) {}
 Consumer::~Consumer() = default;
 
-void Consumer::subscribe(std::vector<std::string> topics, RebalanceListener listener) {
-  impl_->subscribe(std::move(topics), std::move(listener));
-}
-void Consumer::subscribe(std::function<bool(std::string_view)> matches, RebalanceListener listener) {
-  impl_->subscribe_matching(std::move(matches), std::move(listener));
-}
-void Consumer::subscribe_pattern(std::string pattern, RebalanceListener listener) {
-  impl_->subscribe_pattern(std::move(pattern), std::move(listener));
-}
-void Consumer::assign(std::vector<TopicPartition> partitions) { impl_->assign(std::move(partitions)); }
+void Consumer::assign(std::vector<TopicPartition> partitions) { impl_->assign(partitions); }
 Task<void> Consumer::unsubscribe() { return impl_->unsubscribe(); }
-std::vector<TopicPartition> Consumer::assignment() const { return impl_->fetcher().partitions(); }
+std::vector<TopicPartition> Consumer::assignment() const { return impl_->fetcher_.partitions(); }
 
-void Consumer::enforce_rebalance(std::string reason) { impl_->enforce_rebalance(std::move(reason)); }
-Task<Answer<ConsumerRecords>> Consumer::poll(std::int64_t timeout_ms) { return impl_->poll(timeout_ms); }
-void Consumer::wakeup() { impl_->wakeup(); }
+void Consumer::enforce_rebalance(std::string reason) {
+  if (impl_->in_group() && impl_->group_) impl_->group_->request_join(std::move(reason));
+  if (impl_->member_) log::warn("client", "With group.protocol=consumer only the coordinator triggers rebalances");
+}
+Task<Answer<ConsumerRecords>> Consumer::poll(std::int64_t timeout_ms) {
+  return impl_->poll<ConsumerRecords>(timeout_ms);
+}
+Task<Answer<std::vector<FetchedBatches>>> Consumer::poll_batches(std::int64_t timeout_ms) {
+  return impl_->poll<std::vector<FetchedBatches>>(timeout_ms);
+}
+void Consumer::on_fetch(std::function<void(const TopicPartition&, Bytes)> observer) {
+  impl_->fetcher_.on_fetch(std::move(observer));
+}
+void Consumer::wakeup() {
+  impl_->woken_ = true;
+  impl_->alarm_.ring();
+}
 
-void Consumer::seek(const TopicPartition& partition, std::int64_t offset) { impl_->fetcher().seek(partition, offset); }
+void Consumer::seek(const TopicPartition& partition, std::int64_t offset, std::int32_t leader_epoch) {
+  impl_->fetcher_.seek(partition, offset, leader_epoch);
+  impl_->alarm_.ring();
+}
 void Consumer::seek_to_beginning(const std::vector<TopicPartition>& partitions) {
   for (const auto& one : partitions.empty() ? assignment() : partitions)
-    impl_->fetcher().seek_by(one, kEarliestTimestamp);
+    impl_->fetcher_.seek_by(one, kEarliestTimestamp);
+  impl_->alarm_.ring();
 }
 void Consumer::seek_to_end(const std::vector<TopicPartition>& partitions) {
   for (const auto& one : partitions.empty() ? assignment() : partitions)
-    impl_->fetcher().seek_by(one, kLatestTimestamp);
+    impl_->fetcher_.seek_by(one, kLatestTimestamp);
+  impl_->alarm_.ring();
 }
-void Consumer::rewind() { impl_->fetcher().rewind(); }
-void Consumer::give_back(const ConsumerPositions& unread) { impl_->fetcher().give_back(unread); }
-std::vector<TopicPartition> Consumer::take_recreated() { return impl_->fetcher().take_recreated(); }
+void Consumer::rewind() { impl_->fetcher_.rewind(); }
+void Consumer::give_back(const ConsumerPositions& unread) { impl_->fetcher_.give_back(unread); }
+std::vector<TopicPartition> Consumer::take_recreated() { return impl_->fetcher_.take_recreated(); }
 Task<Answer<std::int64_t>> Consumer::position(TopicPartition partition, std::int64_t timeout_ms) {
   return impl_->position(std::move(partition), timeout_ms);
 }
 void Consumer::pause(const std::vector<TopicPartition>& partitions) {
-  for (const auto& partition : partitions) impl_->fetcher().set_paused(partition, true);
+  for (const auto& partition : partitions) impl_->fetcher_.set_paused(partition, true);
 }
 void Consumer::resume(const std::vector<TopicPartition>& partitions) {
-  for (const auto& partition : partitions) impl_->fetcher().set_paused(partition, false);
+  for (const auto& partition : partitions) impl_->fetcher_.set_paused(partition, false);
+  impl_->alarm_.ring();
 }
-std::vector<TopicPartition> Consumer::paused() const { return impl_->fetcher().paused(); }
+std::vector<TopicPartition> Consumer::paused() const { return impl_->fetcher_.paused(); }
 std::optional<std::int64_t> Consumer::lag(const TopicPartition& partition) const {
-  impl_->fetcher().request_end_offset(partition);
-  return impl_->fetcher().lag(partition);
+  impl_->fetcher_.request_end_offset(partition);
+  return impl_->fetcher_.lag(partition);
 }
 
 Offsets Consumer::positions() const { return impl_->positions(); }
-Task<Answer<>> Consumer::commit() {
-  return impl_->commit(impl_->positions(), impl_->cluster().config().default_api_timeout_ms);
-}
+Task<Answer<>> Consumer::commit() { return commit(positions()); }
 Task<Answer<>> Consumer::commit(Offsets offsets) {
-  return impl_->commit(std::move(offsets), impl_->cluster().config().default_api_timeout_ms);
+  return impl_->commit(std::move(offsets), impl_->cluster_.config().default_api_timeout_ms);
 }
 Task<Answer<PerPartition<CommittedOffset>>> Consumer::committed(std::vector<TopicPartition> partitions) {
-  return impl_->admin().list_group_offsets(impl_->config().group_id.value_or(""), std::move(partitions), true);
+  return impl_->admin_.list_group_offsets(impl_->config_.group_id.value_or(""), std::move(partitions), true);
 }
 Task<PerPartition<ListedOffset>> Consumer::offsets_for(std::map<TopicPartition, std::int64_t> timestamps) {
-  return impl_->admin().list_offsets(std::move(timestamps), impl_->config().isolation_level);
+  return impl_->admin_.list_offsets(std::move(timestamps), impl_->config_.isolation_level);
 }
 GroupIdentity Consumer::membership() const { return impl_->membership(); }
-GroupMetadata Consumer::group_metadata() const { return impl_->group_metadata(); }
+GroupMetadata Consumer::group_metadata() const {
+  const GroupIdentity as = impl_->member_ && impl_->subscribed_ ? membership() : impl_->assigned_as_;
+  return {impl_->config_.group_id.value_or(""), as.generation, as.member_id, impl_->config_.group_instance_id};
+}
 Metrics Consumer::metrics() const { return impl_->metrics(); }
 Task<void> Consumer::close() { return impl_->close(); }
 

@@ -5,7 +5,7 @@
 #include <base/config_keys.h>
 #include <base/duration.h>
 #include <base/property_lists.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace dohle::client {
 
@@ -20,10 +20,8 @@ Result<std::vector<Assignor>> assignors_of(std::string_view text) {
   std::vector<Assignor> out;
   while (!text.empty()) {
     const auto comma = text.find(',');
-    std::string_view name = text.substr(0, comma);
+    const std::string_view name = trimmed(text.substr(0, comma), " ");
     text = comma == std::string_view::npos ? std::string_view{} : text.substr(comma + 1);
-    while (name.starts_with(' ')) name.remove_prefix(1);
-    while (name.ends_with(' ')) name.remove_suffix(1);
     const auto known = assignor_named(name);
     if (!known) {
       return not_one_of("partition.assignment.strategy", name,
@@ -58,18 +56,13 @@ Result<> read_protocol(const Properties& properties, ConsumerConfig& config) {
   const ConfigKey protocol = choice_key("group.protocol", name, {"CLASSIC", "CONSUMER"}, "The rebalance protocol.");
   DOHLE_TRY(read_keys(properties, {protocol}, kKafkaWording));
   config.uses_consumer_protocol = name == "CONSUMER";
-  const std::vector<std::string_view> unsuited_keys =
-      config.uses_consumer_protocol ? std::vector<std::string_view>{"partition.assignment.strategy",
-                                                                    "heartbeat.interval.ms", "session.timeout.ms"}
-                                    : std::vector<std::string_view>{"group.remote.assignor"};
-  std::string unsuited;
-  for (const std::string_view key : unsuited_keys) {
-    if (setting_text(properties, key).empty()) continue;
-    if (!unsuited.empty()) unsuited += ", ";
-    unsuited += key;
-  }
+  std::vector<std::string_view> unsuited{"partition.assignment.strategy", "heartbeat.interval.ms",
+                                         "session.timeout.ms"};
+  if (!config.uses_consumer_protocol) unsuited = {"group.remote.assignor"};
+  std::erase_if(unsuited, [&](std::string_view key) { return setting_text(properties, key).empty(); });
   if (!unsuited.empty()) {
-    return fail(Errc::kInvalidConfig, fmt::format("{} cannot be set when group.protocol={}", unsuited, name));
+    return fail(Errc::kInvalidConfig,
+                fmt::format("{} cannot be set when group.protocol={}", fmt::join(unsuited, ", "), name));
   }
   if (const auto assignor = setting_text(properties, "group.remote.assignor"); !assignor.empty()) {
     config.group_remote_assignor = assignor;

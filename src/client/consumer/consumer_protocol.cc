@@ -1,7 +1,10 @@
 #include "consumer/consumer_protocol.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
+
+#include <base/collections.h>
 
 namespace dohle::client {
 
@@ -28,18 +31,15 @@ Task<Answer<GroupProtocol::Assignments>> ConsumerProtocol::lead(std::string prot
   const auto assignor = assignor_named(protocol);
   if (!assignor) co_return failure(ErrorCode::kInconsistentGroupProtocol);
   std::vector<GroupMember> subscribers;
-  std::vector<std::string> topics;
+  std::set<std::string> topics;
   for (Member& member : members) {
     auto subscription = decode_subscription(*assignor, member.metadata);
     if (!subscription) co_return failure(ErrorCode::kUnknownServerError, subscription.error().message);
-    topics.insert(topics.end(), subscription->topics.begin(), subscription->topics.end());
+    topics.insert(subscription->topics.begin(), subscription->topics.end());
     subscribers.push_back({std::move(member.id), std::move(member.instance_id), std::move(*subscription)});
   }
-  std::ranges::sort(topics);
-  topics.erase(std::unique(topics.begin(), topics.end()), topics.end());
-  auto refreshed = co_await cluster_.refresh_metadata(topics, config_.allow_auto_create_topics);
-  if (!refreshed) co_return std::unexpected(std::move(refreshed).error());
-  led_topics_ = std::move(topics);
+  DOHLE_CO_TRY(co_await cluster_.refresh_metadata(to_vector(topics), config_.allow_auto_create_topics));
+  led_topics_ = to_vector(topics);
   assigned_counts_ = count_partitions();
   Assignments out;
   for (const auto& [member, partitions] : assign(*assignor, subscribers, assigned_counts_)) {
@@ -60,10 +60,7 @@ PartitionCounts ConsumerProtocol::count_partitions() const {
 }
 
 bool ConsumerProtocol::led_topics_changed() const {
-  return std::ranges::any_of(count_partitions(), [this](const auto& topic) {
-    const auto assigned = assigned_counts_.find(topic.first);
-    return assigned == assigned_counts_.end() || assigned->second != topic.second;
-  });
+  return !std::ranges::includes(assigned_counts_, count_partitions());
 }
 
 }  // namespace dohle::client

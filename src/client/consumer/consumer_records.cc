@@ -26,14 +26,10 @@ Bytes ConsumerRecords::keep(Bytes bytes) {
   return Bytes(block).subspan(at);
 }
 
-std::string_view ConsumerRecords::keep_topic(std::string_view topic) {
-  if (topics_.empty() || topics_.back() != topic) topics_.emplace_back(topic);
-  return topics_.back();
-}
-
 template <typename Headers>
 void ConsumerRecords::keep_record(ConsumerRecord record, const Headers& headers) {
-  record.topic = keep_topic(record.topic);
+  if (topics_.empty() || topics_.back() != record.topic) topics_.emplace_back(record.topic);
+  record.topic = topics_.back();
   if (record.key) record.key = keep(*record.key);
   if (record.value) record.value = keep(*record.value);
   if (!headers.empty()) {

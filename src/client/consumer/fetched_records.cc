@@ -60,11 +60,8 @@ Answer<bool> FetchedRecords::next_batch(std::map<std::int64_t, std::int64_t>* ma
     if (check_crcs_ && !batch_->crc_ok()) return corrupt({Errc::kCorrupt, "the CRC does not match"});
     leader_epoch_ = batch_->leader_epoch().value();
     if (marker_times != nullptr && batch_->is_control()) (*marker_times)[batch_->base_offset().value()] = batch_->max_timestamp();
-    if (is_aborted(*batch_) || batch_->is_control()) {
-      end_batch();
-      continue;
-    }
-    return true;
+    if (!is_aborted(*batch_) && !batch_->is_control()) return true;
+    end_batch();
   }
 }
 
@@ -93,9 +90,8 @@ Answer<bool> FetchedRecords::next_record() {
 
 Answer<> FetchedRecords::take(std::size_t max_records, ConsumerRecords& out) {
   for (; max_records > 0 && out.bytes() < kMaxPollBytes; --max_records) {
-    const auto any = next_record();
-    if (!any) return std::unexpected(any.error());
-    if (!*any) return {};
+    DOHLE_ASSIGN(const bool any, next_record());
+    if (!any) return {};
     const auto& record = reader_->record();
     out.add(partition_.topic, partition_.partition, leader_epoch_, record);
     position_ = record.offset.next().value();
@@ -105,9 +101,8 @@ Answer<> FetchedRecords::take(std::size_t max_records, ConsumerRecords& out) {
 
 Answer<> FetchedRecords::take_batches(std::vector<Slice>& out, std::map<std::int64_t, std::int64_t>& marker_times) {
   for (;;) {
-    const auto any = next_batch(&marker_times);
-    if (!any) return std::unexpected(any.error());
-    if (!*any) return {};
+    DOHLE_ASSIGN(const bool any, next_batch(&marker_times));
+    if (!any) return {};
     out.push_back(frame_.sub(batch_->bytes()));
     end_batch();
   }

@@ -17,11 +17,11 @@ constexpr std::int16_t kFirstFetchById = 13;
 void Fetcher::set_partitions(const std::vector<TopicPartition>& partitions) {
   std::map<TopicPartition, State> kept;
   for (const auto& partition : partitions) {
-    auto node = states_.extract(partition);
-    if (node.empty())
-      outdate(kept.try_emplace(partition).first->second);
-    else
+    if (auto node = states_.extract(partition)) {
       kept.insert(std::move(node));
+    } else {
+      outdate(kept[partition]);
+    }
   }
   states_ = std::move(kept);
   std::erase_if(recreated_, [this](const TopicPartition& partition) { return !has(partition); });
@@ -245,19 +245,15 @@ protocol::FetchRequest Fetcher::fetch_request(std::vector<Asked> asked, bool by_
 
 Task<Answer<Reply<protocol::FetchResponse>>> Fetcher::ask(std::int32_t node, const std::vector<Asked>& asked,
                                                           bool waits) {
-  const auto range = co_await cluster_.versions(node, protocol::FetchRequest::kApiKey);
-  if (!range) co_return std::unexpected(range.error());
-  bool by_id = *range && (*range)->max >= kFirstFetchById;
-  for (const auto& one : asked) {
-    const TopicInfo* topic = cluster_.metadata().topic(one.partition.topic);
-    by_id = by_id && topic != nullptr && topic->id != Uuid{};
-  }
+  DOHLE_CO_ASSIGN(const auto range, co_await cluster_.versions(node, protocol::FetchRequest::kApiKey));
+  const auto has_id = [this](const Asked& one) { return !cluster_.metadata().topic_id(one.partition.topic).is_zero(); };
+  const bool by_id = range && range->max >= kFirstFetchById && std::ranges::all_of(asked, has_id);
   CallOptions options;
   options.max_version = by_id ? std::int16_t{32767} : static_cast<std::int16_t>(kFirstFetchById - 1);
   options.timeout_ms = std::max(cluster_.config().request_timeout_ms, config_.fetch_max_wait_ms);
   auto request = fetch_request(asked, by_id, waits);
   // A fetch ahead names few partitions: the session, which has them all, stays as it is.
-  const bool in_session = waits && *range && (*range)->max >= FetchSession::kFirstVersion;
+  const bool in_session = waits && range && range->max >= FetchSession::kFirstVersion;
   if (in_session) sessions_[node].shorten(request);
   auto reply = co_await cluster_.send(node, std::move(request), options);
   if (in_session && reply) sessions_[node].take_answer(reply->body);
@@ -269,7 +265,6 @@ Task<void> Fetcher::fetch(std::int32_t node, std::vector<Asked> asked, bool wait
   const auto pass = gate_.enter();
   const runtime::MonotonicTime sent = cluster_.now();
   const auto reply = co_await ask(node, asked, waits);
-  if (!reply && reply.error().is_authentication_failure()) error_ = reply.error();
   if (reply) {
     counts_.latency_ms.add(std::chrono::duration<double, std::milli>(cluster_.now() - sent).count());
     counts_.fetch_bytes.add(static_cast<double>(reply->frame.size()));
@@ -359,7 +354,12 @@ void Fetcher::take_fetch_error(State& state, const Asked& asked, ErrorCode code)
   }
 }
 
-Answer<> Fetcher::take(std::size_t max_records, ConsumerRecords& out) {
+void Fetcher::advance(State& state) {
+  state.position->offset = state.fetched->position();
+  if (state.fetched->leader_epoch() >= 0) state.position->leader_epoch = state.fetched->leader_epoch();
+}
+
+Answer<> Fetcher::take(ConsumerRecords& out) {
   notice_leaders();
   // From where the last call stopped, round.
   std::vector<TopicPartition> ready;
@@ -369,42 +369,32 @@ Answer<> Fetcher::take(std::size_t max_records, ConsumerRecords& out) {
   const auto after =
       std::ranges::find_if(ready, [this](const auto& partition) { return last_taken_ && *last_taken_ < partition; });
   std::rotate(ready.begin(), after, ready.end());
-  const Answer<> taken = take_from(ready, max_records, out);
-  counts_.records += out.size();
-  counts_.bytes += out.bytes();
-  return taken;
-}
-
-Answer<> Fetcher::take_from(const std::vector<TopicPartition>& ready, std::size_t max_records, ConsumerRecords& out) {
+  Answer<> taken;
   for (const auto& partition : ready) {
-    if (out.size() >= max_records || out.bytes() >= kMaxPollBytes) break;
+    if (!taken || out.size() >= config_.max_poll_records || out.bytes() >= kMaxPollBytes) break;
     State& state = states_.at(partition);
     out.begin_partition(*state.position);
-    const Answer<> taken = state.fetched->take(max_records - out.size(), out);
-    const std::int32_t epoch = state.fetched->leader_epoch();
-    state.position = ConsumerPosition{state.fetched->position(), epoch >= 0 ? epoch : state.position->leader_epoch};
+    taken = state.fetched->take(config_.max_poll_records - out.size(), out);
+    advance(state);
     last_taken_ = partition;
-    if (!taken) {
-      state.fetched.reset();
-      if (out.empty()) return taken;
-      error_ = taken.error();  // what came before it is given first
-      return {};
-    }
-    if (state.fetched->exhausted()) state.fetched.reset();
+    if (!taken || state.fetched->exhausted()) state.fetched.reset();
   }
+  if (out.empty()) return taken;
+  if (!taken) error_ = taken.error();  // what came before it is given first
+  counts_.records += out.size();
+  counts_.bytes += out.bytes();
   return {};
 }
 
-Answer<> Fetcher::take_batches(std::vector<FetchedBatches>& out) {
+Answer<> Fetcher::take(std::vector<FetchedBatches>& out) {
   notice_leaders();
   for (auto& [partition, state] : states_) {
     if (!state.fetched || state.paused || state.unvalidated) continue;
-    const auto fetched = std::move(state.fetched);
-    FetchedBatches taken{.partition = partition, .from = fetched->position(), .to = *state.position, .batches = {}};
-    const Answer<> outcome = fetched->take_batches(taken.batches, taken.marker_times);
-    taken.to.offset = fetched->position();
-    if (fetched->leader_epoch() >= 0) taken.to.leader_epoch = fetched->leader_epoch();
-    state.position = taken.to;
+    FetchedBatches taken{.partition = partition, .from = state.fetched->position(), .to = {}, .batches = {}};
+    const Answer<> outcome = state.fetched->take_batches(taken.batches, taken.marker_times);
+    advance(state);
+    state.fetched.reset();
+    taken.to = *state.position;
     if (taken.to.offset > taken.from) {
       out.push_back(std::move(taken));
     }
@@ -430,10 +420,8 @@ bool Fetcher::knows_topics() const {
 }
 
 bool Fetcher::knows_leaders() const {
-  return std::ranges::all_of(states_, [this](const auto& state) {
-    const PartitionInfo* info = cluster_.metadata().partition(state.first.topic, state.first.partition);
-    return info != nullptr && cluster_.metadata().leader_of(*info) != kNoNode;
-  });
+  const auto has_leader = [this](const auto& state) { return cluster_.metadata().leader_of(state.first) != kNoNode; };
+  return std::ranges::all_of(states_, has_leader);
 }
 
 void Fetcher::refresh_metadata() {

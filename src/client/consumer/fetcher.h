@@ -17,7 +17,6 @@
 #include <client/consumer.h>
 #include <client/consumer_config.h>
 #include <client/metrics.h>
-#include <client/partition_reader.h>
 #include <client/requests.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
@@ -72,9 +71,9 @@ class Fetcher {
   // Sends fetches to the nodes that are free. Call often.
   void work();
   // Moves records that have arrived into `out`, and the positions with them.
-  [[nodiscard]] Answer<> take(std::size_t max_records, ConsumerRecords& out);
+  [[nodiscard]] Answer<> take(ConsumerRecords& out);
   // The same in whole batches.
-  [[nodiscard]] Answer<> take_batches(std::vector<FetchedBatches>& out);
+  [[nodiscard]] Answer<> take(std::vector<FetchedBatches>& out);
   // `observer` gets the bytes of each response for a partition, before they can be taken.
   void on_fetch(std::function<void(const TopicPartition&, Bytes)> observer) { observer_ = std::move(observer); }
   // What the caller must decide; each once.
@@ -131,8 +130,8 @@ class Fetcher {
   };
   static constexpr std::int64_t kByPolicy = INT64_MIN;
 
-  [[nodiscard]] Answer<> take_from(const std::vector<TopicPartition>& ready, std::size_t max_records,
-                                   ConsumerRecords& out);
+  // Moves the position past what was taken from `state.fetched`.
+  static void advance(State& state);
   void outdate(State& state);
   // Forgets the position, and all that was fetched or requested for it.
   void drop_position(State& state);

@@ -82,8 +82,7 @@ void Fetcher::find_positions() {
       }
       if (!begin_by_policy(partition, state)) continue;
     }
-    const PartitionInfo* info = cluster_.metadata().partition(partition.topic, partition.partition);
-    const std::int32_t leader = info == nullptr ? kNoNode : cluster_.metadata().leader_of(*info);
+    const std::int32_t leader = cluster_.metadata().leader_of(partition);
     if (leader == kNoNode) {
       wants_refresh_ = true;
       continue;
@@ -129,28 +128,23 @@ std::int64_t Fetcher::timestamp_of(std::int64_t reset_to) const {
 
 Task<void> Fetcher::find_committed(std::vector<Asked> asked) {
   const auto pass = gate_.enter();
-  std::vector<TopicPartition> partitions;
-  for (const auto& one : asked) partitions.push_back(one.partition);
   // Where a transaction may still commit other offsets, its end is waited for, whatever the isolation level.
-  const auto offsets = co_await admin_.list_group_offsets(*config_.group_id, partitions, true);
+  const auto offsets = co_await admin_.list_group_offsets(*config_.group_id, to_vector(asked, &Asked::partition), true);
   finding_committed_ = false;
   if (!offsets && !offsets.error().is_retriable()) error_ = offsets.error();
   for (const auto& one : asked) {
-    const TopicPartition& partition = one.partition;
-    State* const found = still(one);
-    if (found == nullptr || found->position || found->reset_to) continue;
-    State& state = *found;
-    const auto committed = offsets ? offsets->find(partition) : PerPartition<CommittedOffset>::const_iterator{};
-    if (!offsets || committed == offsets->end() || !committed->second) {
-      back_off(state, cluster_.config().retry_backoff_ms);
-      const bool is_final = offsets && committed != offsets->end() && !committed->second.error().is_retriable();
-      if (is_final) error_ = committed->second.error();
-    } else if (committed->second->offset >= 0) {
-      state.position = ConsumerPosition{committed->second->offset, committed->second->leader_epoch};
-      state.unvalidated = committed->second->leader_epoch >= 0;
-      state.is_from_commit = true;
+    State* const state = still(one);
+    if (state == nullptr || state->position || state->reset_to) continue;
+    const Answer<CommittedOffset>* committed = offsets ? find_or_null(*offsets, one.partition) : nullptr;
+    if (committed == nullptr || !*committed) {
+      back_off(*state, cluster_.config().retry_backoff_ms);
+      if (committed != nullptr && !committed->error().is_retriable()) error_ = committed->error();
+    } else if ((*committed)->offset >= 0) {
+      state->position = ConsumerPosition{(*committed)->offset, (*committed)->leader_epoch};
+      state->unvalidated = state->position->leader_epoch >= 0;
+      state->is_from_commit = true;
     } else {
-      (void)begin_by_policy(partition, state);
+      (void)begin_by_policy(one.partition, *state);
     }
   }
   wake_();

@@ -5,7 +5,6 @@
 
 #include <base/log.h>
 #include <client/requests.h>
-#include <fmt/core.h>
 #include <protocol/messages/heartbeat_request.h>
 #include <protocol/messages/heartbeat_response.h>
 #include <protocol/messages/leave_group_request.h>
@@ -54,24 +53,14 @@ void GroupMembership::outdate() {
 void GroupMembership::forget_coordinator() { cluster_.forget_coordinator(CoordinatorType::kGroup, config_.group_id); }
 
 void GroupMembership::note_error(ErrorCode code) {
-  switch (code) {
-    case ErrorCode::kUnknownMemberId:
-    case ErrorCode::kIllegalGeneration:
-      forget_member();
-      outcome_.reset();  // what the group gave to that member counts no more
-      expelled_ = true;
-      request_join("the group dropped this member");
-      return;
-    case ErrorCode::kRebalanceInProgress:
-      request_join("group is already rebalancing");
-      return;
-    default:
-      return;
+  if (code == ErrorCode::kUnknownMemberId || code == ErrorCode::kIllegalGeneration) {
+    forget_member();
+    outcome_.reset();  // what the group gave to that member counts no more
+    expelled_ = true;
+    request_join("the group dropped this member");
+  } else if (code == ErrorCode::kRebalanceInProgress) {
+    request_join("group is already rebalancing");
   }
-}
-
-std::optional<GroupMembership::Outcome> GroupMembership::take_outcome() {
-  return std::exchange(outcome_, std::nullopt);
 }
 
 void GroupMembership::start_join() {
@@ -106,18 +95,13 @@ Task<void> GroupMembership::run_join(std::uint64_t ticket) {
 }
 
 protocol::JoinGroupRequest GroupMembership::join_request() const {
-  protocol::JoinGroupRequest request;
-  request.group_id = Text(config_.group_id);
+  auto request = member_request<protocol::JoinGroupRequest>();
   request.session_timeout_ms = static_cast<std::int32_t>(config_.session_timeout_ms);
   request.rebalance_timeout_ms = static_cast<std::int32_t>(config_.rebalance_timeout_ms);
-  request.member_id = Text(identity_.member_id);
-  request.group_instance_id = config_.group_instance_id;
   request.protocol_type = Text(protocol_.type());
   if (!reason_.empty()) request.reason = Text(reason_);
   for (auto& offer : protocol_.offers(last_generation_)) {
-    auto& offered = request.protocols.emplace_back();
-    offered.name = Text(std::move(offer.name));
-    offered.metadata = Blob(std::move(offer.metadata));
+    request.protocols.push_back({.name = std::move(offer.name), .metadata = Blob(std::move(offer.metadata))});
   }
   return request;
 }
@@ -181,11 +165,8 @@ Task<Answer<GroupProtocol::Assignments>> GroupMembership::lead(const protocol::J
 
 Task<Answer<GroupMembership::Step>> GroupMembership::sync(std::uint64_t ticket, std::int32_t coordinator,
                                                           const protocol::JoinGroupResponse& joined) {
-  protocol::SyncGroupRequest request;
-  request.group_id = Text(config_.group_id);
+  auto request = member_request<protocol::SyncGroupRequest>();
   request.generation_id = identity_.generation;
-  request.member_id = Text(identity_.member_id);
-  request.group_instance_id = config_.group_instance_id;
   request.protocol_type = Text(protocol_.type());
   request.protocol_name = Text(identity_.protocol);
   // With skip_assignment a static leader came back and what was assigned before holds.
@@ -194,9 +175,7 @@ Task<Answer<GroupMembership::Step>> GroupMembership::sync(std::uint64_t ticket, 
     if (ticket != ticket_) co_return Step::kDone;
     if (!assignments) co_return std::unexpected(std::move(assignments).error());
     for (auto& [member, bytes] : *assignments) {
-      auto& assigned = request.assignments.emplace_back();
-      assigned.member_id = Text(member);
-      assigned.assignment = Blob(std::move(bytes));
+      request.assignments.push_back({.member_id = member, .assignment = Blob(std::move(bytes))});
     }
   }
   const runtime::MonotonicTime sent = cluster_.now();
@@ -237,19 +216,12 @@ Task<bool> GroupMembership::beat_once(std::uint64_t ticket) {
   const auto coordinator = co_await cluster_.coordinator(CoordinatorType::kGroup, config_.group_id);
   if (ticket != ticket_) co_return false;
   if (!coordinator) co_return true;
-  protocol::HeartbeatRequest request;
-  request.group_id = Text(config_.group_id);
+  auto request = member_request<protocol::HeartbeatRequest>();
   request.generation_id = identity_.generation;
-  request.member_id = Text(identity_.member_id);
-  request.group_instance_id = config_.group_instance_id;
   const runtime::MonotonicTime sent = cluster_.now();
   const auto reply = co_await cluster_.send(*coordinator, std::move(request));
   if (ticket != ticket_) co_return false;
-  if (!reply) {
-    forget_coordinator();
-    co_return true;
-  }
-  const ErrorCode code = protocol::error_code_from(reply->body.error_code);
+  const ErrorCode code = reply ? protocol::error_code_from(reply->body.error_code) : ErrorCode::kNotCoordinator;
   if (code == ErrorCode::kNone || code == ErrorCode::kRebalanceInProgress) confirmed_(sent);
   switch (code) {
     case ErrorCode::kNone:
@@ -286,9 +258,7 @@ Task<void> GroupMembership::leave(std::string reason) {
   if (before.member_id.empty() || config_.group_instance_id) co_return;
   protocol::LeaveGroupRequest request;
   request.group_id = Text(config_.group_id);
-  auto& member = request.members.emplace_back();
-  member.member_id = Text(before.member_id);
-  member.reason = Text(reason);
+  request.members.push_back({.member_id = before.member_id, .reason = reason});
   (void)co_await send_to_group(cluster_, config_.group_id, std::move(request), {.min_version = 3});
 }
 

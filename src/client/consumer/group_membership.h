@@ -35,7 +35,7 @@ class GroupMembership {
   void start_join();
   // What a join came to: the bytes assigned, or why it cannot be. Once per join.
   using Outcome = Answer<std::vector<std::uint8_t>>;
-  [[nodiscard]] std::optional<Outcome> take_outcome();
+  [[nodiscard]] std::optional<Outcome> take_outcome() { return std::exchange(outcome_, std::nullopt); }
   // True once after the group dropped this member: what it owned belongs to others.
   [[nodiscard]] bool take_expelled() { return std::exchange(expelled_, false); }
 
@@ -60,6 +60,13 @@ class GroupMembership {
   runtime::Task<Answer<Step>> sync(std::uint64_t ticket, std::int32_t coordinator,
                                    const protocol::JoinGroupResponse& joined);
   runtime::Task<Answer<GroupProtocol::Assignments>> lead(const protocol::JoinGroupResponse& joined);
+  // A request with the ids of the group and the member.
+  template <typename Request>
+  [[nodiscard]] Request member_request() const {
+    return {.group_id = config_.group_id,
+            .member_id = identity_.member_id,
+            .group_instance_id = config_.group_instance_id};
+  }
   [[nodiscard]] protocol::JoinGroupRequest join_request() const;
   [[nodiscard]] CallOptions patient_options() const;
   [[nodiscard]] Answer<Step> step_after(protocol::ErrorCode code);

@@ -1,7 +1,6 @@
 #include "consumer/member_state.h"
 
-#include <vector>
-
+#include <base/collections.h>
 #include <fmt/core.h>
 
 namespace dohle::client {
@@ -24,13 +23,17 @@ void MemberState::subscribe(std::set<std::string> topics, std::optional<std::str
   rejoin();
 }
 
-void MemberState::rejoin() {
-  if (phase_ == Phase::kFatal) return;
+void MemberState::restart(Phase next) {
   ++life_;
-  phase_ = Phase::kJoining;
-  epoch_ = kJoinEpoch;
+  phase_ = next;
   current_.clear();
   target_.clear();
+}
+
+void MemberState::rejoin() {
+  if (phase_ == Phase::kFatal) return;
+  restart(Phase::kJoining);
+  epoch_ = kJoinEpoch;
   tells_all_ = true;
 }
 
@@ -44,22 +47,23 @@ bool MemberState::has_news() const {
   return is_member() && (tells_all_ || topics_ != told_topics_ || pattern_ != told_pattern_);
 }
 
+protocol::ConsumerGroupHeartbeatRequest MemberState::request_with(std::int32_t epoch) const {
+  return {.group_id = config_.group_id,
+          .member_id = member_id_,
+          .member_epoch = epoch,
+          .instance_id = config_.group_instance_id};
+}
+
 protocol::ConsumerGroupHeartbeatRequest MemberState::heartbeat() {
   const bool all = std::exchange(tells_all_, false) || phase_ == Phase::kJoining;
-  protocol::ConsumerGroupHeartbeatRequest request;
-  request.group_id = Text(config_.group_id);
-  request.member_id = Text(member_id_);
-  request.member_epoch = epoch_;
-  if (config_.group_instance_id) request.instance_id = Text(*config_.group_instance_id);
+  auto request = request_with(epoch_);
   if (all) {
     request.rebalance_timeout_ms = static_cast<std::int32_t>(config_.rebalance_timeout_ms);
     if (config_.rack) request.rack_id = Text(*config_.rack);
     if (config_.server_assignor) request.server_assignor = Text(*config_.server_assignor);
   }
   if (all || topics_ != told_topics_) {
-    std::vector<Text> names;
-    for (const auto& topic : topics_) names.emplace_back(topic);
-    request.subscribed_topic_names = std::move(names);
+    request.subscribed_topic_names.emplace(topics_.begin(), topics_.end());
     told_topics_ = topics_;
   }
   // An empty one takes back the one before.
@@ -70,9 +74,7 @@ protocol::ConsumerGroupHeartbeatRequest MemberState::heartbeat() {
   if (all || current_ != told_partitions_) {
     auto& told = request.topic_partitions.emplace();
     for (const auto& [topic, partitions] : current_) {
-      auto& one = told.emplace_back();
-      one.topic_id = topic;
-      one.partitions.assign(partitions.begin(), partitions.end());
+      told.push_back({.topic_id = topic, .partitions = to_vector(partitions)});
     }
     told_partitions_ = current_;
   }
@@ -81,32 +83,19 @@ protocol::ConsumerGroupHeartbeatRequest MemberState::heartbeat() {
 }
 
 protocol::ConsumerGroupHeartbeatRequest MemberState::farewell() const {
-  protocol::ConsumerGroupHeartbeatRequest request;
-  request.group_id = Text(config_.group_id);
-  request.member_id = Text(member_id_);
-  request.member_epoch = config_.group_instance_id ? kStaticLeaveEpoch : kLeaveEpoch;
-  if (config_.group_instance_id) request.instance_id = Text(*config_.group_instance_id);
-  return request;
+  return request_with(config_.group_instance_id ? kStaticLeaveEpoch : kLeaveEpoch);
 }
 
 void MemberState::left() {
-  ++life_;
-  if (phase_ != Phase::kFatal) phase_ = Phase::kUnsubscribed;
+  restart(phase_ == Phase::kFatal ? Phase::kFatal : Phase::kUnsubscribed);
   known_epoch_ = -1;
-  current_.clear();
-  target_.clear();
   lost_ = false;
 }
 
 void MemberState::lose(Phase next) {
-  ++life_;
-  phase_ = next;
-  current_.clear();
-  target_.clear();
+  restart(next);
   lost_ = true;
 }
-
-void MemberState::expire() { lose(Phase::kFenced); }
 
 void MemberState::take(const protocol::ConsumerGroupHeartbeatResponse& response) {
   if (!beats() || response.member_epoch < 0) return;

@@ -67,7 +67,7 @@ class MemberState {
   // After a farewell.
   void left();
   // It has been quiet for too long, and was taken out of the group.
-  void expire();
+  void expire() { lose(Phase::kFenced); }
 
   void take(const protocol::ConsumerGroupHeartbeatResponse& response);
   enum class Next : std::uint8_t { kAgain, kFindCoordinator, kStop };
@@ -79,7 +79,10 @@ class MemberState {
   [[nodiscard]] std::optional<KafkaError> take_error() { return std::exchange(error_, std::nullopt); }
 
  private:
+  // Starts a life without partitions.
+  void restart(Phase next);
   void lose(Phase next);
+  [[nodiscard]] protocol::ConsumerGroupHeartbeatRequest request_with(std::int32_t epoch) const;
 
   Config config_;
   std::string member_id_;

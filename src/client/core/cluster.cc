@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 
 #include <base/log.h>
@@ -105,30 +106,19 @@ KafkaError Cluster::failure_of(const Error& error, std::int32_t node) {
 }
 
 Task<Answer<Cluster::Link>> Cluster::open(std::int32_t node, Wanted wanted, std::string_view name) {
-  auto way = connection(node);
-  if (!way) co_return std::unexpected(std::move(way).error());
-  auto ready = co_await (*way)->ready();
-  if (!ready) co_return std::unexpected(std::move(ready).error());
-  const auto version = (*way)->versions().usable(wanted.api_key, wanted.versions.min, wanted.versions.max);
-  if (!version && !config_.bootstrap_controllers && is_controller_listener((*way)->versions())) {
+  DOHLE_CO_ASSIGN(const auto way, connection(node));
+  DOHLE_CO_ASSIGN(auto ready, co_await way->ready());
+  const auto version = way->versions().usable(wanted.api_key, wanted.versions.min, wanted.versions.max);
+  if (!version && !config_.bootstrap_controllers && is_controller_listener(way->versions())) {
     co_return failure(ErrorCode::kUnsupportedVersion,
                       fmt::format("{} is a controller listener; use a broker's address (port 9092 by default)",
-                                  (*way)->endpoint().to_string()));
+                                  way->endpoint().to_string()));
   }
   if (!version) {
     co_return failure(ErrorCode::kUnsupportedVersion,
                       fmt::format("Node {} does not support {} in any version this client knows", node_of(node), name));
   }
-  co_return Link{std::move(*ready), *version};
-}
-
-std::vector<std::int32_t> Cluster::candidates() const {
-  std::vector<std::int32_t> nodes;
-  for (const auto& [id, node] : metadata_.nodes) nodes.push_back(id);
-  if (nodes.empty()) {
-    for (std::size_t i = 0; i < config_.bootstrap_servers.size(); ++i) nodes.push_back(bootstrap_node(i));
-  }
-  return nodes;
+  co_return Link{std::move(ready), *version};
 }
 
 bool Cluster::is_connected(std::int32_t node) const {
@@ -155,26 +145,26 @@ Task<void> Cluster::connect_and_tell(std::shared_ptr<NodeConnection> connection,
 
 Task<Answer<std::int32_t>> Cluster::any_node() {
   const auto pass = gate_.enter();
-  auto nodes = candidates();
+  auto nodes = map_keys(metadata_.nodes);
+  const auto add_bootstrap_servers = [&] {
+    for (std::size_t i = 0; i < config_.bootstrap_servers.size(); ++i) nodes.push_back(bootstrap_node(i));
+  };
+  if (nodes.empty()) add_bootstrap_servers();
   // The least busy of those that are connected; else any, beginning anywhere.
   std::optional<std::int32_t> best;
   for (const std::int32_t node : nodes) {
-    const auto found = connections_.find(node);
-    if (found == connections_.end() || !found->second->is_connected()) continue;
-    if (!best || found->second->in_flight() < connections_.at(*best)->in_flight()) best = node;
+    if (!is_connected(node)) continue;
+    if (!best || connections_.at(node)->in_flight() < connections_.at(*best)->in_flight()) best = node;
   }
   if (best) co_return *best;
   std::rotate(nodes.begin(), nodes.begin() + static_cast<std::ptrdiff_t>(shard_->random().below(nodes.size())),
               nodes.end());
   // When no node of the metadata can be reached, the bootstrap servers may know better (KIP-899).
-  if (!metadata_.nodes.empty() && config_.metadata_recovery_rebootstrap) {
-    for (std::size_t i = 0; i < config_.bootstrap_servers.size(); ++i) nodes.push_back(bootstrap_node(i));
-  }
+  if (!metadata_.nodes.empty() && config_.metadata_recovery_rebootstrap) add_bootstrap_servers();
   KafkaError last{ErrorCode::kNetworkException, "No node is available"};
   for (const std::int32_t node : nodes) {
-    auto made = connection(node);
-    if (!made) co_return std::unexpected(std::move(made).error());
-    auto ready = co_await (*made)->ready();
+    DOHLE_CO_ASSIGN(const auto made, connection(node));
+    auto ready = co_await made->ready();
     if (ready) co_return node;
     if (!last.is_authentication_failure()) last = std::move(ready).error();
   }
@@ -183,13 +173,11 @@ Task<Answer<std::int32_t>> Cluster::any_node() {
 
 Task<Answer<std::optional<VersionRange>>> Cluster::versions(std::int32_t node, std::int16_t api_key) {
   const auto pass = gate_.enter();
-  auto made = connection(node);
-  if (!made) co_return std::unexpected(std::move(made).error());
-  if (auto ready = co_await (*made)->ready(); !ready) co_return std::unexpected(std::move(ready).error());
-  const auto& ranges = (*made)->versions().ranges();
-  const auto found = ranges.find(api_key);
-  if (found == ranges.end()) co_return std::nullopt;
-  co_return VersionRange{found->second.min, found->second.max};
+  DOHLE_CO_ASSIGN(const auto made, connection(node));
+  DOHLE_CO_TRY(co_await made->ready());
+  const auto* range = find_or_null(made->versions().ranges(), api_key);
+  if (range == nullptr) co_return std::nullopt;
+  co_return VersionRange{range->min, range->max};
 }
 
 std::int16_t Cluster::finalized_feature(std::string_view name) const {
@@ -217,9 +205,7 @@ Task<Answer<Reply<typename Request::Response>>> Cluster::ask_for_metadata(Reques
     co_return failure(ErrorCode::kNetworkException, "The node's cluster id has changed");
   }
   if constexpr (requires { reply->body.error_message; }) {
-    if (code != ErrorCode::kNone && reply->body.error_message) {
-      co_return failure(code, reply->body.error_message->str());
-    }
+    DOHLE_CO_TRY(outcome_of(reply->body));
   }
   if (code != ErrorCode::kNone) co_return failure(code);
   // A node that has just started may not know its cluster yet.
@@ -247,23 +233,19 @@ Task<Answer<>> Cluster::refresh_metadata(std::optional<std::vector<std::string>>
   } else {
     request.topics.reset();
   }
-  const bool all = !topics.has_value();
-  const auto reply = co_await ask_for_metadata(std::move(request), {});
-  if (!reply) co_return std::unexpected(reply.error());
-  metadata_.update(reply->body, all);
+  DOHLE_CO_ASSIGN(const auto reply, co_await ask_for_metadata(std::move(request), {}));
+  metadata_.update(reply.body, !topics.has_value());
   co_return Answer<>{};
 }
 
 Task<Answer<>> Cluster::refresh_controllers() {
   protocol::DescribeClusterRequest request;
   request.endpoint_type = kControllerEndpoints;
-  const auto reply = co_await ask_for_metadata(std::move(request), {.min_version = 1});
-  if (!reply) co_return std::unexpected(reply.error());
-  const auto& body = reply->body;
-  metadata_.cluster_id = body.cluster_id.str();
-  metadata_.controller = body.controller_id;
+  DOHLE_CO_ASSIGN(const auto reply, co_await ask_for_metadata(std::move(request), {.min_version = 1}));
+  metadata_.cluster_id = reply->cluster_id.str();
+  metadata_.controller = reply->controller_id;
   metadata_.nodes.clear();
-  for (const auto& node : body.brokers) {
+  for (const auto& node : reply->brokers) {
     metadata_.nodes[node.broker_id] = {
         node.broker_id, {node.host.str(), static_cast<std::uint16_t>(node.port)}, std::nullopt};
   }
@@ -273,21 +255,14 @@ Task<Answer<>> Cluster::refresh_controllers() {
 
 Task<Answer<std::int32_t>> Cluster::controller() {
   if (!config_.bootstrap_controllers) co_return co_await any_node();
-  if (!metadata_.nodes.contains(metadata_.controller)) {
-    if (auto refreshed = co_await refresh_metadata({}); !refreshed) {
-      co_return std::unexpected(std::move(refreshed).error());
-    }
-  }
+  if (!metadata_.nodes.contains(metadata_.controller)) DOHLE_CO_TRY(co_await refresh_metadata({}));
   if (metadata_.nodes.contains(metadata_.controller)) co_return metadata_.controller;
   co_return failure(ErrorCode::kBrokerNotAvailable, "There is no active controller");
 }
 
 Task<void> Cluster::disconnect(std::int32_t node) {
   const auto pass = gate_.enter();
-  const auto found = connections_.find(node);
-  if (found == connections_.end()) co_return;
-  const auto connection = found->second;
-  co_await connection->close();
+  if (const auto connection = find_or(connections_, node)) co_await connection->close();
 }
 
 bool Cluster::metadata_is_old() const {
@@ -296,16 +271,10 @@ bool Cluster::metadata_is_old() const {
 
 Task<Answer<const TopicInfo*>> Cluster::topic(std::string name, std::int64_t timeout_ms, bool allow_auto_create,
                                               std::int32_t partition) {
-  const auto known = [this, &name, partition]() -> const TopicInfo* {
-    const TopicInfo* topic = metadata_.topic(name);
-    const bool there = topic != nullptr && topic->error == ErrorCode::kNone && topic->partition(partition) != nullptr;
-    return there ? topic : nullptr;
-  };
+  const auto known = [&] { return metadata_.topic_with_partition(name, partition); };
   if (const TopicInfo* topic = known(); topic != nullptr && !metadata_is_old()) co_return topic;
   co_return co_await retry(timeout_ms, [&]() -> Task<Answer<const TopicInfo*>> {
-    if (auto refreshed = co_await refresh_metadata(std::vector{name}, allow_auto_create); !refreshed) {
-      co_return std::unexpected(std::move(refreshed).error());
-    }
+    DOHLE_CO_TRY(co_await refresh_metadata(std::vector{name}, allow_auto_create));
     if (const TopicInfo* topic = known()) co_return topic;
     const TopicInfo* topic = metadata_.topic(name);
     if (topic != nullptr && topic->error != ErrorCode::kNone) co_return failure(number(topic->error));
@@ -317,18 +286,14 @@ Task<Answer<const TopicInfo*>> Cluster::topic(std::string name, std::int64_t tim
 
 Task<Answer<std::int32_t>> Cluster::coordinator(CoordinatorType type, std::string key) {
   const auto pass = gate_.enter();
-  const auto known = coordinators_.find({type, key});
-  if (known != coordinators_.end()) co_return known->second;
+  if (const std::int32_t* known = find_or_null(coordinators_, {type, key})) co_return *known;
   protocol::FindCoordinatorRequest request;
   request.key_type = static_cast<std::int8_t>(type);
   request.coordinator_keys = {Text(key)};
-  auto reply = co_await send_any(std::move(request), {.min_version = 4});
-  if (!reply) co_return std::unexpected(std::move(reply).error());
-  if (reply->body.coordinators.size() != 1) co_return failure(ErrorCode::kUnknownServerError);
-  const auto& found = reply->body.coordinators.front();
-  if (found.error_code != 0) {
-    co_return failure(found.error_code, found.error_message ? found.error_message->str() : "");
-  }
+  DOHLE_CO_ASSIGN(const auto reply, co_await send_any(std::move(request), {.min_version = 4}));
+  if (reply->coordinators.size() != 1) co_return failure(ErrorCode::kUnknownServerError);
+  const auto& found = reply->coordinators.front();
+  DOHLE_CO_TRY(outcome_of(found));
   const std::int32_t way = coordinator_way(found.node_id);
   coordinator_nodes_[way] = {found.host.str(), static_cast<std::uint16_t>(found.port)};
   coordinators_[{type, key}] = way;

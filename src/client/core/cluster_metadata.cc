@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/collections.h>
 #include <protocol/messages/metadata_response.h>
 
 namespace dohle::client {
@@ -37,9 +38,22 @@ TopicInfo topic_of(const MetadataResponse::MetadataResponseTopic& from, const To
 
 }  // namespace
 
-const TopicInfo* ClusterMetadata::topic(std::string_view name) const {
-  const auto found = topics.find(name);
-  return found == topics.end() ? nullptr : &found->second;
+const TopicInfo* ClusterMetadata::topic(std::string_view name) const { return find_or_null(topics, name); }
+
+const TopicInfo* ClusterMetadata::topic_with_partition(std::string_view name, std::int32_t index) const {
+  const TopicInfo* found = topic(name);
+  if (found == nullptr || found->error != protocol::ErrorCode::kNone) return nullptr;
+  return found->partition(index) == nullptr ? nullptr : found;
+}
+
+Uuid ClusterMetadata::topic_id(std::string_view name) const {
+  const TopicInfo* found = topic(name);
+  return found == nullptr ? Uuid{} : found->id;
+}
+
+std::int32_t ClusterMetadata::leader_of(const TopicPartition& key) const {
+  const PartitionInfo* info = partition(key.topic, key.partition);
+  return info == nullptr ? kNoNode : leader_of(*info);
 }
 
 const TopicInfo* ClusterMetadata::topic(const Uuid& id) const {

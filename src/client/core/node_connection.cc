@@ -10,12 +10,7 @@ namespace dohle::client {
 
 using protocol::ErrorCode;
 using runtime::Task;
-
-namespace {
-bool is_security_failure(Errc code) {
-  return transport::is_authentication_failure(code) || code == Errc::kWrongProtocol;
-}
-}  // namespace
+using transport::is_security_failure;
 
 std::unexpected<KafkaError> NodeConnection::security_failure(const Error& error) {
   KafkaError out{.code = ErrorCode::kSaslAuthenticationFailed, .message = error.message, .security_cause = error.code};
@@ -83,7 +78,7 @@ Task<Answer<>> NodeConnection::connect() {
   connection_ = std::move(*made);
   const auto connection = connection_;  // close() may reset the member, even after the response has arrived
   auto versions =
-      co_await transport::ask_api_versions(*connection, {}, std::chrono::milliseconds(config_->request_timeout_ms));
+      co_await transport::ask_api_versions(*connection, std::chrono::milliseconds(config_->request_timeout_ms));
   if (!versions && is_security_failure(versions.error().code)) co_return security_failure(versions.error());
   if (!versions) co_return std::unexpected(Cluster::failure_of(versions.error(), node_));
   if (connection_ == nullptr) {

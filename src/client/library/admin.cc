@@ -59,8 +59,7 @@ runtime::Task<Result<>> remove_group(OwnAdmin& own, std::string id) {
 Result<Admin> Admin::open(const Settings& settings, Loop* loop) {
   const auto config = client::ClientConfig::from(detail::to_properties(settings));
   if (!config) return detail::error_of(config.error());
-  const auto make = [&](runtime::Shard& shard) { return std::make_shared<OwnAdmin>(shard, *config); };
-  return Admin(std::make_shared<detail::AdminCore>(detail::LoopCore::of(loop), make));
+  return Admin(std::make_shared<detail::AdminCore>(loop, *config));
 }
 
 Admin::Admin(std::shared_ptr<detail::AdminCore> core) : core_(std::move(core)) {}
@@ -77,14 +76,10 @@ Future<> Admin::create_topic(NewTopic topic) {
   wanted.num_partitions = topic.assignments.empty() ? topic.partitions : -1;
   wanted.replication_factor = topic.assignments.empty() ? topic.replication_factor : std::int16_t{-1};
   for (const auto& [partition, brokers] : topic.assignments) {
-    auto& assignment = wanted.assignments.emplace_back();
-    assignment.partition_index = partition;
-    assignment.broker_ids = brokers;
+    wanted.assignments.push_back({.partition_index = partition, .broker_ids = brokers});
   }
   for (const auto& [key, value] : topic.configs) {
-    auto& config = wanted.configs.emplace_back();
-    config.name = Text(key);
-    config.value = Text(value);
+    wanted.configs.push_back({.name = key, .value = value});
   }
   DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().call(std::move(request)));
   co_return only_outcome(reply->topics);
@@ -211,12 +206,8 @@ Future<GroupDescription> Admin::describe_group(std::string id) {
   GroupDescription out{
       std::move(id), group.group_state.str(), group.protocol_type.str(), group.protocol_data.str(), {}};
   for (const auto& member : group.members) {
-    MemberDescription described{
-        member.member_id.str(),
-        member.group_instance_id ? std::optional(member.group_instance_id->str()) : std::nullopt,
-        member.client_id.str(),
-        member.client_host.str(),
-        {}};
+    MemberDescription described{member.member_id.str(), member.group_instance_id.transform(&Text::str),
+                                member.client_id.str(), member.client_host.str(), {}};
     if (out.protocol_type == "consumer") {
       const auto assigned = client::decode_assignment(member.member_assignment.get());
       if (assigned) described.assignment = detail::to_public(*assigned);

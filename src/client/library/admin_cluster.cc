@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/collections.h>
 #include <protocol/admin_requests.h>
 #include <protocol/messages/elect_leaders_response.h>
 #include <protocol/messages/leave_group_request.h>
@@ -20,11 +21,9 @@ namespace {
 
 template <typename Replicas>
 std::vector<QuorumReplica> replicas_of(const Replicas& from) {
-  std::vector<QuorumReplica> out;
-  for (const auto& replica : from) {
-    out.push_back({replica.replica_id, replica.log_end_offset, replica.last_caught_up_timestamp});
-  }
-  return out;
+  return to_vector(from, [](const auto& replica) {
+    return QuorumReplica{replica.replica_id, replica.log_end_offset, replica.last_caught_up_timestamp};
+  });
 }
 
 }  // namespace
@@ -35,9 +34,7 @@ Future<Each<std::string>> Admin::remove_group_members(std::string group, std::ve
   protocol::LeaveGroupRequest request;
   request.group_id = Text(group);
   for (const std::string& instance : instance_ids) {
-    auto& member = request.members.emplace_back();
-    member.group_instance_id = Text(instance);
-    member.reason = Text("An administrator removed it");
+    request.members.push_back({.group_instance_id = instance, .reason = "An administrator removed it"});
   }
   DOHLE_CO_ASSIGN(const auto reply, co_await own.admin().call_coordinator(
                                         client::CoordinatorType::kGroup, group, std::move(request),

@@ -21,22 +21,18 @@ namespace {
 
 client::RebalanceListener listener_of(RebalanceListener listener) {
   using Partitions = std::vector<dohle::TopicPartition>;
-  client::RebalanceListener out;
-  if (listener.assigned) {
-    out.assigned = [assigned = std::move(listener.assigned)](const Partitions& partitions) {
-      guarded("A rebalance listener", [&] { assigned(to_public(partitions)); });
+  const auto notify = [](auto callback) {
+    return [callback = std::move(callback)](const Partitions& partitions) {
+      if (callback) guarded("A rebalance listener", [&] { callback(to_public(partitions)); });
     };
-  }
+  };
+  client::RebalanceListener out{.assigned = notify(std::move(listener.assigned)),
+                                .lost = notify(std::move(listener.lost))};
   if (listener.revoked) {
     out.done_so_far = [revoked = std::move(listener.revoked)](const Partitions& partitions) {
       Offsets offsets;
       guarded("A rebalance listener", [&] { offsets = revoked(to_public(partitions)); });
       return to_own(offsets);
-    };
-  }
-  if (listener.lost) {
-    out.lost = [lost = std::move(listener.lost)](const Partitions& partitions) {
-      guarded("A rebalance listener", [&] { lost(to_public(partitions)); });
     };
   }
   return out;
@@ -116,9 +112,8 @@ class OwnConsumer final : public Tenant {
 
 class ConsumerCore : public PollingCore<OwnConsumer> {
  public:
-  template <typename Make>
-  ConsumerCore(std::shared_ptr<LoopCore> loop, client::ConsumerConfig config, Make make)
-      : PollingCore(std::move(loop), std::move(make)), config_(std::move(config)) {}
+  ConsumerCore(ConsumerOptions options, const client::ClientConfig& client, const client::ConsumerConfig& config)
+      : PollingCore(options.loop, client, config, std::move(options.interceptors)), config_(config) {}
   [[nodiscard]] const client::ConsumerConfig& config() const { return config_; }
 
  private:
@@ -135,10 +130,7 @@ Result<Consumer> Consumer::open(const Settings& settings, ConsumerOptions option
   if (!client) return detail::error_of(client.error());
   const auto config = client::ConsumerConfig::from(properties);
   if (!config) return detail::error_of(config.error());
-  const auto make = [&](runtime::Shard& shard) {
-    return std::make_shared<OwnConsumer>(shard, *client, *config, std::move(options.interceptors));
-  };
-  return Consumer(std::make_shared<detail::ConsumerCore>(detail::LoopCore::of(options.loop), *config, make));
+  return Consumer(std::make_shared<detail::ConsumerCore>(std::move(options), *client, *config));
 }
 
 Consumer::Consumer(std::shared_ptr<detail::ConsumerCore> core) : core_(std::move(core)) {}
@@ -161,12 +153,7 @@ Result<> Consumer::subscribe(std::vector<std::string> topics, RebalanceListener 
 Result<> Consumer::subscribe(std::function<bool(std::string_view)> matches, RebalanceListener listener) {
   if (!core_->config().group_id) return no_group();
   core_->tell([matches = std::move(matches), listener = std::move(listener)](OwnConsumer& own) mutable {
-    auto guarded_matches = [matches = std::move(matches)](std::string_view topic) {
-      bool wanted = false;
-      detail::guarded("The pattern of a subscription", [&] { wanted = matches(topic); });
-      return wanted;
-    };
-    own.consumer().subscribe(std::move(guarded_matches), detail::listener_of(std::move(listener)));
+    own.consumer().subscribe(detail::guarded_pattern(std::move(matches)), detail::listener_of(std::move(listener)));
   });
   return {};
 }

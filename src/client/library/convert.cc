@@ -1,19 +1,15 @@
 #include "convert.h"
 
+#include <base/collections.h>
+
 namespace dohle::v1::detail {
 
 std::vector<TopicPartition> to_public(const std::vector<dohle::TopicPartition>& from) {
-  std::vector<TopicPartition> out;
-  out.reserve(from.size());
-  for (const auto& partition : from) out.push_back(to_public(partition));
-  return out;
+  return to_vector(from, [](const auto& partition) { return to_public(partition); });
 }
 
 std::vector<dohle::TopicPartition> to_own(const std::vector<TopicPartition>& from) {
-  std::vector<dohle::TopicPartition> out;
-  out.reserve(from.size());
-  for (const auto& partition : from) out.push_back(to_own(partition));
-  return out;
+  return to_vector(from, [](const auto& partition) { return to_own(partition); });
 }
 
 std::map<dohle::TopicPartition, client::CommittedOffset> to_own(const Offsets& from) {
@@ -27,11 +23,9 @@ std::map<dohle::TopicPartition, client::CommittedOffset> to_own(const Offsets& f
 runtime::Task<Result<std::vector<PartitionInfo>>> partitions_of(client::Cluster& cluster, std::string topic) {
   const auto found = co_await cluster.topic(std::move(topic), cluster.config().default_api_timeout_ms, true);
   if (!found) co_return error_of(found.error());
-  std::vector<PartitionInfo> out;
-  for (const auto& partition : (*found)->partitions) {
-    out.push_back({partition.index, partition.leader, partition.replicas, partition.isr});
-  }
-  co_return out;
+  co_return to_vector((*found)->partitions, [](const client::PartitionInfo& partition) {
+    return PartitionInfo{partition.index, partition.leader, partition.replicas, partition.isr};
+  });
 }
 
 client::Properties to_properties(const Settings& settings) { return {settings.begin(), settings.end()}; }

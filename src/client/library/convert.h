@@ -29,10 +29,6 @@ namespace dohle::v1::detail {
   return answer ? Result<>() : Result<>(error_of(answer.error()));
 }
 
-[[nodiscard]] inline std::optional<dohle::Bytes> view_of(const Bytes& bytes) {
-  if (bytes.is_null()) return std::nullopt;
-  return as_bytes(bytes.text());
-}
 [[nodiscard]] inline Bytes view_of(const std::optional<dohle::Bytes>& bytes) {
   return bytes ? Bytes(bytes->data(), bytes->size()) : Bytes();
 }

@@ -20,10 +20,21 @@ namespace {
 
 std::vector<std::uint8_t> bytes_of(const std::string& text) { return {text.begin(), text.end()}; }
 
-// The program's own protocol.
-class OwnProtocol final : public client::GroupProtocol {
+}  // namespace
+
+// A member with the program's own protocol, on its shard.
+class OwnGroupMember final : public Tenant, private client::GroupProtocol {
  public:
-  explicit OwnProtocol(const GroupBehaviour& behaviour) : behaviour_(behaviour) {}
+  OwnGroupMember(runtime::Shard& shard, const client::ClientConfig& client, client::GroupConfig config,
+                 GroupBehaviour behaviour)
+      : Tenant(shard, client),
+        behaviour_(std::move(behaviour)),
+        participant_(cluster_, std::move(config), *this, listener()) {}
+
+  [[nodiscard]] client::GroupParticipant& participant() { return participant_; }
+  [[nodiscard]] std::int64_t patience_ms() const override { return cluster_.config().request_timeout_ms; }
+
+ private:
   [[nodiscard]] std::string_view type() const override { return behaviour_.protocol_type; }
 
   [[nodiscard]] std::vector<Offer> offers(std::int32_t /*generation*/) override {
@@ -46,25 +57,6 @@ class OwnProtocol final : public client::GroupProtocol {
     co_return out;
   }
 
- private:
-  const GroupBehaviour& behaviour_;
-};
-
-}  // namespace
-
-class OwnGroupMember final : public Tenant {
- public:
-  OwnGroupMember(runtime::Shard& shard, const client::ClientConfig& client, client::GroupConfig config,
-                 GroupBehaviour behaviour)
-      : Tenant(shard, client),
-        behaviour_(std::move(behaviour)),
-        protocol_(behaviour_),
-        participant_(cluster_, std::move(config), protocol_, listener()) {}
-
-  [[nodiscard]] client::GroupParticipant& participant() { return participant_; }
-  [[nodiscard]] std::int64_t patience_ms() const override { return cluster_.config().request_timeout_ms; }
-
- private:
   [[nodiscard]] client::GroupParticipant::Listener listener() {
     const auto call = [](const auto& callback, const auto&... arguments) {
       if (callback) guarded("A group member's callback", [&] { callback(arguments...); });
@@ -82,7 +74,6 @@ class OwnGroupMember final : public Tenant {
   Task<void> end(std::int64_t timeout_ms) override { return finish_within(timeout_ms, participant_.close()); }
 
   GroupBehaviour behaviour_;
-  OwnProtocol protocol_;
   client::GroupParticipant participant_;
 };
 
@@ -108,10 +99,7 @@ Result<GroupMember> GroupMember::open(const Settings& settings, GroupBehaviour b
   group.rebalance_timeout_ms = kRebalanceTimeoutMs;
   const ConfigKey key = config_key("rebalance.timeout.ms", group.rebalance_timeout_ms, 1, INT32_MAX, "Time to rejoin.");
   if (const auto read = read_keys(properties, {key}, kKafkaWording); !read) return detail::error_of(read.error());
-  const auto make = [&](runtime::Shard& shard) {
-    return std::make_shared<detail::OwnGroupMember>(shard, *client, std::move(group), std::move(behaviour));
-  };
-  return GroupMember(std::make_shared<detail::GroupMemberCore>(detail::LoopCore::of(loop), make));
+  return GroupMember(std::make_shared<detail::GroupMemberCore>(loop, *client, std::move(group), std::move(behaviour)));
 }
 
 GroupMember::GroupMember(std::shared_ptr<detail::GroupMemberCore> core) : core_(std::move(core)) {}

@@ -92,6 +92,15 @@ void guarded(std::string_view what, const F& callback) {
   }
 }
 
+// The program's filter of topic names. One that throws does not match.
+[[nodiscard]] inline auto guarded_pattern(std::function<bool(std::string_view)> matches) {
+  return [matches = std::move(matches)](std::string_view topic) {
+    bool wanted = false;
+    guarded("The pattern of a subscription", [&] { wanted = matches(topic); });
+    return wanted;
+  };
+}
+
 // The client's end of a Future: set on the shard, waited for anywhere.
 template <typename T>
 class Pending final : public Outcome<T> {
@@ -161,12 +170,9 @@ class Pending final : public Outcome<T> {
     const runtime::Clock& clock = loop.shard().clock();
     const runtime::MonotonicTime start = clock.now();
     while (!ready_) {
-      if (!at_most) {
-        monitor_.wait(std::nullopt);
-        continue;
-      }
-      const runtime::Duration left = *at_most - (clock.now() - start);
-      if (left <= runtime::Duration{0}) return false;
+      std::optional<runtime::Duration> left;
+      if (at_most) left = *at_most - (clock.now() - start);
+      if (left && *left <= runtime::Duration{0}) return false;
       monitor_.wait(left);
     }
     return true;
@@ -208,10 +214,10 @@ struct CallPromise {
 template <typename Own>
 class ClientCore {
  public:
-  // `make` builds the tenant, on the shard.
-  template <typename Make>
-  ClientCore(std::shared_ptr<LoopCore> loop, Make make) : loop_(std::move(loop)) {
-    loop_->guest().run([&] { own_ = make(loop_->shard()); });
+  // Constructs the tenant on the shard of `loop`, which may be null, from that shard and `arguments`.
+  template <typename... Arguments>
+  explicit ClientCore(const Loop* loop, Arguments&&... arguments) : loop_(LoopCore::of(loop)) {
+    loop_->guest().run([&] { own_ = std::make_shared<Own>(loop_->shard(), std::forward<Arguments>(arguments)...); });
   }
   ~ClientCore() { loop_->retire(std::move(own_)); }
   ClientCore(const ClientCore&) = delete;

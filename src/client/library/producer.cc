@@ -44,9 +44,12 @@ struct Intake {
 class OwnProducer final : public Tenant {
  public:
   OwnProducer(runtime::Shard& shard, const client::ClientConfig& client, const client::ProducerConfig& config,
-              std::shared_ptr<Intake> intake)
-      : Tenant(shard, client), producer_(cluster_, config), config_(config), intake_(std::move(intake)) {}
+              client::Producer::Partitioner partitioner)
+      : Tenant(shard, client), producer_(cluster_, config), config_(config) {
+    producer_.set_partitioner(std::move(partitioner));
+  }
 
+  [[nodiscard]] Intake& intake() { return *intake_; }
   [[nodiscard]] client::Producer& producer() { return producer_; }
   [[nodiscard]] std::int64_t patience_ms() const override { return config_.delivery_timeout_ms; }
 
@@ -78,7 +81,7 @@ class OwnProducer final : public Tenant {
 
   client::Producer producer_;
   client::ProducerConfig config_;
-  std::shared_ptr<Intake> intake_;
+  std::unique_ptr<Intake> intake_ = std::make_unique<Intake>();
   std::map<std::string, Lane, std::less<>> lanes_;
   runtime::Event went_on_;
   Outbox taken_;  // from the program; up to next_ its records are on their way
@@ -243,11 +246,9 @@ using Interceptors = std::vector<ProducerInterceptor>;
 // The program's side.
 class ProducerCore : public ClientCore<OwnProducer> {
  public:
-  template <typename Make>
-  ProducerCore(std::shared_ptr<LoopCore> loop, std::shared_ptr<Intake> intake, const client::ProducerConfig& config,
-               Interceptors interceptors, Make make)
-      : ClientCore(std::move(loop), std::move(make)),
-        intake_(std::move(intake)),
+  ProducerCore(const Loop* loop, const client::ClientConfig& client, const client::ProducerConfig& config,
+               client::Producer::Partitioner partitioner, Interceptors interceptors)
+      : ClientCore(loop, client, config, std::move(partitioner)),
         config_(config),
         interceptors_(std::make_shared<const Interceptors>(std::move(interceptors))) {}
 
@@ -342,7 +343,7 @@ class ProducerCore : public ClientCore<OwnProducer> {
     return true;
   }
 
-  std::shared_ptr<Intake> intake_;
+  Intake* intake_ = &own()->intake();
   client::ProducerConfig config_;
   std::shared_ptr<const Interceptors> interceptors_;  // records under way need them
 };
@@ -350,6 +351,7 @@ class ProducerCore : public ClientCore<OwnProducer> {
 namespace {
 
 client::Producer::Partitioner partitioner_of(Partitioner chosen) {
+  if (!chosen) return {};
   return [chosen = std::move(chosen)](const client::ProducerRecord& record, const client::TopicInfo& topic) {
     std::vector<std::int32_t> available;
     for (const auto& partition : topic.partitions) {
@@ -379,14 +381,9 @@ Result<Producer> Producer::open(const Settings& settings, ProducerOptions option
   if (!client) return detail::error_of(client.error());
   const auto config = client::ProducerConfig::from(properties);
   if (!config) return detail::error_of(config.error());
-  auto intake = std::make_shared<detail::Intake>();
-  const auto make = [&](runtime::Shard& shard) {
-    auto own = std::make_shared<OwnProducer>(shard, *client, *config, intake);
-    if (options.partitioner) own->producer().set_partitioner(detail::partitioner_of(std::move(options.partitioner)));
-    return own;
-  };
-  return Producer(std::make_shared<detail::ProducerCore>(detail::LoopCore::of(options.loop), intake, *config,
-                                                         std::move(options.interceptors), make));
+  auto partitioner = detail::partitioner_of(std::move(options.partitioner));
+  return Producer(std::make_shared<detail::ProducerCore>(options.loop, *client, *config, std::move(partitioner),
+                                                         std::move(options.interceptors)));
 }
 
 Producer::Producer(std::shared_ptr<detail::ProducerCore> core) : core_(std::move(core)) {}

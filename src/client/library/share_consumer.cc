@@ -78,10 +78,8 @@ Result<ShareConsumer> ShareConsumer::open(const Settings& settings, ShareConsume
   if (!client) return detail::error_of(client.error());
   const auto config = client::ShareConsumerConfig::from(properties);
   if (!config) return detail::error_of(config.error());
-  const auto make = [&](runtime::Shard& shard) {
-    return std::make_shared<OwnShareConsumer>(shard, *client, *config, std::move(options.on_acknowledgement));
-  };
-  return ShareConsumer(std::make_shared<detail::ShareConsumerCore>(detail::LoopCore::of(options.loop), make));
+  return ShareConsumer(std::make_shared<detail::ShareConsumerCore>(options.loop, *client, *config,
+                                                                   std::move(options.on_acknowledgement)));
 }
 
 ShareConsumer::ShareConsumer(std::shared_ptr<detail::ShareConsumerCore> core) : core_(std::move(core)) {}

@@ -52,13 +52,7 @@ client::Answer<Output> attempt(const client::ConsumerRecord& first, const Work& 
 client::TransformWork work_of(Transform transform) {
   client::TransformWork out;
   out.topics = std::move(transform.topics);
-  if (transform.matches) {
-    out.matches = [matches = std::move(transform.matches)](std::string_view topic) {
-      bool wanted = false;
-      guarded("The pattern of a subscription", [&] { wanted = matches(topic); });
-      return wanted;
-    };
-  }
+  if (transform.matches) out.matches = guarded_pattern(std::move(transform.matches));
   if (transform.each) {
     out.each = [each = std::move(transform.each)](const client::ConsumerRecord& record) {
       std::vector<Header> headers;
@@ -138,11 +132,8 @@ Result<Transformer> Transformer::open(const Settings& settings, Transform transf
   if (transform.topics.empty() && !transform.matches) {
     return Error{ErrorCode::kInvalidRequest, "A transformer needs topics to read"};
   }
-  const auto make = [&](runtime::Shard& shard) {
-    return std::make_shared<OwnTransformer>(shard, *client, *consumer, *producer, id_is_own,
-                                            detail::work_of(std::move(transform)));
-  };
-  return Transformer(std::make_shared<detail::TransformerCore>(detail::LoopCore::of(loop), make));
+  return Transformer(std::make_shared<detail::TransformerCore>(loop, *client, *consumer, *producer, id_is_own,
+                                                               detail::work_of(std::move(transform))));
 }
 
 Transformer::Transformer(std::shared_ptr<detail::TransformerCore> core) : core_(std::move(core)) {}

@@ -25,9 +25,7 @@ BatchPtr Accumulator::new_batch(const TopicPartition& partition, std::int64_t cr
   batch->partition = partition;
   batch->created_ms = created_ms;
   batch->position = position;
-  records::BuilderOptions options;
-  options.compression = config_->compression;
-  batch->builder.emplace(std::move(options));
+  batch->builder.emplace(records::BuilderOptions{.compression = config_->compression});
   return batch;
 }
 
@@ -62,10 +60,6 @@ bool Accumulator::is_due(const ProducerBatch& batch, bool alone, std::int64_t no
   const bool short_of_memory = held_bytes_ >= config_->buffer_memory;
   return hurry || short_of_memory || batch.closed || !alone || batch.attempts > 0 || is_full(batch, 0) ||
          now_ms - batch.created_ms >= config_->linger_ms;
-}
-
-std::deque<BatchPtr>::iterator Accumulator::next_numbered(Queue& queue) {
-  return std::ranges::find_if(queue.waiting, [](const BatchPtr& batch) { return batch->base_sequence.has_value(); });
 }
 
 void Accumulator::set_producer_id(ProducerId id, std::int16_t epoch) {
@@ -114,7 +108,7 @@ BatchPtr Accumulator::take(const TopicPartition& partition, Taking how) {
   Queue& queue = found->second;
   auto at = queue.waiting.begin();
   if (config_->enable_idempotence && queue.spent) {
-    const auto numbered = next_numbered(queue);
+    const auto numbered = std::ranges::find_if(queue.waiting, [](auto& one) { return one->base_sequence.has_value(); });
     if (numbered != queue.waiting.end()) {
       at = numbered;
     } else if (!queue.under_way.empty() || !begin_epoch(queue)) {
@@ -192,10 +186,8 @@ std::int64_t Accumulator::next_event_ms(std::int64_t now_ms) const {
 // --- what became of a batch
 
 void Accumulator::leave(const ProducerBatch& batch) {
-  auto& under_way = queues_.at(batch.partition).under_way;
-  const auto found = std::ranges::find(under_way, &batch);
-  DOHLE_CHECK(found != under_way.end());
-  under_way.erase(found);
+  const std::size_t erased = std::erase(queues_.at(batch.partition).under_way, &batch);
+  DOHLE_CHECK(erased == 1);
   --under_way_;
 }
 

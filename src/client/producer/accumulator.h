@@ -132,7 +132,6 @@ class Accumulator {
   };
   [[nodiscard]] bool is_due(const ProducerBatch& batch, bool alone, std::int64_t now_ms, bool hurry) const;
   [[nodiscard]] bool is_full(const ProducerBatch& batch, std::size_t more) const;
-  [[nodiscard]] std::deque<BatchPtr>::iterator next_numbered(Queue& queue);
   [[nodiscard]] bool begin_epoch(Queue& queue);
   [[nodiscard]] static bool may_follow(const ProducerBatch& batch, const Queue& queue);
   void seal(ProducerBatch& batch, Queue& queue);

@@ -6,8 +6,6 @@
 
 namespace dohle::client {
 
-std::uint32_t murmur2(Bytes data) { return dohle::murmur2(data); }
-
 std::int32_t partition_for_key(Bytes key, std::size_t partitions) {
   return static_cast<std::int32_t>((murmur2(key) & 0x7fffffffU) % partitions);
 }

@@ -31,12 +31,10 @@ Answer<> Producer::Impl::check(const ProducerRecord& record) const {
 
 std::optional<Answer<>> Producer::Impl::send_now(const ProducerRecord& record, Callback& callback) {
   if (closing_) return failure(ErrorCode::kUnknownServerError, "The producer is closed");
-  if (transactions_) {
-    if (auto open = transactions_->manager().check_open(); !open) return open;
-  }
+  if (transactions_) DOHLE_TRY(transactions_->manager().check_open());
   if (auto checked = check(record); !checked) return lose_record(std::move(checked).error());
   const std::size_t charge = Accumulator::charge_of(record);
-  const TopicInfo* topic = topic_of(record);
+  const TopicInfo* topic = cluster_.metadata().topic_with_partition(record.topic, record.partition.value_or(0));
   if (topic == nullptr || !accumulator_.has_room(charge)) return std::nullopt;
   const Choice choice = choose_partition(*topic, record);
   if (!choice.exists) {
@@ -53,34 +51,32 @@ std::optional<Answer<>> Producer::Impl::send_now(const ProducerRecord& record, C
   return Answer<>{};
 }
 
-Task<Answer<>> Producer::Impl::wait_to_send(ProducerRecord record, std::int64_t timeout_ms) {
-  const auto pass = gate_.enter();
-  const std::int64_t deadline_ms = now_ms() + timeout_ms;
-  if (topic_of(record) == nullptr) {
-    const auto found =
-        co_await cluster_.topic(std::string(record.topic), timeout_ms, true, record.partition.value_or(0));
-    if (!found) co_return lose_record(found.error());
+Task<Answer<>> Producer::wait_to_send(ProducerRecord record, std::int64_t timeout_ms) {
+  const auto pass = impl_->gate_.enter();
+  const std::int64_t deadline_ms = impl_->now_ms() + timeout_ms;
+  const std::int32_t partition = record.partition.value_or(0);
+  if (impl_->cluster_.metadata().topic_with_partition(record.topic, partition) == nullptr) {
+    const auto found = co_await impl_->cluster_.topic(std::string(record.topic), timeout_ms, true, partition);
+    if (!found) co_return impl_->lose_record(found.error());
   }
-  co_return co_await wait_for_room(record, std::max<std::int64_t>(deadline_ms - now_ms(), 0));
+  co_return co_await wait_for_room(record, std::max<std::int64_t>(deadline_ms - impl_->now_ms(), 0));
 }
 
-Task<Answer<>> Producer::Impl::wait_for_room(ProducerRecord record, std::int64_t timeout_ms) {
-  const auto pass = gate_.enter();
-  const std::size_t charge = Accumulator::charge_of(record);
-  if (!accumulator_.has_room(charge) && !co_await wait_for_bytes(charge, now_ms() + timeout_ms)) {
-    co_return lose_record(
+Task<Answer<>> Producer::wait_for_room(ProducerRecord record, std::int64_t timeout_ms) {
+  const auto pass = impl_->gate_.enter();
+  if (!co_await impl_->wait_for_bytes(Accumulator::charge_of(record), impl_->now_ms() + timeout_ms)) {
+    co_return impl_->lose_record(
         {ErrorCode::kRequestTimedOut, "No room for the record within max.block.ms: buffer.memory is exhausted"});
   }
   co_return Answer<>{};
 }
 
-Task<Answer<>> Producer::Impl::send(ProducerRecord record, Callback callback) {
-  const auto pass = gate_.enter();
-  const std::int64_t deadline_ms = now_ms() + config_.max_block_ms;
+Task<Answer<>> Producer::send(ProducerRecord record, Callback callback) {
+  const auto pass = impl_->gate_.enter();
+  const std::int64_t deadline_ms = impl_->now_ms() + impl_->config_.max_block_ms;
   for (;;) {
     if (auto sent = send_now(record, callback)) co_return std::move(*sent);
-    auto may_go = co_await wait_to_send(record, std::max<std::int64_t>(deadline_ms - now_ms(), 0));
-    if (!may_go) co_return may_go;
+    DOHLE_CO_TRY(co_await wait_to_send(record, std::max<std::int64_t>(deadline_ms - impl_->now_ms(), 0)));
   }
 }
 
@@ -108,12 +104,12 @@ void Producer::Impl::announce_room() {
   alarm_->ring();
 }
 
-Task<void> Producer::Impl::flush() {
-  const auto pass = gate_.enter();
-  ++flushing_;
-  alarm_->ring();
-  while (accumulator_.unsettled() > 0 && !stopped_) co_await settled_.wait();
-  --flushing_;
+Task<void> Producer::flush() {
+  const auto pass = impl_->gate_.enter();
+  ++impl_->flushing_;
+  impl_->alarm_->ring();
+  while (unsettled() > 0 && !impl_->stopped_) co_await impl_->settled_.wait();
+  --impl_->flushing_;
 }
 
 Task<void> Producer::Impl::close(std::int64_t timeout_ms) {
@@ -163,46 +159,27 @@ Producer::Producer(Cluster& cluster, ProducerConfig config)
     : impl_(std::make_unique<Impl>(cluster, std::move(config))) {}
 Producer::~Producer() = default;
 
-Task<Answer<>> Producer::send(ProducerRecord record, Callback callback) {
-  return impl_->send(record, std::move(callback));
-}
-
 std::optional<Answer<>> Producer::send_now(const ProducerRecord& record, Callback& callback) {
   return impl_->send_now(record, callback);
 }
-Task<Answer<>> Producer::wait_to_send(ProducerRecord record, std::int64_t timeout_ms) {
-  return impl_->wait_to_send(record, timeout_ms);
-}
 Answer<> Producer::check(const ProducerRecord& record) const { return impl_->check(record); }
 bool Producer::has_room(const ProducerRecord& record) const {
-  return impl_->accumulator().has_room(Accumulator::charge_of(record));
+  return impl_->accumulator_.has_room(Accumulator::charge_of(record));
 }
-Task<Answer<>> Producer::wait_for_room(ProducerRecord record, std::int64_t timeout_ms) {
-  return impl_->wait_for_room(record, timeout_ms);
-}
-void Producer::set_partitioner(Partitioner partitioner) { impl_->set_partitioner(std::move(partitioner)); }
-void Producer::set_send_condition(std::function<bool()> may_send) { impl_->set_send_condition(std::move(may_send)); }
+void Producer::set_partitioner(Partitioner partitioner) { impl_->partitioner_ = std::move(partitioner); }
+void Producer::set_send_condition(std::function<bool()> may_send) { impl_->may_send_ = std::move(may_send); }
 
 Task<Answer<RecordMetadata>> Producer::send_and_wait(ProducerRecord record) {
   runtime::Promise<Answer<RecordMetadata>> promise;
   auto fate = promise.future();
-  auto taken =
-      co_await impl_->send(record, [promise = std::move(promise)](const auto& answer) mutable { promise.set(answer); });
-  if (!taken) co_return std::unexpected(std::move(taken).error());
+  DOHLE_CO_TRY(co_await send(record, [promise](const auto& answer) mutable { promise.set(answer); }));
   co_return co_await fate;
 }
 
-Task<void> Producer::flush() { return impl_->flush(); }
 Task<void> Producer::close(std::int64_t timeout_ms) { return impl_->close(timeout_ms); }
-Task<Answer<>> Producer::init_transactions() { return impl_->init_transactions(); }
-Answer<> Producer::begin_transaction() { return impl_->begin_transaction(); }
-Task<Answer<>> Producer::send_offsets(Offsets offsets, GroupMetadata group) {
-  return impl_->send_offsets(std::move(offsets), std::move(group));
-}
-Task<Answer<>> Producer::commit_transaction() { return impl_->end_transaction(true, impl_->config().max_block_ms); }
-Task<Answer<>> Producer::abort_transaction() { return impl_->end_transaction(false, impl_->config().max_block_ms); }
+Task<Answer<>> Producer::commit_transaction() { return impl_->end_transaction(true, impl_->config_.max_block_ms); }
+Task<Answer<>> Producer::abort_transaction() { return impl_->end_transaction(false, impl_->config_.max_block_ms); }
 Metrics Producer::metrics() const { return impl_->metrics(); }
-std::size_t Producer::unsettled() const { return impl_->accumulator().unsettled(); }
-std::size_t Producer::buffered_bytes() const { return impl_->accumulator().held_bytes(); }
+std::size_t Producer::unsettled() const { return impl_->accumulator_.unsettled(); }
 
 }  // namespace dohle::client

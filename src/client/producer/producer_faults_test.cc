@@ -168,7 +168,7 @@ TEST_F(ProducerFaults, ABatchThatIsTooLargeIsSplit) {
     for (const auto& value : numbers(100, 200)) co_await send(producer, 0, value);
     co_await producer.flush();
     EXPECT_TRUE(told);
-    EXPECT_EQ(producer.buffered_bytes(), 0U);
+    EXPECT_EQ(producer.metrics().at("buffer-available-bytes"), producer.metrics().at("buffer-total-bytes"));
     EXPECT_EQ(brokers.partitions[0].values(), numbers(0, 200));
   });
   EXPECT_EQ(stored_, numbers(0, 200));

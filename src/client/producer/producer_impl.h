@@ -17,6 +17,7 @@
 #include <client/partitioner.h>
 #include <client/producer.h>
 #include <client/requests.h>
+#include <protocol/messages/produce_request.h>
 #include <protocol/messages/produce_response.h>
 #include <runtime/sync.h>
 
@@ -39,25 +40,20 @@ class Producer::Impl {
   }
   ~Impl() { DOHLE_CHECK(gate_.count() == 0); }
 
-  runtime::Task<Answer<>> send(ProducerRecord record, Callback callback);
+ private:
+  friend class Producer;
+
   std::optional<Answer<>> send_now(const ProducerRecord& record, Callback& callback);
-  runtime::Task<Answer<>> wait_to_send(ProducerRecord record, std::int64_t timeout_ms);
-  runtime::Task<Answer<>> wait_for_room(ProducerRecord record, std::int64_t timeout_ms);
-  void set_partitioner(Partitioner partitioner) { partitioner_ = std::move(partitioner); }
-  void set_send_condition(std::function<bool()> may_send) { may_send_ = std::move(may_send); }
-  runtime::Task<void> flush();
   runtime::Task<void> close(std::int64_t timeout_ms);
-  runtime::Task<Answer<>> init_transactions();
-  Answer<> begin_transaction();
-  runtime::Task<Answer<>> send_offsets(Offsets offsets, GroupMetadata group);
   runtime::Task<Answer<>> end_transaction(bool commit, std::int64_t timeout_ms);
   [[nodiscard]] Answer<> check(const ProducerRecord& record) const;
-  [[nodiscard]] const ProducerConfig& config() const { return config_; }
-  [[nodiscard]] const Accumulator& accumulator() const { return accumulator_; }
   [[nodiscard]] Metrics metrics() const;
-
- private:
   [[nodiscard]] std::int64_t now_ms() const { return cluster_.now().ms(); }
+  // A request is this much of what is due for a node.
+  struct Parcel {
+    std::vector<BatchPtr> batches;
+    std::size_t bytes = 0;
+  };
   struct Choice {
     std::int32_t partition;
     bool exists = true;
@@ -65,8 +61,6 @@ class Producer::Impl {
   };
   [[nodiscard]] Choice choose_partition(const TopicInfo& topic, const ProducerRecord& record);
   [[nodiscard]] std::int32_t next_in_turn(const TopicInfo& topic);
-  [[nodiscard]] const TopicInfo* topic_of(const ProducerRecord& record) const;
-  [[nodiscard]] StickyPartitioner& sticky(const std::string& topic);
   std::unexpected<KafkaError> lose_record(KafkaError error);
   void tend_transaction();
   runtime::Task<void> add_partitions();
@@ -78,12 +72,13 @@ class Producer::Impl {
   runtime::Task<void> run();
   runtime::Task<void> ask_for_producer_id();
   void dispatch();
-  [[nodiscard]] std::int32_t leader_of(const TopicPartition& partition) const;
   [[nodiscard]] bool reach(std::int32_t node);
   void refresh_leaders();
   runtime::Task<void> refresh(std::vector<std::string> topics);
   runtime::Task<void> send_batches(std::int32_t node, std::vector<BatchPtr> batches);
-  runtime::Task<Answer<bool>> uses_topic_ids(std::int32_t node);
+  // Lowers `options.max_version` to the last version that can carry the request.
+  [[nodiscard]] protocol::ProduceRequest produce_request(const std::vector<BatchPtr>& batches, CallOptions& options);
+  [[nodiscard]] bool add_to_request(const TopicPartition& partition, std::map<std::int32_t, Parcel>& parcels);
   void take_answers(std::vector<BatchPtr> batches, const protocol::ProduceResponse& response);
   void take_verdict(BatchPtr batch, protocol::ErrorCode code, const std::string& message);
   void take_failure(std::vector<BatchPtr> batches, const KafkaError& error);

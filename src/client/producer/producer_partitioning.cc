@@ -5,12 +5,6 @@
 
 namespace dohle::client {
 
-using protocol::ErrorCode;
-
-StickyPartitioner& Producer::Impl::sticky(const std::string& topic) {
-  return sticky_.try_emplace(topic, config_.batch_size, cluster_.shard().random()).first->second;
-}
-
 Producer::Impl::Choice Producer::Impl::choose_partition(const TopicInfo& topic, const ProducerRecord& record) {
   if (record.partition) return {*record.partition};
   if (partitioner_) {
@@ -18,7 +12,8 @@ Producer::Impl::Choice Producer::Impl::choose_partition(const TopicInfo& topic, 
   }
   if (config_.partitioner_round_robin) return {next_in_turn(topic)};
   if (record.key && !config_.partitioner_ignore_keys) return {partition_for_key(*record.key, topic.partitions.size())};
-  StickyPartitioner& stays = sticky(topic.name);
+  StickyPartitioner& stays =
+      sticky_.try_emplace(topic.name, config_.batch_size, cluster_.shard().random()).first->second;
   return {stays.partition(topic), true, &stays};
 }
 
@@ -31,15 +26,6 @@ std::int32_t Producer::Impl::next_in_turn(const TopicInfo& topic) {
     if (partition.leader != kNoNode) return partition.index;
   }
   return topic.partitions[turn++ % count].index;
-}
-
-// Nothing where its partition is not known.
-const TopicInfo* Producer::Impl::topic_of(const ProducerRecord& record) const {
-  const TopicInfo* topic = cluster_.metadata().topic(record.topic);
-  // One that was just added may not be known yet.
-  const bool is_there =
-      topic != nullptr && topic->error == ErrorCode::kNone && topic->partition(record.partition.value_or(0)) != nullptr;
-  return is_there ? topic : nullptr;
 }
 
 }  // namespace dohle::client

@@ -8,8 +8,6 @@
 #include <client/record_errors.h>
 #include <protocol/messages/init_producer_id_request.h>
 #include <protocol/messages/init_producer_id_response.h>
-#include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 
 #include "producer/producer_impl.h"
 
@@ -27,12 +25,6 @@ constexpr std::int64_t kLongestNapMs = 60'000;
 
 // What may go better next time; also when a node has left the metadata in between.
 bool may_go_better(ErrorCode code) { return protocol::is_retriable(code) || code == ErrorCode::kBrokerNotAvailable; }
-
-// A request is this much of what is due for a node.
-struct Parcel {
-  std::vector<BatchPtr> batches;
-  std::size_t bytes = 0;
-};
 
 bool says_metadata_is_wrong(ErrorCode code) {
   switch (code) {
@@ -101,11 +93,6 @@ Task<void> Producer::Impl::ask_for_producer_id() {
   alarm_->ring();
 }
 
-std::int32_t Producer::Impl::leader_of(const TopicPartition& partition) const {
-  const PartitionInfo* info = cluster_.metadata().partition(partition.topic, partition.partition);
-  return info == nullptr ? kNoNode : cluster_.metadata().leader_of(*info);
-}
-
 // A batch leaves only where a connection is there to take it. What waits for one has not been tried, and goes to the
 // next leader when there is one first.
 bool Producer::Impl::reach(std::int32_t node) {
@@ -115,39 +102,33 @@ bool Producer::Impl::reach(std::int32_t node) {
   return false;
 }
 
+// Adds the partition's next batch to the parcel for its leader. False if it cannot be sent now.
+bool Producer::Impl::add_to_request(const TopicPartition& partition, std::map<std::int32_t, Parcel>& parcels) {
+  if (transactions_ && !transactions_->manager().is_added(partition)) return false;
+  const std::int32_t leader = cluster_.metadata().leader_of(partition);
+  if (leader == kNoNode) {
+    wants_refresh_ = true;
+    return false;
+  }
+  if (!reach(leader) || in_flight_[leader] >= config_.max_in_flight_requests_per_connection) return false;
+  Parcel& parcel = parcels[leader];
+  if (!parcel.batches.empty() && parcel.bytes + config_.batch_size > config_.max_request_size) return false;
+  const bool hurry = flushing_ > 0 || !room_waiters_.empty();
+  const std::int32_t epoch = cluster_.metadata().partition(partition.topic, partition.partition)->leader_epoch;
+  BatchPtr batch = accumulator_.take(partition, {now_ms(), hurry, epoch});
+  if (batch == nullptr) return false;
+  parcel.bytes += batch->bytes.size();
+  parcel.batches.push_back(std::move(batch));
+  return true;
+}
+
 // Gives every node that has a place free what is due for it: one batch of each partition in a request.
 void Producer::Impl::dispatch() {
   blocked_ = !may_send_();
   if (blocked_) return;
   std::map<std::int32_t, Parcel> parcels;
   for (const auto& partition : accumulator_.waiting()) {
-    if (transactions_ && !transactions_->manager().is_added(partition)) {
-      blocked_ = true;
-      continue;
-    }
-    const std::int32_t leader = leader_of(partition);
-    if (leader == kNoNode) {
-      wants_refresh_ = blocked_ = true;
-      continue;
-    }
-    if (!reach(leader) || in_flight_[leader] >= config_.max_in_flight_requests_per_connection) {
-      blocked_ = true;
-      continue;
-    }
-    Parcel& parcel = parcels[leader];
-    if (!parcel.batches.empty() && parcel.bytes + config_.batch_size > config_.max_request_size) {
-      blocked_ = true;
-      continue;
-    }
-    const bool hurry = flushing_ > 0 || !room_waiters_.empty();
-    const std::int32_t epoch = cluster_.metadata().partition(partition.topic, partition.partition)->leader_epoch;
-    BatchPtr batch = accumulator_.take(partition, {now_ms(), hurry, epoch});
-    if (batch == nullptr) {
-      blocked_ = true;
-      continue;
-    }
-    parcel.bytes += batch->bytes.size();
-    parcel.batches.push_back(std::move(batch));
+    if (!add_to_request(partition, parcels)) blocked_ = true;
   }
   for (auto& [node, parcel] : parcels) {
     if (!parcel.batches.empty()) runtime::spawn(send_batches(node, std::move(parcel.batches)));
@@ -174,7 +155,7 @@ Task<void> Producer::Impl::refresh(std::vector<std::string> topics) {
   }
   // While there is no leader, or none that can be reached, it is asked for less and less often.
   const bool useful = refreshed && std::ranges::all_of(accumulator_.waiting(), [this](const TopicPartition& partition) {
-                        const std::int32_t leader = leader_of(partition);
+                        const std::int32_t leader = cluster_.metadata().leader_of(partition);
                         return leader != kNoNode && !cluster_.is_backing_off(leader);
                       });
   if (useful) backoff_.reset();
@@ -183,45 +164,34 @@ Task<void> Producer::Impl::refresh(std::vector<std::string> topics) {
   alarm_->ring();
 }
 
-Task<Answer<bool>> Producer::Impl::uses_topic_ids(std::int32_t node) {
-  const auto range = co_await cluster_.versions(node, protocol::ProduceRequest::kApiKey);
-  if (!range) co_return std::unexpected(range.error());
-  co_return *range && (*range)->max >= kFirstProduceById;
+// `batches` are sorted by partition. The version decides whether the names or the ids of the topics are sent.
+protocol::ProduceRequest Producer::Impl::produce_request(const std::vector<BatchPtr>& batches, CallOptions& options) {
+  protocol::ProduceRequest request;
+  request.acks = config_.acks;
+  request.transactional_id = config_.transactional_id;
+  request.timeout_ms = static_cast<std::int32_t>(cluster_.config().request_timeout_ms);
+  for (const auto& batch : batches) {
+    auto& data = topic_entry(request.topic_data, batch->partition.topic).partition_data.emplace_back();
+    data.index = batch->partition.partition;
+    data.records = protocol::Records(runtime::Fragments{batch->bytes});
+  }
+  for (auto& topic : request.topic_data) {
+    topic.topic_id = cluster_.metadata().topic_id(topic.name);
+    if (topic.topic_id.is_zero()) options.max_version = kFirstProduceById - 1;
+  }
+  if (transactions_ && !transactions_->manager().adds_implicitly()) options.max_version = kLastProduceOfOldKind;
+  return request;
 }
 
 Task<void> Producer::Impl::send_batches(std::int32_t node, std::vector<BatchPtr> batches) {
   const auto pass = gate_.enter();
   ++in_flight_[node];
-  auto by_id = co_await uses_topic_ids(node);
-  if (!by_id || !may_send_()) {
+  const auto connected = co_await cluster_.versions(node, protocol::ProduceRequest::kApiKey);
+  if (!connected || !may_send_()) {
     for (auto& batch : batches) accumulator_.unsend(std::move(batch));
   } else {
-    protocol::ProduceRequest request;
-    request.acks = config_.acks;
-    if (transactions_) request.transactional_id = Text(*config_.transactional_id);
-    request.timeout_ms = static_cast<std::int32_t>(cluster_.config().request_timeout_ms);
-    const bool adds_partitions = !transactions_ || transactions_->manager().adds_implicitly();
-    bool all_ids = *by_id && adds_partitions;
-    std::map<std::string, protocol::ProduceRequest::TopicProduceData> topics;
-    for (const auto& batch : batches) {
-      auto& topic = topics[batch->partition.topic];
-      auto& data = topic.partition_data.emplace_back();
-      data.index = batch->partition.partition;
-      data.records = protocol::Records(runtime::Fragments{batch->bytes});
-    }
-    for (auto& [name, topic] : topics) {
-      const TopicInfo* known = cluster_.metadata().topic(name);
-      all_ids = all_ids && known != nullptr && known->id != Uuid{};
-      if (all_ids) topic.topic_id = known->id;
-    }
-    for (auto& [name, topic] : topics) {
-      topic.name = Text(name);
-      if (!all_ids) topic.topic_id = Uuid{};
-      request.topic_data.push_back(std::move(topic));
-    }
     CallOptions options;
-    options.max_version = all_ids ? std::int16_t{32767} : static_cast<std::int16_t>(kFirstProduceById - 1);
-    if (!adds_partitions) options.max_version = kLastProduceOfOldKind;
+    protocol::ProduceRequest request = produce_request(batches, options);
     if (config_.acks == 0) {
       const auto sent = co_await cluster_.send_only(node, std::move(request), options);
       if (!sent)

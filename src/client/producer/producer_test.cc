@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include <base/murmur2.h>
 #include <gtest/gtest.h>
 
 #include <client/partitioner.h>
@@ -171,7 +172,7 @@ TEST_F(ProducerTest, GathersRecordsAndTellsTheirOffsets) {
     }
     co_await producer.flush();
     EXPECT_EQ(producer.unsettled(), 0U);
-    EXPECT_EQ(producer.buffered_bytes(), 0U);
+    EXPECT_EQ(producer.metrics().at("buffer-available-bytes"), producer.metrics().at("buffer-total-bytes"));
     std::size_t all = 0;
     for (const auto& [partition, seen] : offsets) {
       for (std::size_t i = 0; i < seen.size(); ++i) EXPECT_EQ(seen[i], static_cast<std::int64_t>(i));

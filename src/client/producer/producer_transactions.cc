@@ -51,25 +51,26 @@ std::unexpected<KafkaError> not_transactional() {
 }
 }  // namespace
 
-Task<Answer<>> Producer::Impl::init_transactions() {
-  const auto pass = gate_.enter();
-  if (!transactions_) co_return not_transactional();
-  TransactionManager& manager = transactions_->manager();
-  if (auto started = manager.start_initializing(); !started) co_return started;
-  auto initialized = co_await transactions_->initialize(now_ms() + config_.max_block_ms);
-  if (initialized) accumulator_.set_producer_id(manager.identity().id, manager.identity().epoch);
-  co_return initialized;
+Task<Answer<>> Producer::init_transactions() {
+  const auto pass = impl_->gate_.enter();
+  if (!impl_->transactions_) co_return not_transactional();
+  TransactionManager& manager = impl_->transactions_->manager();
+  DOHLE_CO_TRY(manager.start_initializing());
+  DOHLE_CO_TRY(co_await impl_->transactions_->initialize(impl_->now_ms() + impl_->config_.max_block_ms));
+  impl_->accumulator_.set_producer_id(manager.identity().id, manager.identity().epoch);
+  co_return Answer<>{};
 }
 
-Answer<> Producer::Impl::begin_transaction() {
-  if (!transactions_) return not_transactional();
-  return transactions_->manager().begin();
+Answer<> Producer::begin_transaction() {
+  if (!impl_->transactions_) return not_transactional();
+  return impl_->transactions_->manager().begin();
 }
 
-Task<Answer<>> Producer::Impl::send_offsets(Offsets offsets, GroupMetadata group) {
-  const auto pass = gate_.enter();
-  if (!transactions_) co_return not_transactional();
-  co_return co_await transactions_->send_offsets(std::move(offsets), std::move(group), now_ms() + config_.max_block_ms);
+Task<Answer<>> Producer::send_offsets(Offsets offsets, GroupMetadata group) {
+  const auto pass = impl_->gate_.enter();
+  if (!impl_->transactions_) co_return not_transactional();
+  const std::int64_t deadline_ms = impl_->now_ms() + impl_->config_.max_block_ms;
+  co_return co_await impl_->transactions_->send_offsets(std::move(offsets), std::move(group), deadline_ms);
 }
 
 Task<Answer<>> Producer::Impl::end_transaction(bool commit, std::int64_t timeout_ms) {

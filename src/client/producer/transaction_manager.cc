@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/core.h>
 
 namespace dohle::client {
@@ -94,10 +95,7 @@ void TransactionManager::add(const TopicPartition& partition) {
   if (adds_implicitly()) started_ = true;
 }
 
-bool TransactionManager::is_added(const TopicPartition& partition) const {
-  const auto found = partitions_.find(partition);
-  return found != partitions_.end() && found->second;
-}
+bool TransactionManager::is_added(const TopicPartition& partition) const { return find_or(partitions_, partition); }
 
 std::vector<TopicPartition> TransactionManager::not_added() const {
   std::vector<TopicPartition> out;
@@ -115,12 +113,8 @@ void TransactionManager::added(const std::vector<TopicPartition>& partitions) {
 // --- answers
 
 void TransactionManager::initialized(Identity identity) {
-  identity_ = identity;
   needs_new_epoch_ = false;
-  last_error_.reset();
-  partitions_.clear();
-  started_ = false;
-  state_ = State::kReady;
+  ended(identity);
 }
 
 void TransactionManager::ended(std::optional<Identity> identity) {

@@ -27,7 +27,6 @@ class Transactions {
       : cluster_(cluster), config_(config), manager_(*config.transactional_id) {}
 
   [[nodiscard]] TransactionManager& manager() { return manager_; }
-  [[nodiscard]] const TransactionManager& manager() const { return manager_; }
 
   // Gets an id and an epoch, which shuts out others with this transactional.id and ends what they left open.
   [[nodiscard]] runtime::Task<Answer<>> initialize(std::int64_t deadline_ms);
@@ -43,20 +42,14 @@ class Transactions {
   using Request = TransactionManager::Request;
   using Next = TransactionManager::Next;
 
-  // Repeats `attempt` (() -> Task<Answer<Next>>) until it is done.
-  template <typename Attempt>
-  runtime::Task<Answer<>> repeat(std::int64_t deadline_ms, std::string_view what, Attempt attempt);
-  // One request to the coordinator of `key`; what its answer means is `take(answer) -> KafkaError`.
-  template <typename Message, typename Take>
-  runtime::Task<Answer<Next>> ask(Request kind, CoordinatorType type, std::string key, Message message,
-                                  CallOptions options, Take take);
-  // Of a request that has to be answered by then.
-  [[nodiscard]] CallOptions until(std::int64_t deadline_ms, std::int16_t min_version, std::int16_t max_version) const;
+  // Sends the request that `make` returns to its coordinator, again until the manager considers it done. What a
+  // response means is `take(response) -> KafkaError`.
+  template <typename Make, typename Take>
+  runtime::Task<Answer<>> ask(Request kind, std::int64_t deadline_ms, CallOptions options, Make make, Take take);
   [[nodiscard]] KafkaError take_added(const protocol::AddPartitionsToTxnResponse& response);
   // `message` with the transactional id, and the producer's current id and epoch.
   template <typename Message>
   [[nodiscard]] Message with_identity(Message message) const;
-  [[nodiscard]] runtime::Task<Answer<>> add_group(std::string group, std::int64_t deadline_ms);
 
   Cluster& cluster_;
   const ProducerConfig& config_;

@@ -25,8 +25,7 @@ class DeliveredRecords {
   void begin_poll();
   // As AcquiredRecords::take().
   [[nodiscard]] Answer<> add(AcquiredRecords& acquired, std::size_t max_records);
-  // Whether records wait to be delivered again after a renewal, and whether all those renewals have a result.
-  [[nodiscard]] bool has_renewals() const { return !renewals_.empty(); }
+  // Whether all renewals of records that wait to be delivered again have a result.
   [[nodiscard]] bool renewals_complete() const;
   // Adds the records whose locks were renewed in time, and forgets the others. After renewals_complete().
   void add_renewed();

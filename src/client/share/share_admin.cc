@@ -100,10 +100,7 @@ Task<Answer<PerPartition<void>>> alter_share_group_offsets(Admin& admin, std::st
   protocol::AlterShareGroupOffsetsRequest request;
   request.group_id = Text(group);
   for (const auto& [partition, offset] : start_offsets) {
-    if (request.topics.empty() || request.topics.back().topic_name.get() != partition.topic) {
-      request.topics.emplace_back().topic_name = Text(partition.topic);
-    }
-    auto& row = request.topics.back().partitions.emplace_back();
+    auto& row = topic_entry(request.topics, partition.topic).partitions.emplace_back();
     row.partition_index = partition.partition;
     row.start_offset = offset;
   }

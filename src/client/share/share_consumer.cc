@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include <base/collections.h>
 #include <client/fetched_records.h>
 #include <fmt/core.h>
 #include <runtime/sync.h>
@@ -38,23 +39,12 @@ class ShareConsumer::Impl {
         membership_(cluster, config_, [this] { alarm_.ring(); }),
         fetcher_(cluster, config_, membership_.member_id(), [this] { alarm_.ring(); }) {}
 
-  Task<Answer<std::shared_ptr<const ConsumerRecords>>> poll(std::int64_t timeout_ms);
-  Answer<> acknowledge(std::string_view topic, std::int32_t partition, std::int64_t offset, AcknowledgeType type);
-  Task<PerPartition<void>> commit_sync(std::int64_t timeout_ms);
-  void commit_async();
-  Task<void> unsubscribe();
-  [[nodiscard]] Metrics metrics() const;
-
-  void wakeup() {
-    woken_ = true;
-    alarm_.ring();
-  }
-  void set_callback(AcknowledgementCallback callback) { callback_ = std::move(callback); }
-  [[nodiscard]] ShareMembership& membership() { return membership_; }
-  [[nodiscard]] const ShareFetcher& fetcher() const { return fetcher_; }
-  [[nodiscard]] const DeliveredRecords& delivered() const { return delivered_; }
-
  private:
+  friend class ShareConsumer;
+
+  Task<Answer<std::shared_ptr<const ConsumerRecords>>> poll(std::int64_t timeout_ms);
+  Task<PerPartition<void>> commit_sync(std::int64_t timeout_ms);
+  Task<void> unsubscribe();
   [[nodiscard]] runtime::MonotonicTime after(std::int64_t ms) const {
     return cluster_.now() + milliseconds(std::clamp<std::int64_t>(ms, 0, kMaxShareTimeoutMs));
   }
@@ -109,7 +99,7 @@ std::optional<KafkaError> ShareConsumer::Impl::take_error() {
 // Fills delivered_ with what is available. If nothing is, it fetches.
 Answer<> ShareConsumer::Impl::collect() {
   if (auto error = take_error()) return std::unexpected(std::move(*error));
-  if (delivered_.has_renewals() && !delivered_.renewals_complete()) return {};
+  if (!delivered_.renewals_complete()) return {};
   delivered_.add_renewed();
   if (delivered_.size() > 0) return {};
   const auto max_records = static_cast<std::size_t>(config_.max_poll_records);
@@ -154,24 +144,24 @@ Task<Answer<std::shared_ptr<const ConsumerRecords>>> ShareConsumer::Impl::poll(s
   }
 }
 
-Answer<> ShareConsumer::Impl::acknowledge(std::string_view topic, std::int32_t partition, std::int64_t offset,
-                                          AcknowledgeType type) {
-  if (!config_.explicit_acknowledgement) {
+Answer<> ShareConsumer::acknowledge(std::string_view topic, std::int32_t partition, std::int64_t offset,
+                                    AcknowledgeType type) {
+  if (!impl_->config_.explicit_acknowledgement) {
     return failure(ErrorCode::kInvalidRequest, "acknowledge() needs share.acknowledgement.mode=explicit");
   }
   if (type < AcknowledgeType::kAccept || type > AcknowledgeType::kRenew) {
     return failure(ErrorCode::kInvalidRequest, "The acknowledge type is not valid");
   }
-  if (delivered_.acknowledge(topic, partition, offset, type)) return {};
+  if (impl_->delivered_.acknowledge(topic, partition, offset, type)) return {};
   return failure(ErrorCode::kInvalidRecordState,
                  fmt::format("Offset {} of {}-{} is not a record of the last poll, or its acknowledgement was sent",
                              offset, topic, partition));
 }
 
-void ShareConsumer::Impl::commit_async() {
-  if (!config_.explicit_acknowledgement) delivered_.accept_remaining();
-  enqueue_acknowledgements();
-  fetcher_.flush();
+void ShareConsumer::commit_async() {
+  if (!impl_->config_.explicit_acknowledgement) impl_->delivered_.accept_remaining();
+  impl_->enqueue_acknowledgements();
+  impl_->fetcher_.flush();
 }
 
 Task<PerPartition<void>> ShareConsumer::Impl::commit_sync(std::int64_t timeout_ms) {
@@ -207,12 +197,12 @@ Task<void> ShareConsumer::Impl::unsubscribe() {
   run_callbacks();
 }
 
-Metrics ShareConsumer::Impl::metrics() const {
-  Metrics out = fetcher_.metrics();
-  out["records-consumed-total"] = static_cast<double>(records_consumed_);
-  out["bytes-consumed-total"] = static_cast<double>(bytes_consumed_);
-  out["assigned-partitions"] = static_cast<double>(membership_.assignment().size());
-  out["rebalance-total"] = static_cast<double>(membership_.rebalances());
+Metrics ShareConsumer::metrics() const {
+  Metrics out = impl_->fetcher_.metrics();
+  out["records-consumed-total"] = static_cast<double>(impl_->records_consumed_);
+  out["bytes-consumed-total"] = static_cast<double>(impl_->bytes_consumed_);
+  out["assigned-partitions"] = static_cast<double>(impl_->membership_.assignment().size());
+  out["rebalance-total"] = static_cast<double>(impl_->membership_.rebalances());
   return out;
 }
 
@@ -221,36 +211,30 @@ ShareConsumer::ShareConsumer(Cluster& cluster, ShareConsumerConfig config)
 ShareConsumer::~ShareConsumer() = default;
 
 void ShareConsumer::subscribe(std::vector<std::string> topics) {
-  impl_->membership().subscribe({topics.begin(), topics.end()});
+  impl_->membership_.subscribe({topics.begin(), topics.end()});
 }
-std::vector<std::string> ShareConsumer::subscription() const {
-  const auto& topics = impl_->membership().topics();
-  return {topics.begin(), topics.end()};
-}
+std::vector<std::string> ShareConsumer::subscription() const { return to_vector(impl_->membership_.topics()); }
 Task<void> ShareConsumer::unsubscribe() { return impl_->unsubscribe(); }
 
 Task<Answer<std::shared_ptr<const ConsumerRecords>>> ShareConsumer::poll(std::int64_t timeout_ms) {
   return impl_->poll(timeout_ms);
 }
-void ShareConsumer::wakeup() { impl_->wakeup(); }
-
-Answer<> ShareConsumer::acknowledge(std::string_view topic, std::int32_t partition, std::int64_t offset,
-                                    AcknowledgeType type) {
-  return impl_->acknowledge(topic, partition, offset, type);
+void ShareConsumer::wakeup() {
+  impl_->woken_ = true;
+  impl_->alarm_.ring();
 }
+
 Task<PerPartition<void>> ShareConsumer::commit_sync(std::int64_t timeout_ms) { return impl_->commit_sync(timeout_ms); }
-void ShareConsumer::commit_async() { impl_->commit_async(); }
 void ShareConsumer::set_acknowledgement_callback(AcknowledgementCallback callback) {
-  impl_->set_callback(std::move(callback));
+  impl_->callback_ = std::move(callback);
 }
 
 std::optional<AcquisitionLock> ShareConsumer::lock_of(const ConsumerRecord& record) const {
-  return impl_->delivered().lock_of(record);
+  return impl_->delivered_.lock_of(record);
 }
 std::optional<std::int32_t> ShareConsumer::acquisition_lock_timeout_ms() const {
-  return impl_->fetcher().lock_timeout_ms();
+  return impl_->fetcher_.lock_timeout_ms();
 }
-Metrics ShareConsumer::metrics() const { return impl_->metrics(); }
 Task<void> ShareConsumer::close() { return impl_->unsubscribe(); }
 
 }  // namespace dohle::client

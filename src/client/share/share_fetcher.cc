@@ -4,6 +4,7 @@
 #include <chrono>
 #include <vector>
 
+#include <base/collections.h>
 #include <client/requests.h>
 #include <fmt/core.h>
 #include <protocol/messages/share_acknowledge_response.h>
@@ -181,11 +182,9 @@ void ShareFetcher::on_fetched(const Reply<protocol::ShareFetchResponse>& reply, 
       if (row.acquired_records.empty() || known == nullptr || !wanted.contains(id)) continue;
       has_records = true;
       if (lock.timeout_ms > 0) lock_timeout_ms_ = lock.timeout_ms;
-      std::vector<AcquiredRange> ranges;
-      ranges.reserve(row.acquired_records.size());
-      for (const auto& range : row.acquired_records) {
-        ranges.push_back({range.first_offset, range.last_offset, range.delivery_count});
-      }
+      auto ranges = to_vector(row.acquired_records, [](const auto& range) {
+        return AcquiredRange{range.first_offset, range.last_offset, range.delivery_count};
+      });
       acquired_.emplace_back(ShareSource{id, {known->name, id.partition}, lock}, reply.frame, row.records.bytes(),
                              std::move(ranges), config_.check_crcs);
     }

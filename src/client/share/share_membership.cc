@@ -75,8 +75,7 @@ Task<Answer<Reply<ShareMembership::Response>>> ShareMembership::send(std::int32_
   request.member_id = Text(member_id_);
   request.member_epoch = epoch;
   if (with_subscription) {
-    auto& names = request.subscribed_topic_names.emplace();
-    for (const std::string& topic : topics_) names.emplace_back(topic);
+    request.subscribed_topic_names.emplace(topics_.begin(), topics_.end());
     if (!cluster_.config().client_rack.empty()) request.rack_id = Text(cluster_.config().client_rack);
   }
   DOHLE_CO_ASSIGN(const std::int32_t coordinator,

@@ -63,10 +63,8 @@ Identity::Identity(runtime::Shard& shard, Connections connections, const client:
 Task<Outcome<std::int32_t>> Identity::partition_count(std::string topic, std::int32_t wanted_partition,
                                                       bool may_create) {
   client::Cluster& cluster = producer_cluster_;
-  const client::TopicInfo* info = cluster.metadata().topic(topic);
-  if (info != nullptr && info->error == protocol::ErrorCode::kNone && info->partition(wanted_partition) != nullptr) {
-    co_return static_cast<std::int32_t>(info->partitions.size());
-  }
+  const client::TopicInfo* info = cluster.metadata().topic_with_partition(topic, wanted_partition);
+  if (info != nullptr) co_return static_cast<std::int32_t>(info->partitions.size());
   const std::int64_t deadline_ms = cluster.now().ms() + (may_create ? kTopicCreationMs : 0);
   while (is_valid_topic_name(topic)) {
     const auto refresh = [&] { return cluster.refresh_metadata(std::vector{topic}, may_create); };

@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include <base/collections.h>
 #include <base/log.h>
 
 namespace dohle::rest {
@@ -68,9 +69,8 @@ Task<void> Instances::run(InstanceKey key, std::shared_ptr<Instance> instance, s
 }
 
 Task<Outcome<Instances::Lease>> Instances::lease(const InstanceKey& key) {
-  const auto found = instances_.find(key);
-  if (found == instances_.end()) co_return instance_not_found();
-  std::shared_ptr<Instance> instance = found->second;
+  std::shared_ptr<Instance> instance = find_or(instances_, key);
+  if (instance == nullptr) co_return instance_not_found();
   auto turn = co_await instance->turn_.lock();
   if (instance->is_closing()) co_return instance_not_found();
   std::erase(warm_, instance.get());
@@ -90,9 +90,8 @@ std::optional<InstanceKey> Instances::find_idle_reader(const std::string& owner,
 }
 
 Task<void> Instances::remove(const InstanceKey& key) {
-  const auto found = instances_.find(key);
-  if (found == instances_.end()) co_return;
-  const std::shared_ptr<Instance> instance = found->second;
+  const std::shared_ptr<Instance> instance = find_or(instances_, key);
+  if (instance == nullptr) co_return;
   instance->is_deletion_requested_ = true;
   instance->closing_.stop();
   co_await instance->closed_.wait();

@@ -98,9 +98,8 @@ class Admin {
     using Out = Answer<Reply<typename Request::Response>>;
     const Deadline deadline(*cluster_);
     co_return co_await cluster_->retry(timeout_ms(), [&]() -> runtime::Task<Out> {
-      const Answer<std::int32_t> node = co_await cluster_->controller();
-      if (!node) co_return std::unexpected(node.error());
-      Out answer = check_top_level(co_await cluster_->send(*node, request, deadline.within(options)));
+      DOHLE_CO_ASSIGN(const std::int32_t node, co_await cluster_->controller());
+      Out answer = check_top_level(co_await cluster_->send(node, request, deadline.within(options)));
       if (!answer) co_await look_for_controller(answer.error());
       co_return answer;
     });
@@ -112,9 +111,8 @@ class Admin {
     using Out = Answer<Reply<typename Request::Response>>;
     const Deadline deadline(*cluster_);
     co_return co_await cluster_->retry(timeout_ms(), [&]() -> runtime::Task<Out> {
-      if (const auto known = co_await know_nodes(); !known) co_return std::unexpected(known.error());
-      Out answer = co_await cluster_->send(node, request, deadline.within(options));
-      co_return check_top_level(std::move(answer));
+      DOHLE_CO_TRY(co_await know_nodes());
+      co_return check_top_level(co_await cluster_->send(node, request, deadline.within(options)));
     });
   }
   // On the coordinator of a group or transactional id. `retriable(body)` says whether the answer's errors ask for
@@ -126,17 +124,11 @@ class Admin {
     using Out = Answer<Reply<typename Request::Response>>;
     const Deadline deadline(*cluster_);
     co_return co_await cluster_->retry(timeout_ms(), [&]() -> runtime::Task<Out> {
-      const Answer<std::int32_t> node = co_await cluster_->coordinator(type, key);
-      if (!node) co_return std::unexpected(node.error());
-      Out answer = co_await cluster_->send(*node, request, deadline.within(options));
-      if (!answer) {
-        cluster_->forget_coordinator(type, key);
-        co_return answer;
-      }
-      if (const std::int16_t code = asks_again(answer->body); is_coordinator_error(code)) {
-        cluster_->forget_coordinator(type, key);
-        co_return failure(code);
-      }
+      DOHLE_CO_ASSIGN(const std::int32_t node, co_await cluster_->coordinator(type, key));
+      Out answer = co_await cluster_->send(node, request, deadline.within(options));
+      const std::int16_t code = answer ? asks_again(answer->body) : std::int16_t{0};
+      if (is_coordinator_error(code)) answer = failure(code);
+      if (!answer) cluster_->forget_coordinator(type, key);
       co_return answer;
     });
   }
@@ -227,14 +219,11 @@ class Admin {
   template <typename T>
   runtime::Task<std::map<std::int32_t, std::vector<TopicPartition>>> by_leader(std::vector<TopicPartition> partitions,
                                                                                PerPartition<T>& out);
-  // Asks the leaders of all partitions at once, again while some have no answer: ask(leader, partitions, deadline, out)
-  // is a task. One that does not answer holds up no other.
-  template <typename T, typename Ask>
-  runtime::Task<PerPartition<T>> ask_leaders(std::vector<TopicPartition> wanted, Ask ask);
-  // One request to a leader; value(partition of the answer) is what it says.
-  template <typename T, typename Request, typename Value>
-  runtime::Task<runtime::Unit> ask_leader(std::int32_t leader, std::vector<TopicPartition> partitions, Request request,
-                                          Value value, Deadline deadline, PerPartition<T>& out);
+  // Asks the leaders of all partitions at once, again while some have no answer. One that does not answer holds up no
+  // other. Each gets `request` with its partitions, whose `field` is from `arguments`. value(row) is a row's result.
+  template <typename T, typename Request, typename Row, typename Value>
+  runtime::Task<PerPartition<T>> ask_leaders(Request request, std::int64_t Row::* field,
+                                             std::map<TopicPartition, std::int64_t> arguments, Value value);
 
   // An answer whose own error code is retriable becomes a failure, so that it is tried again.
   template <typename T>

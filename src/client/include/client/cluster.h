@@ -54,7 +54,7 @@ struct CallOptions {
 };
 
 // FindCoordinator's key types.
-enum class CoordinatorType : std::int8_t { kGroup = 0, kTransaction = 1, kShare = 2 };
+enum class CoordinatorType : std::int8_t { kGroup = 0, kTransaction = 1 };
 
 using Backoff = JitteredBackoff<runtime::Random>;
 
@@ -81,30 +81,26 @@ class Cluster {
   runtime::Task<Answer<Reply<typename Request::Response>>> send(std::int32_t node, Request request,
                                                                 CallOptions options = {}) {
     const auto pass = gate_.enter();
-    auto link = co_await open(node, range_of<Request>(options), Request::kName);
-    if (!link) co_return std::unexpected(std::move(link).error());
+    DOHLE_CO_ASSIGN(const Link link, co_await open(node, range_of<Request>(options), Request::kName));
     if (options.unwanted && options.unwanted->stopped()) {
       co_return failure(protocol::ErrorCode::kNetworkException, "The request was cancelled");
     }
-    auto reply = co_await link->connection->call(request, link->version, timeout_of(options));
+    auto reply = co_await link.connection->call(request, link.version, timeout_of(options));
     if (!reply) co_return std::unexpected(failure_of(reply.error(), node));
-    co_return Reply<typename Request::Response>{std::move(reply->bytes), std::move(reply->message), link->version,
-                                                node};
+    co_return Reply<typename Request::Response>{std::move(reply->bytes), std::move(reply->message), link.version, node};
   }
   // One attempt on whichever node is at hand: a connected one, else one that is not backing off.
   template <typename Request>
   runtime::Task<Answer<Reply<typename Request::Response>>> send_any(Request request, CallOptions options = {}) {
-    const Answer<std::int32_t> node = co_await any_node();
-    if (!node) co_return std::unexpected(node.error());
-    co_return co_await send(*node, std::move(request), options);
+    DOHLE_CO_ASSIGN(const std::int32_t node, co_await any_node());
+    co_return co_await send(node, std::move(request), options);
   }
   // Without an answer (Produce with acks=0): done when it has been written.
   template <typename Request>
   runtime::Task<Answer<>> send_only(std::int32_t node, Request request, CallOptions options = {}) {
     const auto pass = gate_.enter();
-    auto link = co_await open(node, range_of<Request>(options), Request::kName);
-    if (!link) co_return std::unexpected(std::move(link).error());
-    const auto sent = co_await link->connection->send_only(request, link->version);
+    DOHLE_CO_ASSIGN(const Link link, co_await open(node, range_of<Request>(options), Request::kName));
+    const auto sent = co_await link.connection->send_only(request, link.version);
     if (!sent) co_return std::unexpected(failure_of(sent.error(), node));
     co_return Answer<>{};
   }
@@ -205,7 +201,6 @@ class Cluster {
   [[nodiscard]] runtime::Task<Answer<Link>> open(std::int32_t node, Wanted wanted, std::string_view name);
   [[nodiscard]] Answer<std::shared_ptr<NodeConnection>> connection(std::int32_t node);
   [[nodiscard]] runtime::Task<Answer<>> refresh_controllers();
-  [[nodiscard]] std::vector<std::int32_t> candidates() const;
   runtime::Task<void> connect_and_tell(std::shared_ptr<NodeConnection> connection, std::function<void()> done);
   // One request for metadata; the nodes are forgotten when none has answered for too long.
   template <typename Request>

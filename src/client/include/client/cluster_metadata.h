@@ -63,6 +63,11 @@ struct ClusterMetadata {
   [[nodiscard]] std::int32_t leader_of(const PartitionInfo& partition) const {
     return nodes.contains(partition.leader) ? partition.leader : kNoNode;
   }
+  [[nodiscard]] std::int32_t leader_of(const TopicPartition& key) const;
+  // Zero if it is not known.
+  [[nodiscard]] Uuid topic_id(std::string_view name) const;
+  // Null unless the topic is known, has no error and has this partition.
+  [[nodiscard]] const TopicInfo* topic_with_partition(std::string_view name, std::int32_t index) const;
 
   // Takes an answer in: nodes are replaced, topics that it names are, others stay. A leader of an older epoch than the
   // one known is not believed. With `all_topics`, topics that it does not name are gone.

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include <base/buffer.h>
 #include <base/bytes.h>
 #include <base/ids.h>
 #include <client/admin.h>
@@ -72,7 +73,6 @@ class ConsumerRecords {
 
  private:
   [[nodiscard]] Bytes keep(Bytes bytes);
-  [[nodiscard]] std::string_view keep_topic(std::string_view topic);
   template <typename Headers>
   void keep_record(ConsumerRecord record, const Headers& headers);
 
@@ -82,6 +82,17 @@ class ConsumerRecords {
   std::deque<std::vector<records::Header>> headers_;
   std::deque<std::string> topics_;
   std::size_t bytes_ = 0;
+};
+
+// What one fetch has brought for a partition.
+struct FetchedBatches {
+  TopicPartition partition;
+  std::int64_t from = 0;  // the position before; the first batch may begin earlier
+  ConsumerPosition to;    // and after
+  // In any format, without control batches and, with read_committed, without those of aborted transactions. The caller
+  // may change their bytes.
+  std::vector<Slice> batches;
+  std::map<std::int64_t, std::int64_t> marker_times = {};  // the timestamps of the control batches, by offset
 };
 
 // Told of changes of a group member's assignment, inside poll() and close().
@@ -120,10 +131,16 @@ class Consumer {
   // to begin at (kOffsetOutOfRange), no permission, a fenced or refused member, a corrupt record (kCorruptMessage; the
   // position stays before it).
   [[nodiscard]] runtime::Task<Answer<ConsumerRecords>> poll(std::int64_t timeout_ms);
+  // Like poll(), but returns all that has been fetched, in whole batches that are not decompressed.
+  [[nodiscard]] runtime::Task<Answer<std::vector<FetchedBatches>>> poll_batches(std::int64_t timeout_ms);
+  // `observer` gets a partition's fetched bytes before a poll does: with markers and aborted batches, unchecked, and
+  // possibly repeated. It must not call the consumer.
+  void on_fetch(std::function<void(const TopicPartition&, Bytes)> observer);
   // Makes a waiting poll() return at once, empty.
   void wakeup();
 
-  void seek(const TopicPartition& partition, std::int64_t offset);
+  // With the leader epoch of the record before `offset`, a later truncation below it moves the position back.
+  void seek(const TopicPartition& partition, std::int64_t offset, std::int32_t leader_epoch = -1);
   void seek_to_beginning(const std::vector<TopicPartition>& partitions);  // none named: all assigned
   void seek_to_end(const std::vector<TopicPartition>& partitions);
   // All assigned partitions go back to their committed offsets, which are asked for anew. Needs group.id.

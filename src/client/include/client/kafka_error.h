@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <base/result.h>
+#include <base/text.h>
 #include <protocol/error_code.h>
 
 namespace dohle::client {
@@ -35,6 +36,16 @@ using Answer = std::expected<T, KafkaError>;
 // The error of an answer's field, as it came over the wire.
 [[nodiscard]] inline std::unexpected<KafkaError> failure(std::int16_t error_code, std::string message = {}) {
   return failure(protocol::error_code_from(error_code), std::move(message));
+}
+
+// The error code and message of a part of a response. Without a message, the error has its code's standard one.
+[[nodiscard]] inline Answer<> outcome_of(std::int16_t error_code, const std::optional<Text>& message = {}) {
+  if (error_code == 0) return {};
+  return failure(error_code, message ? message->str() : "");
+}
+template <typename Part>
+[[nodiscard]] Answer<> outcome_of(const Part& part) {
+  return outcome_of(part.error_code, part.error_message);
 }
 
 }  // namespace dohle::client

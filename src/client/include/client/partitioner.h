@@ -10,7 +10,6 @@
 namespace dohle::client {
 
 // MurmurHash2 with Kafka's seed: where records with a key have always gone, in every client.
-[[nodiscard]] std::uint32_t murmur2(Bytes data);
 [[nodiscard]] std::int32_t partition_for_key(Bytes key, std::size_t partitions);
 
 // For records without a key (KIP-794): stays with a partition until about `batch_bytes` have gone there, then moves on

@@ -90,7 +90,6 @@ class Producer {
 
   // Records taken whose fate is not known yet.
   [[nodiscard]] std::size_t unsettled() const;
-  [[nodiscard]] std::size_t buffered_bytes() const;
   [[nodiscard]] Metrics metrics() const;
 
  private:

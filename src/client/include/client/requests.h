@@ -27,6 +27,8 @@ Topic& topic_entry(std::vector<Topic>& topics, std::string_view name) {
   const auto name_of = [](auto& topic) -> Text& {
     if constexpr (requires { topic.name; }) {
       return topic.name;
+    } else if constexpr (requires { topic.topic_name; }) {
+      return topic.topic_name;
     } else {
       return topic.topic;
     }
@@ -61,19 +63,19 @@ runtime::Task<Answer<Reply<typename Request::Response>>> send_to_group(Cluster& 
   co_return co_await cluster.send(node, std::move(request), std::move(options));
 }
 
+// The first error among the partitions of an OffsetCommit or TxnOffsetCommit response; 0 if there is none.
+[[nodiscard]] std::int16_t first_commit_error(const auto& response) {
+  for (const auto& topic : response.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.error_code != 0) return partition.error_code;
+    }
+  }
+  return 0;
+}
+
 // From retry.backoff.ms to retry.backoff.max.ms.
 [[nodiscard]] inline Backoff retry_backoff(Cluster& cluster) {
   return {cluster.config().retry_backoff_ms, cluster.config().retry_backoff_max_ms, cluster.shard().random()};
-}
-
-// The error code and message of a part of a response. Without a message, the error has its code's standard one.
-[[nodiscard]] inline Answer<> outcome_of(std::int16_t error_code, const std::optional<Text>& message = {}) {
-  if (error_code == 0) return {};
-  return failure(error_code, message ? message->str() : "");
-}
-template <typename Part>
-[[nodiscard]] Answer<> outcome_of(const Part& part) {
-  return outcome_of(part.error_code, part.error_message);
 }
 
 }  // namespace dohle::client

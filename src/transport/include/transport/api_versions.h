@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/result.h>
 #include <runtime/clock.h>
 #include <runtime/task.h>
@@ -31,10 +32,7 @@ class ApiVersions {
     features_ = std::move(levels);
   }
   [[nodiscard]] std::int64_t features_epoch() const { return features_epoch_; }
-  [[nodiscard]] std::int16_t feature(std::string_view name) const {
-    const auto found = features_.find(name);
-    return found == features_.end() ? std::int16_t{0} : found->second;
-  }
+  [[nodiscard]] std::int16_t feature(std::string_view name) const { return find_or(features_, name); }
   // The newest version in both [min, max] and the peer's range; kUnsupported when there is none.
   [[nodiscard]] Result<std::int16_t> usable(std::int16_t api_key, std::int16_t min, std::int16_t max) const;
   template <typename M>
@@ -48,13 +46,8 @@ class ApiVersions {
   std::map<std::string, std::int16_t, std::less<>> features_;
 };
 
-struct ClientSoftware {
-  std::string name = "dohle";
-  std::string version = "0";
-};
-
 // Asks in our newest version, and again in the peer's when that is older.
-[[nodiscard]] runtime::Task<Result<ApiVersions>> ask_api_versions(ClientConnection& connection, ClientSoftware software,
+[[nodiscard]] runtime::Task<Result<ApiVersions>> ask_api_versions(ClientConnection& connection,
                                                                   runtime::Duration timeout);
 
 }  // namespace dohle::transport

@@ -72,8 +72,6 @@ class ClientConnection {
   [[nodiscard]] bool is_closed() const;
   // Stopped when the connection ends, whoever ends it.
   [[nodiscard]] runtime::StopSource& closed();
-  [[nodiscard]] const runtime::Endpoint& peer() const;
-  [[nodiscard]] const runtime::Endpoint& local() const;
   // Requests without answer yet.
   [[nodiscard]] std::size_t in_flight() const;
 

@@ -60,4 +60,9 @@ using ClientSecurityRef = std::shared_ptr<const Reloadable<ClientSecurity>>;
          code == Errc::kAuthenticationFailed;
 }
 
+// Any failure of TLS or SASL.
+[[nodiscard]] inline bool is_security_failure(Errc code) {
+  return is_authentication_failure(code) || code == Errc::kWrongProtocol;
+}
+
 }  // namespace dohle::transport

@@ -72,7 +72,6 @@ class Peer : public std::enable_shared_from_this<Peer> {
   std::string logged_failure_;
   bool reached_ = false;
   bool gone_ = false;
-  bool closed_ = false;
 };
 
 }  // namespace dohle::transport

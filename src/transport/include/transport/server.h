@@ -169,8 +169,6 @@ class Server {
   ConnectionLimits limits_;
   std::map<std::string, ListenerCounts> listener_counts_;
   runtime::Event room_;  // set when a listener that waits for room may have some
-  bool stopping_ = false;
-  std::size_t next_shard_ = 0;
   std::uint64_t next_connection_ = 0;
   runtime::Gate accepting_;
   runtime::StopSource stop_;
