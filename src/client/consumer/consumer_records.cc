@@ -1,11 +1,18 @@
 #include <algorithm>
 
+#include <base/collections.h>
 #include <client/consumer.h>
 
 namespace dohle::client {
 
 namespace {
 constexpr std::size_t kBlockBytes = std::size_t{64} << 10U;
+}
+
+ConsumerPosition ConsumerRecords::position_before(const ConsumerRecord& record) const {
+  const auto index = static_cast<std::size_t>(&record - records_.data());
+  if (const ConsumerPosition* start = find_or_null(starts_, index)) return *start;
+  return {records_[index - 1].offset + 1, records_[index - 1].leader_epoch};
 }
 
 Bytes ConsumerRecords::keep(Bytes bytes) {
@@ -19,14 +26,10 @@ Bytes ConsumerRecords::keep(Bytes bytes) {
   return Bytes(block).subspan(at);
 }
 
-std::string_view ConsumerRecords::keep_topic(std::string_view topic) {
-  if (topics_.empty() || topics_.back() != topic) topics_.emplace_back(topic);
-  return topics_.back();
-}
-
 template <typename Headers>
 void ConsumerRecords::keep_record(ConsumerRecord record, const Headers& headers) {
-  record.topic = keep_topic(record.topic);
+  if (topics_.empty() || topics_.back() != record.topic) topics_.emplace_back(record.topic);
+  record.topic = topics_.back();
   if (record.key) record.key = keep(*record.key);
   if (record.value) record.value = keep(*record.value);
   if (!headers.empty()) {

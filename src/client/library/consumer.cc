@@ -21,22 +21,18 @@ namespace {
 
 client::RebalanceListener listener_of(RebalanceListener listener) {
   using Partitions = std::vector<dohle::TopicPartition>;
-  client::RebalanceListener out;
-  if (listener.assigned) {
-    out.assigned = [assigned = std::move(listener.assigned)](const Partitions& partitions) {
-      guarded("A rebalance listener", [&] { assigned(to_public(partitions)); });
+  const auto notify = [](auto callback) {
+    return [callback = std::move(callback)](const Partitions& partitions) {
+      if (callback) guarded("A rebalance listener", [&] { callback(to_public(partitions)); });
     };
-  }
+  };
+  client::RebalanceListener out{.assigned = notify(std::move(listener.assigned)),
+                                .lost = notify(std::move(listener.lost))};
   if (listener.revoked) {
     out.done_so_far = [revoked = std::move(listener.revoked)](const Partitions& partitions) {
       Offsets offsets;
       guarded("A rebalance listener", [&] { offsets = revoked(to_public(partitions)); });
       return to_own(offsets);
-    };
-  }
-  if (listener.lost) {
-    out.lost = [lost = std::move(listener.lost)](const Partitions& partitions) {
-      guarded("A rebalance listener", [&] { lost(to_public(partitions)); });
     };
   }
   return out;
@@ -61,7 +57,12 @@ class OwnConsumer final : public Tenant {
 
   // For calls that move or commit positions: first returns to the records that the application has not received.
   [[nodiscard]] client::Consumer& rewound() {
-    for (const auto& [partition, offset] : first_offsets(last_poll_.withdraw())) consumer_.seek(partition, offset);
+    if (last_poll_.withdraw().empty()) return consumer_;
+    client::ConsumerPositions unread;
+    for (const client::ConsumerRecord& record : *polled_) {
+      unread.try_emplace({std::string(record.topic), record.partition}, polled_->position_before(record));
+    }
+    consumer_.give_back(unread);
     return consumer_;
   }
 
@@ -76,9 +77,12 @@ class OwnConsumer final : public Tenant {
   Task<Result<Records>> poll(std::shared_ptr<Pending<Records>> result, std::int64_t timeout_ms) {
     auto polling = rewound().poll(timeout_ms);
     last_poll_ = {.result = std::move(result), .records = {}};
+    polled_.reset();
     auto polled = co_await std::move(polling);
     if (!polled) co_return error_of(polled.error());
-    Records records = to_public(std::make_shared<const client::ConsumerRecords>(std::move(*polled)));
+    consumer_.take_recreated();  // it holds no records of earlier polls
+    polled_ = std::make_shared<const client::ConsumerRecords>(std::move(*polled));
+    Records records = to_public(polled_);
     last_poll_.records = records;
     for (const auto& interceptor : interceptors_) {
       if (interceptor.on_consume && !records.empty()) {
@@ -103,13 +107,13 @@ class OwnConsumer final : public Tenant {
   client::Consumer consumer_;
   std::vector<ConsumerInterceptor> interceptors_;
   LastPoll last_poll_;
+  std::shared_ptr<const client::ConsumerRecords> polled_;  // the records of last_poll_
 };
 
 class ConsumerCore : public PollingCore<OwnConsumer> {
  public:
-  template <typename Make>
-  ConsumerCore(std::shared_ptr<LoopCore> loop, client::ConsumerConfig config, Make make)
-      : PollingCore(std::move(loop), std::move(make)), config_(std::move(config)) {}
+  ConsumerCore(ConsumerOptions options, const client::ClientConfig& client, const client::ConsumerConfig& config)
+      : PollingCore(options.loop, client, config, std::move(options.interceptors)), config_(config) {}
   [[nodiscard]] const client::ConsumerConfig& config() const { return config_; }
 
  private:
@@ -126,10 +130,7 @@ Result<Consumer> Consumer::open(const Settings& settings, ConsumerOptions option
   if (!client) return detail::error_of(client.error());
   const auto config = client::ConsumerConfig::from(properties);
   if (!config) return detail::error_of(config.error());
-  const auto make = [&](runtime::Shard& shard) {
-    return std::make_shared<OwnConsumer>(shard, *client, *config, std::move(options.interceptors));
-  };
-  return Consumer(std::make_shared<detail::ConsumerCore>(detail::LoopCore::of(options.loop), *config, make));
+  return Consumer(std::make_shared<detail::ConsumerCore>(std::move(options), *client, *config));
 }
 
 Consumer::Consumer(std::shared_ptr<detail::ConsumerCore> core) : core_(std::move(core)) {}
@@ -152,12 +153,7 @@ Result<> Consumer::subscribe(std::vector<std::string> topics, RebalanceListener 
 Result<> Consumer::subscribe(std::function<bool(std::string_view)> matches, RebalanceListener listener) {
   if (!core_->config().group_id) return no_group();
   core_->tell([matches = std::move(matches), listener = std::move(listener)](OwnConsumer& own) mutable {
-    auto guarded_matches = [matches = std::move(matches)](std::string_view topic) {
-      bool wanted = false;
-      detail::guarded("The pattern of a subscription", [&] { wanted = matches(topic); });
-      return wanted;
-    };
-    own.consumer().subscribe(std::move(guarded_matches), detail::listener_of(std::move(listener)));
+    own.consumer().subscribe(detail::guarded_pattern(std::move(matches)), detail::listener_of(std::move(listener)));
   });
   return {};
 }
