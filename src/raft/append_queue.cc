@@ -11,7 +11,6 @@ namespace dohle::raft {
 void AppendQueue::begin(Offset next) {
   next_ = next;
   groups_.clear();
-  last_group_bytes_ = 0;
 }
 
 Result<Offset> AppendQueue::add(std::vector<std::vector<std::uint8_t>> records) {
@@ -32,11 +31,6 @@ Result<Offset> AppendQueue::add(std::vector<std::vector<std::uint8_t>> records) 
   }
   next_ = next_ + count;
   return next_.prev();
-}
-
-std::vector<AppendQueue::Group> AppendQueue::take() {
-  last_group_bytes_ = 0;
-  return std::exchange(groups_, {});
 }
 
 void AppendQueue::put_back(std::vector<Group> groups, std::size_t first) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include <base/result.h>
@@ -25,7 +26,7 @@ class AppendQueue {
   // The offset of the last of `records`, which stay together in one batch. kRecordTooLarge when they do not fit one.
   [[nodiscard]] Result<Offset> add(std::vector<std::vector<std::uint8_t>> records);
   // Everything, in order; each group is one batch.
-  [[nodiscard]] std::vector<Group> take();
+  [[nodiscard]] std::vector<Group> take() { return std::exchange(groups_, {}); }
   // The last of what was taken, from `first` on, could not be appended yet.
   void put_back(std::vector<Group> groups, std::size_t first);
 

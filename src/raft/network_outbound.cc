@@ -1,6 +1,5 @@
 #include <map>
 #include <utility>
-#include <vector>
 
 #include <raft/network.h>
 #include <transport/peer.h>
@@ -16,45 +15,13 @@ class Connections final : public NetworkOutbound {
         options_{.client_id = std::move(client_id), .security = std::move(security)},
         request_timeout_(request_timeout) {}
 
-  Call<protocol::VoteRequest> call(runtime::Endpoint to, protocol::VoteRequest request) override {
-    return send(std::move(to), std::move(request));
+#define DOHLE_X(name)                                                                                  \
+  Call<protocol::name##Request> call(runtime::Endpoint to, protocol::name##Request request) override { \
+    return send(std::move(to), std::move(request));                                                    \
   }
-  Call<protocol::BeginQuorumEpochRequest> call(runtime::Endpoint to,
-                                               protocol::BeginQuorumEpochRequest request) override {
-    return send(std::move(to), std::move(request));
-  }
-  Call<protocol::EndQuorumEpochRequest> call(runtime::Endpoint to, protocol::EndQuorumEpochRequest request) override {
-    return send(std::move(to), std::move(request));
-  }
-  // Who fetches stands in another field since version 15, and no version has both.
-  Call<protocol::FetchRequest> call(runtime::Endpoint to, protocol::FetchRequest request) override {
-    constexpr std::int16_t kFirstWithReplicaState = 15;
-    const auto pass = gate_.enter();
-    const auto peer = peer_at(to);
-    DOHLE_CO_TRY(co_await peer->ready(request_timeout_));
-    DOHLE_CO_ASSIGN(const std::int16_t version, peer->versions().usable<protocol::FetchRequest>());
-    if (version >= kFirstWithReplicaState) {
-      request.replica_id = -1;
-    } else {
-      request.replica_state = {};
-    }
-    co_return co_await send(std::move(to), std::move(request));
-  }
-  Call<protocol::FetchSnapshotRequest> call(runtime::Endpoint to, protocol::FetchSnapshotRequest request) override {
-    return send(std::move(to), std::move(request));
-  }
-  Call<protocol::UpdateRaftVoterRequest> call(runtime::Endpoint to, protocol::UpdateRaftVoterRequest request) override {
-    return send(std::move(to), std::move(request));
-  }
-  Call<protocol::AddRaftVoterRequest> call(runtime::Endpoint to, protocol::AddRaftVoterRequest request) override {
-    return send(std::move(to), std::move(request));
-  }
-  Call<protocol::RemoveRaftVoterRequest> call(runtime::Endpoint to, protocol::RemoveRaftVoterRequest request) override {
-    return send(std::move(to), std::move(request));
-  }
-  Call<protocol::ApiVersionsRequest> call(runtime::Endpoint to, protocol::ApiVersionsRequest request) override {
-    return send(std::move(to), std::move(request));
-  }
+  DOHLE_RAFT_CALLS(DOHLE_X)
+#undef DOHLE_X
+
   bool is_gone(const runtime::Endpoint& to) const override {
     const auto at = peers_.find(to);
     return at != peers_.end() && at->second->is_gone();
@@ -74,6 +41,17 @@ class Connections final : public NetworkOutbound {
     const auto pass = gate_.enter();
     if (closed_) co_return fail(Errc::kClosed, "the node is stopping");
     const auto peer = peer_at(to);
+    if constexpr (std::is_same_v<Request, protocol::FetchRequest>) {
+      // The replica's id is in another field since version 15, and no version has both.
+      constexpr std::int16_t kFirstWithReplicaState = 15;
+      DOHLE_CO_TRY(co_await peer->ready(request_timeout_));
+      DOHLE_CO_ASSIGN(const std::int16_t version, peer->versions().template usable<Request>());
+      if (version >= kFirstWithReplicaState) {
+        request.replica_id = -1;
+      } else {
+        request.replica_state = {};
+      }
+    }
     auto reply = co_await peer->call(request, request_timeout_);
     if (!reply) {
       // Whether the other process has ended shows at once, and an election need not wait for a time-out then.

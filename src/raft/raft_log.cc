@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <records/batch.h>
+#include <runtime/contiguous.h>
 
 namespace dohle::raft {
 
@@ -15,7 +16,7 @@ namespace {
 // As for segments of ordinary logs: who still reads a snapshot may finish.
 constexpr runtime::Duration kFileDeleteDelay = std::chrono::minutes(1);
 
-storage::LogConfig log_config(const RaftLogConfig& config) {
+storage::LogConfig log_config(const RaftConfig& config) {
   storage::LogConfig out;
   out.segment_bytes =
       static_cast<std::int32_t>(std::min<std::int64_t>(config.segment_bytes, std::numeric_limits<std::int32_t>::max()));
@@ -36,7 +37,8 @@ Result<T> as_final(Result<T> truncated) {
 
 }  // namespace
 
-Result<std::unique_ptr<RaftLog>> RaftLog::open(const RaftLogConfig& config, Surroundings around) {
+Result<std::unique_ptr<RaftLog>> RaftLog::open(const RaftConfig& config, Surroundings around) {
+  // A node that can never vote does not flush its log, so a power loss may damage any part. It fetches the rest again.
   storage::LogSetup setup{.path = runtime::join_path(around.directory.path(), kMetadataDirectory),
                           .partition = {kMetadataTopic, 0},
                           .topic_id = TopicId{kMetadataTopicUuid},
@@ -54,7 +56,7 @@ Result<std::unique_ptr<RaftLog>> RaftLog::open(const RaftLogConfig& config, Surr
 }
 
 Result<> RaftLog::load_snapshots() {
-  DOHLE_ASSIGN(const auto entries, around_.files.list(log_->path()));
+  DOHLE_ASSIGN(const auto entries, files().list(log_->path()));
   std::vector<std::string> leftovers;
   for (const auto& entry : entries) {
     const auto snapshot = parse_snapshot_file_name(entry.name);
@@ -70,7 +72,7 @@ Result<> RaftLog::load_snapshots() {
                 fmt::format("{} starts at offset {} and has no snapshot of what came before: it is damaged",
                             log_->path(), log_->log_start().value()));
   }
-  for (const std::string& path : leftovers) DOHLE_TRY(around_.files.remove_file(path));
+  for (const std::string& path : leftovers) DOHLE_TRY(files().remove_file(path));
   return {};
 }
 
@@ -158,27 +160,9 @@ runtime::Task<Result<runtime::Fragments>> RaftLog::read(Offset from, Offset uppe
   co_return std::move(read->records);
 }
 
-runtime::Task<Result<std::vector<std::uint8_t>>> RaftLog::read_bytes(Offset from, Offset upper_bound,
-                                                                     std::uint32_t max_bytes) {
+runtime::Task<Result<Slice>> RaftLog::read_bytes(Offset from, Offset upper_bound, std::uint32_t max_bytes) {
   DOHLE_CO_ASSIGN(const runtime::Fragments fragments, co_await read(from, upper_bound, max_bytes));
-  co_return gather(fragments);
-}
-
-Result<std::vector<std::uint8_t>> gather(const runtime::Fragments& fragments) {
-  std::vector<std::uint8_t> out;
-  out.reserve(runtime::size_of(fragments));
-  for (const runtime::Fragment& fragment : fragments) {
-    if (const auto* slice = std::get_if<Slice>(&fragment)) {
-      out.insert(out.end(), slice->bytes().begin(), slice->bytes().end());
-      continue;
-    }
-    const auto& range = std::get<runtime::FileRange>(fragment);
-    const std::size_t at = out.size();
-    out.resize(at + range.length);
-    DOHLE_ASSIGN(const std::size_t got, range.file->read_at(range.offset, MutableBytes(out).subspan(at)));
-    if (got != range.length) return fail(Errc::kIo, "a segment of the metadata log is shorter than its index says");
-  }
-  return out;
+  co_return runtime::contiguous(fragments);
 }
 
 // True as well when that part of the log is not in memory: callers pass the ends of batches that they were handed.
@@ -187,8 +171,8 @@ Result<bool> RaftLog::begins_batch(Offset offset) {
   const auto read = log_->read(offset, {.max_bytes = 1, .min_one_batch = true});
   if (!read && read.error().code == Errc::kWouldBlock) return true;
   if (!read) return fail(read.error());
-  DOHLE_ASSIGN(const auto bytes, gather(read->records));
-  DOHLE_ASSIGN(const auto batch, records::BatchView::parse(bytes));
+  DOHLE_ASSIGN(const auto bytes, runtime::contiguous(read->records));
+  DOHLE_ASSIGN(const auto batch, records::BatchView::parse(bytes.bytes()));
   return batch.base_offset() == offset;
 }
 
@@ -204,7 +188,7 @@ Result<std::unique_ptr<SnapshotWriter>> RaftLog::create_snapshot(SnapshotId id, 
   // A follower that loads the snapshot fetches from there.
   DOHLE_ASSIGN(const bool aligned, begins_batch(id.offset));
   if (!aligned) return fail(Errc::kInvalidRequest, fmt::format("offset {} is inside a batch", id.offset.value()));
-  return SnapshotWriter::create(around_.files, log_->path(), id, std::move(options));
+  return SnapshotWriter::create(files(), log_->path(), id, std::move(options));
 }
 
 runtime::Task<Result<>> RaftLog::finish_snapshot(std::unique_ptr<SnapshotWriter> writer) {
@@ -230,68 +214,57 @@ Result<bool> RaftLog::truncate_to_latest_snapshot() {
 }
 
 Result<std::unique_ptr<SnapshotReader>> RaftLog::open_snapshot(SnapshotId id) {
-  return SnapshotReader::open(around_.files, path_of(id), id);
+  return SnapshotReader::open(files(), path_of(id), id);
 }
 
 Result<runtime::FileRef> RaftLog::snapshot_file(SnapshotId id) {
-  return around_.files.open(path_of(id), runtime::OpenMode::kRead);
+  return files().open(path_of(id), runtime::OpenMode::kRead);
 }
 
 Result<> RaftLog::forget_snapshots_before(SnapshotId id) {
   while (!snapshots_.empty() && *snapshots_.begin() < id) {
     const SnapshotId old = *snapshots_.begin();
     const std::string path = path_of(old);
-    DOHLE_TRY(around_.files.rename(path, path + ".deleted"));
+    DOHLE_TRY(files().rename(path, path + ".deleted"));
     snapshots_.erase(snapshots_.begin());
-    deleted_.push_back({path + ".deleted", around_.clock.now() + kFileDeleteDelay});
+    deleted_.push_back({path + ".deleted", around_.shard.clock().now() + kFileDeleteDelay});
     log::info("raft", "abandoned snapshot {}", snapshot_name(old));
   }
   return {};
 }
 
-// True when something was deleted.
-Result<bool> RaftLog::delete_before(SnapshotId id) {
-  if (!snapshots_.contains(id) || start() >= id.offset) return false;
-  DOHLE_ASSIGN(const bool moved, log_->delete_records_before(id.offset));
-  if (!moved) return false;
-  DOHLE_TRY(log_->delete_old_segments(around_.clock.wall_ms()));
-  DOHLE_TRY(forget_snapshots_before(id));
-  return true;
-}
-
 Result<> RaftLog::clean() {
-  for (bool more = true; more;) {
-    DOHLE_ASSIGN(more, clean_by_size());
-  }
-  for (bool more = true; more;) {
-    DOHLE_ASSIGN(more, clean_by_age());
+  while (snapshots_.size() > 1) {
+    const SnapshotId second = *std::next(snapshots_.begin());
+    DOHLE_ASSIGN(const bool exceeds, exceeds_retention());
+    if (!exceeds || start() >= second.offset) break;
+    DOHLE_ASSIGN(const bool moved, log_->delete_records_before(second.offset));
+    if (!moved) break;
+    DOHLE_TRY(log_->delete_old_segments(around_.shard.clock().wall_ms()));
+    DOHLE_TRY(forget_snapshots_before(second));
   }
   return {};
 }
 
-Result<bool> RaftLog::clean_by_size() {
-  if (config_.retention_bytes < 0 || snapshots_.size() < 2) return false;
-  std::uint64_t total = log_->size_bytes();
-  for (const SnapshotId& id : snapshots_) {
-    DOHLE_ASSIGN(const std::uint64_t size, around_.files.file_size(path_of(id)));
-    total += size;
+Result<bool> RaftLog::exceeds_retention() {
+  if (config_.retention_bytes >= 0) {
+    std::uint64_t total = log_->size_bytes();
+    for (const SnapshotId& id : snapshots_) {
+      DOHLE_ASSIGN(const std::uint64_t size, files().file_size(path_of(id)));
+      total += size;
+    }
+    if (total > static_cast<std::uint64_t>(config_.retention_bytes)) return true;
   }
-  if (total <= static_cast<std::uint64_t>(config_.retention_bytes)) return false;
-  return delete_before(*std::next(snapshots_.begin()));
-}
-
-Result<bool> RaftLog::clean_by_age() {
-  if (config_.retention_ms < 0 || snapshots_.size() < 2) return false;
+  if (config_.retention_ms < 0) return false;
   DOHLE_ASSIGN(const auto oldest, open_snapshot(*snapshots_.begin()));
-  if (around_.clock.wall_ms() - oldest->last_contained_log_timestamp_ms() <= config_.retention_ms) return false;
-  return delete_before(*std::next(snapshots_.begin()));
+  return around_.shard.clock().wall_ms() - oldest->last_contained_log_timestamp_ms() > config_.retention_ms;
 }
 
 void RaftLog::delete_due_files() {
-  const runtime::MonotonicTime now = around_.clock.now();
+  const runtime::MonotonicTime now = around_.shard.clock().now();
   while (!deleted_.empty() && deleted_.front().due <= now) {
     commit_log().run_in_background(
-        [&files = around_.files, path = deleted_.front().path] { static_cast<void>(files.remove_file(path)); });
+        [&files = files(), path = deleted_.front().path] { static_cast<void>(files.remove_file(path)); });
     deleted_.pop_front();
   }
   log_->delete_due_files();

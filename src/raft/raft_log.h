@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include <raft/driver.h>
 #include <raft/snapshot_reader.h>
 #include <raft/snapshot_writer.h>
-#include <runtime/clock.h>
 #include <runtime/file_system.h>
 #include <runtime/task.h>
 #include <storage/log.h>
@@ -28,26 +28,12 @@ namespace dohle::raft {
 inline constexpr std::int32_t kMaxBatchBytes = 8 << 20;  // Kafka's KafkaRaftClient.MAX_BATCH_SIZE_BYTES
 inline constexpr std::uint32_t kMaxFetchBytes = 8U << 20U;
 
-struct RaftLogConfig {
-  std::int64_t segment_bytes = 1LL << 30;
-  std::int64_t segment_ms = 7LL * 24 * 3600 * 1000;
-  std::int64_t retention_bytes = 100LL << 20;
-  std::int64_t retention_ms = 7LL * 24 * 3600 * 1000;
-  // A node that can never vote does not flush its log, so a power loss may damage any part. It fetches the rest again.
-  bool can_vote = true;
-};
-
 class RaftLog final : public LogView {
  public:
-  struct Surroundings {
-    runtime::FileSystem& files;
-    runtime::Clock& clock;
-    storage::LogDirectory& directory;
-    storage::ShardLogs& logs;
-  };
+  using Surroundings = RaftNode::Surroundings;
   // Loads or creates log and snapshots; removes leftovers of unfinished snapshots. Blocks. kCorrupt when records before
   // the log's start are in no snapshot.
-  [[nodiscard]] static Result<std::unique_ptr<RaftLog>> open(const RaftLogConfig& config, Surroundings around);
+  [[nodiscard]] static Result<std::unique_ptr<RaftLog>> open(const RaftConfig& config, Surroundings around);
 
   // LogView
   [[nodiscard]] OffsetAndEpoch end() const override;
@@ -74,8 +60,7 @@ class RaftLog final : public LogView {
   [[nodiscard]] runtime::Task<Result<runtime::Fragments>> read(Offset from, Offset upper_bound,
                                                                std::uint32_t max_bytes);
   // The same as contiguous bytes.
-  [[nodiscard]] runtime::Task<Result<std::vector<std::uint8_t>>> read_bytes(Offset from, Offset upper_bound,
-                                                                            std::uint32_t max_bytes);
+  [[nodiscard]] runtime::Task<Result<Slice>> read_bytes(Offset from, Offset upper_bound, std::uint32_t max_bytes);
 
   // Null when there is one already, or the log starts later. kInvalidRequest when `id` is not committed, not on this
   // log, or not the end of a batch.
@@ -96,21 +81,19 @@ class RaftLog final : public LogView {
 
   [[nodiscard]] const std::string& directory() const { return log_->path(); }
   [[nodiscard]] storage::CommitLog& commit_log() { return around_.directory.commit_log(); }
-  [[nodiscard]] runtime::FileSystem& files() { return around_.files; }
+  [[nodiscard]] runtime::FileSystem& files() { return around_.shard.files(); }
   [[nodiscard]] runtime::Task<Result<>> close() { return log_->close(); }
 
  private:
-  RaftLog(RaftLogConfig config, Surroundings around, std::unique_ptr<storage::Log> log)
+  RaftLog(const RaftConfig& config, Surroundings around, std::unique_ptr<storage::Log> log)
       : config_(config), around_(around), log_(std::move(log)) {}
   Result<> load_snapshots();
   Result<> after_failed_append(Error error);
   Result<bool> begins_batch(Offset offset);
-  Result<bool> delete_before(SnapshotId id);
   Result<> forget_snapshots_before(SnapshotId id);
-  Result<bool> clean_by_size();
-  Result<bool> clean_by_age();
+  Result<bool> exceeds_retention();
 
-  RaftLogConfig config_;
+  RaftConfig config_;
   Surroundings around_;
   std::unique_ptr<storage::Log> log_;
   UnwrittenBatches unwritten_;  // follow log_
@@ -121,8 +104,5 @@ class RaftLog final : public LogView {
   };
   std::deque<Deleted> deleted_;
 };
-
-// All bytes of `fragments`, read from files where they lie there.
-[[nodiscard]] Result<std::vector<std::uint8_t>> gather(const runtime::Fragments& fragments);
 
 }  // namespace dohle::raft

@@ -18,14 +18,6 @@ constexpr runtime::Duration kCleanInterval = std::chrono::minutes(1);
 constexpr runtime::Duration kSpaceLookup = std::chrono::seconds(1);
 constexpr std::uint32_t kRecoveryReadBytes = 1U << 20U;
 
-RaftLogConfig log_config(const RaftConfig& config) {
-  return {.segment_bytes = config.segment_bytes,
-          .segment_ms = config.segment_ms,
-          .retention_bytes = config.retention_bytes,
-          .retention_ms = config.retention_ms,
-          .can_vote = config.can_vote};
-}
-
 CoreConfig core_config(const RaftConfig& config, const Uuid& directory) {
   CoreConfig out{.node_id = config.node_id,
                  .directory = directory,
@@ -38,31 +30,26 @@ CoreConfig core_config(const RaftConfig& config, const Uuid& directory) {
                  .first_election_wait_ms = config.first_election_wait_ms};
   for (std::size_t i = 0; i < config.bootstrap_servers.size(); ++i)
     out.bootstrap.push_back(-2 - static_cast<NodeId>(i));
-  if (config.bootstrap_servers.empty() && config.static_voters) {
-    for (const auto& [id, voter] : config.static_voters->voters()) out.bootstrap.push_back(id);
-  }
+  if (config.bootstrap_servers.empty() && config.static_voters) out.bootstrap = config.static_voters->ids();
   return out;
 }
 
 }  // namespace
 
 runtime::Task<Result<std::unique_ptr<RaftNode>>> RaftNode::open(RaftConfig config, Surroundings around) {
-  DOHLE_CO_ASSIGN(auto log, RaftLog::open(log_config(config), {.files = around.shard.files(),
-                                                               .clock = around.shard.clock(),
-                                                               .directory = around.directory,
-                                                               .logs = around.logs}));
-  VoterHistory history(config.static_voters.value_or(VoterSet()));
-  auto node = std::make_unique<RaftNodeImpl>(std::move(config), around, std::move(log), std::move(history));
+  DOHLE_CO_ASSIGN(auto log, RaftLog::open(config, around));
+  auto node = std::make_unique<RaftNodeImpl>(std::move(config), around, std::move(log));
   DOHLE_CO_TRY(co_await node->recover());
   co_return node;
 }
 
-RaftNodeImpl::RaftNodeImpl(RaftConfig config, Surroundings around, std::unique_ptr<RaftLog> log, VoterHistory history)
+RaftNodeImpl::RaftNodeImpl(RaftConfig config, Surroundings around, std::unique_ptr<RaftLog> log)
     : config_(std::move(config)),
       around_(around),
       log_(std::move(log)),
       state_file_(around_.shard.files(), log_->commit_log(), log_->directory()),
-      core_(core_config(config_, around_.directory.id()), *log_, around_.shard.random(), std::move(history)),
+      core_(core_config(config_, around_.directory.id()), *log_, around_.shard.random(),
+            VoterHistory(config_.static_voters.value_or(VoterSet()))),
       trouble_(config_.node_id, config_.cluster_id) {}
 
 RaftNodeImpl::~RaftNodeImpl() {
@@ -105,8 +92,8 @@ runtime::Task<Result<>> RaftNodeImpl::recover() {
   Offset next = latest ? std::max(latest->offset, log_->start()) : log_->start();
   while (next < log_->end().offset) {
     DOHLE_CO_ASSIGN(const auto bytes, co_await log_->read_bytes(next, Offset(storage::kMaxLong), kRecoveryReadBytes));
-    DOHLE_CO_TRY(note_control_batches(bytes));
-    records::BatchCursor cursor(bytes);
+    DOHLE_CO_TRY(note_control_batches(bytes.bytes()));
+    records::BatchCursor cursor(bytes.bytes());
     const Offset before = next;
     for (auto batch = cursor.next(); batch && *batch; batch = cursor.next()) next = (*batch)->next_offset();
     if (next <= before)
@@ -232,8 +219,7 @@ Result<> RaftNodeImpl::begin_epoch() {
   }
   const LeaderEpoch epoch = core_.epoch();
   const VoterHistory& history = core_.history();
-  std::vector<NodeId> ids;
-  for (const auto& [id, voter] : history.voters().voters()) ids.push_back(id);
+  const std::vector<NodeId> ids = history.voters().ids();
   std::vector<ControlRecord> first = {leader_change_record(config_.node_id, ids, core_.leading()->granting)};
   if (history.kraft_version() >= 1) {
     const auto at = history.voters_offset();
@@ -249,7 +235,12 @@ Result<> RaftNodeImpl::begin_epoch() {
       first.push_back(voters_record(history.voters().with(self)));
     }
   }
-  const Slice batch = control_batch(log_->end().offset, epoch, wall_ms(), first);
+  return write_control_batch(epoch, first);
+}
+
+// Appends at the end of the log, as the leader of `epoch`. The queue must hold nothing of that epoch.
+Result<> RaftNodeImpl::write_control_batch(LeaderEpoch epoch, const std::vector<ControlRecord>& records) {
+  const Slice batch = control_batch(log_->end().offset, epoch, wall_ms(), records);
   DOHLE_TRY(log_->append_as_leader(batch, epoch));
   DOHLE_TRY(note_control_batches(batch.bytes()));
   core_.on_voters_changed(now());
@@ -369,7 +360,7 @@ runtime::Task<Result<>> RaftNodeImpl::wait_committed(LeaderEpoch epoch, Offset o
   if (offset < core_.high_watermark().value_or(Offset(0))) co_return Result<>();
   runtime::Promise<Result<>> promise;
   auto future = promise.future();
-  commit_waiters_.emplace(offset, CommitWaiter{epoch, std::move(promise)});
+  commit_waiters_.emplace(offset, std::move(promise));
   co_return co_await future;
 }
 
@@ -380,7 +371,7 @@ void RaftNodeImpl::publish() {
     published_ = *mark;
     log_->set_high_watermark(*mark);
     while (!commit_waiters_.empty() && commit_waiters_.begin()->first < *mark) {
-      commit_waiters_.begin()->second.promise.try_set(Result<>());
+      commit_waiters_.begin()->second.try_set(Result<>());
       commit_waiters_.erase(commit_waiters_.begin());
     }
     wake_fetches();
@@ -410,9 +401,8 @@ void RaftNodeImpl::end_epoch_waiters() {
   epoch_with_waiters_ = LeaderEpoch(-1);
   queue_.begin(Offset(0));
   for (auto& [offset, waiter] : std::exchange(commit_waiters_, {})) {
-    waiter.promise.try_set(failed_
-                               ? Result<>(fail(Errc::kStorage, failed_->message))
-                               : Result<>(fail(Errc::kNotLeader, "the epoch ended before the records were committed")));
+    waiter.try_set(failed_ ? Result<>(fail(Errc::kStorage, failed_->message))
+                           : Result<>(fail(Errc::kNotLeader, "the epoch ended before the records were committed")));
   }
   wake_fetches();
 }

@@ -27,7 +27,7 @@ namespace dohle::raft {
 
 class RaftNodeImpl final : public RaftNode {
  public:
-  RaftNodeImpl(RaftConfig config, Surroundings around, std::unique_ptr<RaftLog> log, VoterHistory history);
+  RaftNodeImpl(RaftConfig config, Surroundings around, std::unique_ptr<RaftLog> log);
   ~RaftNodeImpl() override;
 
   // Reads snapshot and log for voters and kraft.version; takes up the election state.
@@ -65,24 +65,11 @@ class RaftNodeImpl final : public RaftNode {
   [[nodiscard]] VoterSet voters() const override { return core_.history().voters(); }
   [[nodiscard]] std::int16_t kraft_version() const override { return core_.history().kraft_version(); }
 
-  [[nodiscard]] runtime::Task<protocol::FetchResponse> handle(const protocol::FetchRequest& request,
-                                                              RequestContext context) override;
-  [[nodiscard]] runtime::Task<protocol::FetchSnapshotResponse> handle(const protocol::FetchSnapshotRequest& request,
-                                                                      RequestContext context) override;
-  [[nodiscard]] runtime::Task<protocol::VoteResponse> handle(const protocol::VoteRequest& request,
-                                                             RequestContext context) override;
-  [[nodiscard]] runtime::Task<protocol::BeginQuorumEpochResponse> handle(
-      const protocol::BeginQuorumEpochRequest& request, RequestContext context) override;
-  [[nodiscard]] runtime::Task<protocol::EndQuorumEpochResponse> handle(const protocol::EndQuorumEpochRequest& request,
-                                                                       RequestContext context) override;
-  [[nodiscard]] runtime::Task<protocol::DescribeQuorumResponse> handle(const protocol::DescribeQuorumRequest& request,
-                                                                       RequestContext context) override;
-  [[nodiscard]] runtime::Task<protocol::AddRaftVoterResponse> handle(const protocol::AddRaftVoterRequest& request,
-                                                                     RequestContext context) override;
-  [[nodiscard]] runtime::Task<protocol::RemoveRaftVoterResponse> handle(const protocol::RemoveRaftVoterRequest& request,
-                                                                        RequestContext context) override;
-  [[nodiscard]] runtime::Task<protocol::UpdateRaftVoterResponse> handle(const protocol::UpdateRaftVoterRequest& request,
-                                                                        RequestContext context) override;
+#define DOHLE_X(name)                                                                                  \
+  [[nodiscard]] runtime::Task<protocol::name##Response> handle(const protocol::name##Request& request, \
+                                                               RequestContext context) override;
+  DOHLE_RAFT_MESSAGES(DOHLE_X)
+#undef DOHLE_X
 
  private:
   // A listener and how far it has come.
@@ -90,10 +77,6 @@ class RaftNodeImpl final : public RaftNode {
     Listener* listener = nullptr;  // null once unregistered
     std::optional<Offset> next;    // empty: nothing told yet
     LeaderAndEpoch told{std::nullopt, kNoLeaderEpoch};
-  };
-  struct CommitWaiter {
-    LeaderEpoch epoch;
-    runtime::Promise<Result<>> promise;
   };
 
   [[nodiscard]] TimeMs now() const { return around_.shard.clock().now().ms(); }
@@ -110,6 +93,7 @@ class RaftNodeImpl final : public RaftNode {
   runtime::Task<void> settle_detached();
   runtime::Task<bool> save_and_lead();
   Result<> begin_epoch();
+  Result<> write_control_batch(LeaderEpoch epoch, const std::vector<ControlRecord>& records);
   void flush_appends();
   void wait_for_space(const Error& error);
   void start_commit();
@@ -165,12 +149,12 @@ class RaftNodeImpl final : public RaftNode {
   runtime::Task<Allowed<>> add_voter(Voter voter, std::int32_t timeout_ms, bool until_committed);
   runtime::Task<Allowed<>> remove_voter(ReplicaKey voter);
   runtime::Task<Allowed<>> ask_for_versions(Voter& voter);
-  [[nodiscard]] runtime::Task<bool> is_alive(ReplicaKey voter);
   UpdateVoterReply update_voter(const UpdateVoterCall& call);
   Allowed<Offset> append_control(const std::vector<ControlRecord>& records);
-  runtime::Task<Allowed<>> voters_committed(LeaderEpoch epoch, Offset offset, TimeMs limit_ms);
+  runtime::Task<Allowed<>> voters_committed(Offset offset, TimeMs limit_ms);
 
   // raft_node_addresses.cc
+  [[nodiscard]] std::optional<runtime::Endpoint> listener_address(const std::vector<VoterEndpoint>& endpoints) const;
   [[nodiscard]] bool has_new_address(const Voter& voter) const;
   [[nodiscard]] std::vector<runtime::Endpoint> addresses_of(NodeId to, bool for_vote) const;
   [[nodiscard]] std::optional<runtime::Endpoint> address_of(NodeId to, bool for_vote = false) const;
@@ -209,8 +193,7 @@ class RaftNodeImpl final : public RaftNode {
   void note_refusal(const ChangeVotersReply& reply);
   template <typename Answer>
   void note_answer(NodeId from, const runtime::Endpoint& address, const Answer& answer);
-  template <typename Reply>
-  std::optional<Reply> noted(NodeId from, const runtime::Endpoint& address, std::optional<Reply> reply);
+  void note_reply(NodeId from, const runtime::Endpoint& address, const ReplyHead& head);
   void tell_trouble();
   void compare_static_voters();
   template <typename Reply>
@@ -266,7 +249,7 @@ class RaftNodeImpl final : public RaftNode {
   runtime::StopSource stop_;
   runtime::Gate gate_;
   std::list<Feed> feeds_;
-  std::multimap<Offset, CommitWaiter> commit_waiters_;
+  std::multimap<Offset, runtime::Promise<Result<>>> commit_waiters_;
   std::list<runtime::Promise<bool>> parked_fetches_;
   runtime::FileRef snapshot_part_;  // of the snapshot being fetched
 };

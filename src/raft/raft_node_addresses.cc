@@ -14,19 +14,17 @@ namespace {
 
 constexpr int kRejectedUpdatesBeforeWarning = 3;
 
-std::optional<runtime::Endpoint> listener_address(const std::vector<VoterEndpoint>& endpoints,
-                                                  const std::string& listener) {
-  const auto at = std::ranges::find(endpoints, listener, &VoterEndpoint::listener);
-  return at == endpoints.end() ? std::nullopt : std::optional(runtime::Endpoint{at->host, at->port});
-}
-
 }  // namespace
+
+std::optional<runtime::Endpoint> RaftNodeImpl::listener_address(const std::vector<VoterEndpoint>& endpoints) const {
+  const VoterEndpoint* at = find_by(endpoints, &VoterEndpoint::listener, config_.listener);
+  return at == nullptr ? std::nullopt : std::optional(runtime::Endpoint{at->host, at->port});
+}
 
 bool RaftNodeImpl::has_new_address(const Voter& voter) const {
   const VoterSet& voters = core_.history().voters();
-  const auto address = listener_address(voter.endpoints, config_.listener);
-  return address && voters.is_voter(voter.key) &&
-         address != listener_address(voters.find(voter.key.id)->endpoints, config_.listener);
+  const auto address = listener_address(voter.endpoints);
+  return address && voters.is_voter(voter.key) && address != listener_address(voters.find(voter.key.id)->endpoints);
 }
 
 // A leader may advertise a wrong address, and the voter set may hold an old one. When this voter has moved, the others
@@ -36,10 +34,10 @@ std::vector<runtime::Endpoint> RaftNodeImpl::addresses_of(NodeId to, bool for_vo
   const auto add = [&out](const std::optional<runtime::Endpoint>& address) {
     if (address && std::ranges::find(out, *address) == out.end()) out.push_back(*address);
   };
-  if (core_.leader() == to) add(listener_address(core_.leader_endpoints(), config_.listener));
+  if (core_.leader() == to) add(listener_address(core_.leader_endpoints()));
   const Voter* voter = core_.history().voters().find(to);
   if (voter == nullptr) return out;
-  add(listener_address(voter->endpoints, config_.listener));
+  add(listener_address(voter->endpoints));
   // This node's copy of the voter set may not have the listener yet. Only the leader serves a fetch.
   const bool may_search = for_vote ? voter->key.directory && kraft_version() >= 1 : core_.leader() == to;
   if (may_search && (out.empty() || (for_vote && has_new_address(core_.self_as_voter())))) {
@@ -85,7 +83,7 @@ runtime::Task<Result<>> RaftNodeImpl::probe_voter(ReplicaKey voter, runtime::End
 runtime::Task<void> RaftNodeImpl::verify_and_update_voter(UpdateVoterCall call) {
   const auto pass = gate_.enter();
   const NodeId id = call.voter.key.id;
-  const auto address = listener_address(call.voter.endpoints, config_.listener);
+  const auto address = listener_address(call.voter.endpoints);
   if (!address || !verifying_.insert(id).second) co_return;
   const Result<> reached = co_await probe_voter(call.voter.key, *address);
   verifying_.erase(id);
@@ -118,7 +116,7 @@ void RaftNodeImpl::note_update_reply(const UpdateVoterReply& reply) {
   rejected_updates_ = rejected ? rejected_updates_ + 1 : 0;
   if (rejected_updates_ != kRejectedUpdatesBeforeWarning) return;
   log::warn("raft", "the leader does not accept {} as the address of this voter: check advertised.listeners",
-            listener_address(config_.endpoints, config_.listener).value_or(runtime::Endpoint{}).to_string());
+            listener_address(config_.endpoints).value_or(runtime::Endpoint{}).to_string());
 }
 
 }  // namespace dohle::raft

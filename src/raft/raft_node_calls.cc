@@ -49,7 +49,10 @@ runtime::Task<void> RaftNodeImpl::call_peer(NodeId to, std::uint64_t correlation
                                             Call call) {
   const auto pass = gate_.enter();
   if constexpr (std::is_same_v<Call, RemoveVoterCall>) {
-    if (co_await is_alive(call.voter)) {
+    // A controller that joins by itself removes the voter that had its id and a disk that is gone, but none that still
+    // runs: that one says so when it is asked for a vote, which promises nothing.
+    const auto old_address = address_of(call.voter.id);
+    if (old_address && co_await probe_voter(call.voter, *old_address)) {
       note_refusal({ErrorCode::kDuplicateVoter,
                     fmt::format("node.id {} is taken by the running voter {}; each node needs a unique id",
                                 config_.node_id, call.voter.to_string())});
@@ -62,26 +65,27 @@ runtime::Task<void> RaftNodeImpl::call_peer(NodeId to, std::uint64_t correlation
   auto answer = co_await around_.outbound->call(address, std::move(request));
   if (failed_) co_return;
   note_answer(to, address, answer);
+  const auto reply = answer ? wire::to_reply(answer->response, config_.listener) : std::nullopt;
   if constexpr (std::is_same_v<Call, VoteCall>) {
-    const auto vote = answer ? wire::to_reply(answer->response, config_.listener) : std::nullopt;
-    const bool wrong_node = answer && (!vote || vote->head.error == ErrorCode::kInvalidVoterKey);
+    const bool wrong_node = answer && (!reply || reply->head.error == ErrorCode::kInvalidVoterKey);
     if (wrong_node && try_next_address(to, address, true)) {
       core_.on_failure(to, correlation, now());
       co_return co_await settle();
     }
+    if (!answer && call.pre_vote && answer.error().code == Errc::kUnsupported) {
+      core_.on_pre_vote_unsupported(to, correlation, now());
+      co_return co_await settle();
+    }
+  }
+  if constexpr (requires { reply->head; }) {
+    if (reply) note_reply(to, address, reply->head);
   }
   if (!answer) {
-    if constexpr (std::is_same_v<Call, VoteCall>) {
-      if (call.pre_vote && answer.error().code == Errc::kUnsupported) {
-        core_.on_pre_vote_unsupported(to, correlation, now());
-        co_return co_await settle();
-      }
-    }
     try_next_address(to, address, std::is_same_v<Call, VoteCall>);
     confirmed_in_ = kNoLeaderEpoch;
     core_.on_failure(to, correlation, now());
     if (around_.outbound->is_gone(address)) core_.on_peer_gone(to, now());
-  } else if (const auto reply = noted(to, address, wire::to_reply(answer->response, config_.listener)); !reply) {
+  } else if (!reply) {
     core_.on_failure(to, correlation, now());
   } else if constexpr (std::is_same_v<Call, FetchCall>) {
     if (reply->head.error != ErrorCode::kNone) confirmed_in_ = kNoLeaderEpoch;
@@ -112,19 +116,12 @@ void RaftNodeImpl::note_answer(NodeId from, const runtime::Endpoint& address, co
   trouble_.on_answer(address);
 }
 
-template <typename Reply>
-std::optional<Reply> RaftNodeImpl::noted(NodeId from, const runtime::Endpoint& address, std::optional<Reply> reply) {
-  if constexpr (requires { reply->head; }) {
-    if (!reply) return reply;
-    // A node knows of each epoch that it has led, unless it has lost its disk.
-    const bool leads_elsewhere = reply->head.leader == config_.node_id && core_.leader() != config_.node_id;
-    if (leads_elsewhere && reply->head.epoch >= core_.epoch() && !withholds_vote()) trouble_.on_taken_id(address);
-    const Voter* voter = core_.history().voters().find(from);
-    if (reply->head.error == ErrorCode::kInvalidVoterKey && voter != nullptr) {
-      trouble_.on_other_voter(address, voter->key);
-    }
-  }
-  return reply;
+void RaftNodeImpl::note_reply(NodeId from, const runtime::Endpoint& address, const ReplyHead& head) {
+  // A node knows of each epoch that it has led, unless it has lost its disk.
+  const bool leads_elsewhere = head.leader == config_.node_id && core_.leader() != config_.node_id;
+  if (leads_elsewhere && head.epoch >= core_.epoch() && !withholds_vote()) trouble_.on_taken_id(address);
+  const Voter* voter = core_.history().voters().find(from);
+  if (head.error == ErrorCode::kInvalidVoterKey && voter != nullptr) trouble_.on_other_voter(address, voter->key);
 }
 
 void RaftNodeImpl::tell_trouble() {
@@ -155,9 +152,9 @@ runtime::Task<std::string> RaftNodeImpl::find_other_quorum() {
     if (!co_await runtime::sleep_for(kOldLeaderGone, &stop_)) break;
     const auto told = co_await ask_who_leads(server, LeaderEpoch(0));
     if (!told) continue;
-    const auto leader = std::ranges::find(told->leader_endpoints, config_.listener, &VoterEndpoint::listener);
-    if (leader == told->leader_endpoints.end()) continue;
-    const auto leads = co_await ask_who_leads({leader->host, leader->port}, told->epoch);
+    const auto leader = listener_address(told->leader_endpoints);
+    if (!leader) continue;
+    const auto leads = co_await ask_who_leads(*leader, told->epoch);
     if (!leads || leads->error != ErrorCode::kNone) continue;
     if (!core_.history().voters().is_only_voter(core_.self())) break;  // others have joined this one
     co_return fmt::format(
@@ -173,8 +170,7 @@ runtime::Task<std::string> RaftNodeImpl::find_other_quorum() {
 void RaftNodeImpl::compare_static_voters() {
   const std::vector<NodeId> counted = std::exchange(counted_voters_, {});
   if (counted.empty() || kraft_version() >= 1 || !config_.static_voters) return;
-  std::vector<NodeId> own;
-  for (const auto& [id, voter] : config_.static_voters->voters()) own.push_back(id);
+  const std::vector<NodeId> own = config_.static_voters->ids();
   if (std::ranges::is_permutation(own, counted)) return;
   log::error("raft",
              "the leader of the quorum has the voters {}, and controller.quorum.voters names {} here: it has to be the "

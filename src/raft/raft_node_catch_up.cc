@@ -2,7 +2,6 @@
 // directory id. Its vote could then elect a voter that lacks records which were committed with its help. So a voter
 // that starts empty abstains until it has caught up (Core::begin_catching_up()). A file keeps that across restarts.
 // Recovery creates the same file when the log loses batches.
-#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -85,11 +84,10 @@ runtime::Task<bool> RaftNodeImpl::all_voters_respond() {
   if (around_.outbound == nullptr || known.empty()) co_return false;
   for (const auto& [id, voter] : known.voters()) {
     if (id == config_.node_id) continue;
-    const auto endpoint = std::ranges::find(voter.endpoints, config_.listener, &VoterEndpoint::listener);
-    if (endpoint == voter.endpoints.end() || stopping_) co_return false;
+    const auto address = listener_address(voter.endpoints);
+    if (!address || stopping_) co_return false;
     const FetchCall probe{.replica = {}, .epoch = LeaderEpoch(0)};  // a fenced epoch changes nothing
-    const runtime::Endpoint address{endpoint->host, endpoint->port};
-    const auto response = co_await around_.outbound->call(address, wire::to_request(probe, config_.cluster_id));
+    const auto response = co_await around_.outbound->call(*address, wire::to_request(probe, config_.cluster_id));
     if (!response || !wire::to_reply(response->response, config_.listener)) co_return false;
   }
   co_return true;

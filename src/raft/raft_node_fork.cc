@@ -23,7 +23,7 @@ runtime::Task<Result<bool>> RaftNodeImpl::confirm_last_batch(NodeId leader) {
   const OffsetAndEpoch end = log_->end();
   if (config_.can_vote || confirmed_in_ == epoch || end.offset <= log_->start()) co_return true;
   const auto bytes = co_await log_->read_bytes(end.offset.prev(), end.offset, 1);
-  const auto own = records::BatchView::parse(bytes ? Bytes(*bytes) : Bytes());
+  const auto own = records::BatchView::parse(bytes ? bytes->bytes() : Bytes());
   if (!own || !own->crc_ok()) co_return true;  // damage is reported when the batch is delivered
   const auto address = address_of(leader);
   if (!address) co_return false;

@@ -56,7 +56,7 @@ runtime::Task<void> RaftNodeImpl::catch_up(Feed& feed) {
     const auto bytes = co_await log_->read_bytes(*feed.next, *mark, kReadBytes);
     if (*feed.next < log_->start()) continue;  // a fetched snapshot has replaced the log during the read
     if (!bytes) co_return fail_stop(bytes.error());
-    if (auto handed = hand_over(feed, *bytes, *mark); !handed) co_return fail_stop(handed.error());
+    if (auto handed = hand_over(feed, bytes->bytes(), *mark); !handed) co_return fail_stop(handed.error());
   }
 }
 

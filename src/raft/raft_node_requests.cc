@@ -7,16 +7,7 @@
 
 namespace dohle::raft {
 
-using wire::code;
-
 namespace {
-
-template <typename Response>
-Response top_level(ErrorCode error) {
-  Response response;
-  response.error_code = code(error);
-  return response;
-}
 
 std::int64_t wall_of(TimeMs time, TimeMs now, std::int64_t wall_now_ms) {
   return time < 0 ? -1 : wall_now_ms - (now - time);
@@ -32,12 +23,12 @@ bool RaftNodeImpl::is_our_cluster(const std::optional<Text>& cluster_id) const {
 
 template <typename Response, typename Request>
 runtime::Task<Response> RaftNodeImpl::ask_core(const Request& request, RequestContext context) {
-  if (!is_our_cluster(request.cluster_id)) co_return top_level<Response>(ErrorCode::kInconsistentClusterId);
+  if (!is_our_cluster(request.cluster_id)) co_return Response{.error_code = number(ErrorCode::kInconsistentClusterId)};
   const auto call = wire::to_call(request);
-  if (!call) co_return top_level<Response>(ErrorCode::kInvalidRequest);
+  if (!call) co_return Response{.error_code = number(ErrorCode::kInvalidRequest)};
   auto reply = core_.handle(*call, now());
   co_await settle();
-  if (failed_) co_return top_level<Response>(ErrorCode::kUnknownServerError);
+  if (failed_) co_return Response{.error_code = number(ErrorCode::kUnknownServerError)};
   if constexpr (std::is_same_v<Response, protocol::VoteResponse>) {
     if (unsaved_state_) reply.granted = false;  // a restart would forget the vote
     if (!reply.granted) log_withheld_vote(*call);
@@ -65,9 +56,9 @@ runtime::Task<protocol::EndQuorumEpochResponse> RaftNodeImpl::handle(const proto
 runtime::Task<protocol::FetchResponse> RaftNodeImpl::handle(const protocol::FetchRequest& request,
                                                             RequestContext context) {
   using Response = protocol::FetchResponse;
-  if (!is_our_cluster(request.cluster_id)) co_return top_level<Response>(ErrorCode::kInconsistentClusterId);
+  if (!is_our_cluster(request.cluster_id)) co_return Response{.error_code = number(ErrorCode::kInconsistentClusterId)};
   const auto call = wire::to_call(request);
-  if (!call) co_return top_level<Response>(ErrorCode::kInvalidRequest);
+  if (!call) co_return Response{.error_code = number(ErrorCode::kInvalidRequest)};
   const std::int32_t max_bytes = request.max_bytes;
   TimeMs max_wait_ms = request.max_wait_ms;
   note_health_report(request);
@@ -130,9 +121,9 @@ void RaftNodeImpl::wake_fetches() {
 runtime::Task<protocol::FetchSnapshotResponse> RaftNodeImpl::handle(const protocol::FetchSnapshotRequest& request,
                                                                     RequestContext context) {
   using Response = protocol::FetchSnapshotResponse;
-  if (!is_our_cluster(request.cluster_id)) co_return top_level<Response>(ErrorCode::kInconsistentClusterId);
+  if (!is_our_cluster(request.cluster_id)) co_return Response{.error_code = number(ErrorCode::kInconsistentClusterId)};
   const auto call = wire::to_call(request);
-  if (!call) co_return top_level<Response>(ErrorCode::kInvalidRequest);
+  if (!call) co_return Response{.error_code = number(ErrorCode::kInvalidRequest)};
   if (!wire::names_metadata(request)) {
     FetchSnapshotReply reply{.head = core_.head(ErrorCode::kUnknownTopicOrPartition)};
     Response response = wire::to_response(reply, context);
@@ -173,7 +164,7 @@ runtime::Task<protocol::DescribeQuorumResponse> RaftNodeImpl::handle(const proto
     out.topic_name = topic.str();
     auto& partition = out.partitions.emplace_back();
     partition.partition_index = index;
-    partition.error_code = code(error);
+    partition.error_code = number(error);
     partition.error_message = Text(protocol::message(error));
   };
   if (!wire::names_metadata(request)) {
@@ -213,12 +204,7 @@ runtime::Task<protocol::DescribeQuorumResponse> RaftNodeImpl::handle(const proto
     if (context.version < 2) continue;
     auto& node = response.nodes.emplace_back();
     node.node_id = voter.key.id;
-    for (const VoterEndpoint& endpoint : voter.endpoints) {
-      auto& listener = node.listeners.emplace_back();
-      listener.name = endpoint.listener;
-      listener.host = endpoint.host;
-      listener.port = endpoint.port;
-    }
+    fill_listeners(node.listeners, voter.endpoints);
   }
   for (const ReplicaProgress& observer : core_.observers(time)) out.observers.push_back(state_of(observer));
   co_return response;

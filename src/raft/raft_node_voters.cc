@@ -4,14 +4,6 @@
 
 #include <base/log.h>
 #include <fmt/format.h>
-#include <protocol/messages/add_raft_voter_request.h>
-#include <protocol/messages/add_raft_voter_response.h>
-#include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
-#include <protocol/messages/remove_raft_voter_request.h>
-#include <protocol/messages/remove_raft_voter_response.h>
-#include <protocol/messages/update_raft_voter_request.h>
-#include <protocol/messages/update_raft_voter_response.h>
 
 #include "raft_node.h"
 #include "wire.h"
@@ -22,10 +14,6 @@ namespace {
 constexpr std::string_view kKRaftVersion = "kraft.version";
 constexpr TimeMs kLongestWaitMs = 30'000;  // for a commit; who asked gave up long before
 
-std::unexpected<Refusal> refuse(ErrorCode error, std::string why) {
-  return std::unexpected(Refusal{error, std::move(why)});
-}
-
 Allowed<> check_voter_key(const auto& request) {
   if (request.voter_id >= 0 && !request.voter_directory_id.is_zero()) return {};
   return refuse(ErrorCode::kInvalidRequest,
@@ -35,14 +23,8 @@ Allowed<> check_voter_key(const auto& request) {
 
 template <typename Response>
 Response answer(const Allowed<>& done) {
-  Response response;
-  if (done) {
-    response.error_message.reset();
-    return response;
-  }
-  response.error_code = wire::code(done.error().error);
-  response.error_message = Text(done.error().why);
-  return response;
+  if (done) return {.error_message = std::nullopt};
+  return {.error_code = number(done.error().error), .error_message = done.error().why};
 }
 
 }  // namespace
@@ -56,7 +38,6 @@ class RaftNodeImpl::VoterChange {
   }
   VoterChange(const VoterChange&) = delete;
   VoterChange& operator=(const VoterChange&) = delete;
-  [[nodiscard]] LeaderEpoch epoch() const { return epoch_; }
   [[nodiscard]] Allowed<> still_leads() const {
     if (node_.is_leader() && node_.led_ == epoch_ && !node_.stopping_) return {};
     return refuse(ErrorCode::kNotLeaderOrFollower, "The leader of the quorum has changed meanwhile: try again.");
@@ -87,26 +68,18 @@ Allowed<Offset> RaftNodeImpl::append_control(const std::vector<ControlRecord>& r
   const auto full = [] { return refuse(ErrorCode::kRequestTimedOut, "The disk of the metadata log is full."); };
   if (failed_) return refuse(ErrorCode::kKafkaStorageError, failed_->message);
   if (!queue_.empty()) return full();
-  const Slice batch = control_batch(log_->end().offset, led_, wall_ms(), records);
-  auto appended = log_->append_as_leader(batch, led_);
-  if (!appended && appended.error().code == Errc::kNoSpace) return full();
-  if (appended) appended = note_control_batches(batch.bytes());
-  if (!appended) {
-    fail_stop(appended.error());
-    return refuse(ErrorCode::kKafkaStorageError, appended.error().message);
-  }
-  core_.on_voters_changed(now());
-  queue_.begin(log_->end().offset);
-  wake_fetches();
-  start_commit();
-  return log_->end().offset.prev();
+  const auto appended = write_control_batch(led_, records);
+  if (appended) return log_->end().offset.prev();
+  if (appended.error().code == Errc::kNoSpace) return full();
+  fail_stop(appended.error());
+  return refuse(ErrorCode::kKafkaStorageError, appended.error().message);
 }
 
-runtime::Task<Allowed<>> RaftNodeImpl::voters_committed(LeaderEpoch epoch, Offset offset, TimeMs limit_ms) {
+runtime::Task<Allowed<>> RaftNodeImpl::voters_committed(Offset offset, TimeMs limit_ms) {
   if (offset < core_.high_watermark().value_or(Offset(0))) co_return Allowed<>();
   runtime::Promise<Result<>> promise;
   auto future = promise.future();
-  commit_waiters_.emplace(offset, CommitWaiter{epoch, promise});
+  commit_waiters_.emplace(offset, promise);
   auto& executor = around_.shard.executor();
   const auto timer = executor.start_timer(std::chrono::milliseconds(limit_ms), [promise]() mutable {
     promise.try_set(fail(Errc::kTimedOut, "the new voters have not committed it in time"));
@@ -125,23 +98,22 @@ runtime::Task<Allowed<>> RaftNodeImpl::voters_committed(LeaderEpoch epoch, Offse
 
 // Which levels of kraft.version the new voter knows; and that its address is right.
 runtime::Task<Allowed<>> RaftNodeImpl::ask_for_versions(Voter& voter) {
-  const auto at = std::ranges::find(voter.endpoints, config_.listener, &VoterEndpoint::listener);
-  if (at == voter.endpoints.end()) {
+  const auto address = listener_address(voter.endpoints);
+  if (!address) {
     co_return refuse(ErrorCode::kInvalidRequest,
                      fmt::format("Node {} has no listener {}, by which controllers talk to each other here.",
                                  voter.key.id, config_.listener));
   }
-  const runtime::Endpoint address{at->host, at->port};
   const auto unreachable = [&](std::string_view why) {
     return refuse(ErrorCode::kRequestTimedOut,
                   fmt::format("Node {} cannot be reached at {}, where it should listen for {}: {}.", voter.key.id,
-                              address.to_string(), config_.listener, why));
+                              address->to_string(), config_.listener, why));
   };
   if (around_.outbound == nullptr) co_return unreachable("this node has no connections to other nodes");
   protocol::ApiVersionsRequest request;
   request.client_software_name = Text("dohle");
   request.client_software_version = Text("4.4.0");
-  const auto reply = co_await around_.outbound->call(address, std::move(request));
+  const auto reply = co_await around_.outbound->call(*address, std::move(request));
   if (!reply) co_return unreachable(reply.error().message);
   if (reply->response.error_code != 0) {
     co_return unreachable(protocol::name(static_cast<ErrorCode>(reply->response.error_code)));
@@ -160,16 +132,14 @@ runtime::Task<Allowed<>> RaftNodeImpl::add_voter(Voter voter, std::int32_t timeo
   const VoterChange change(*this);
   if (auto asked = co_await ask_for_versions(voter); !asked) co_return asked;
   if (auto leads = change.still_leads(); !leads) co_return leads;
-  const auto voters = core_.add(voter, now());
-  if (!voters) co_return std::unexpected(voters.error());
-  const auto offset = append_control({voters_record(*voters)});
-  if (!offset) co_return std::unexpected(offset.error());
-  log::info("raft", "node {} is a voter from offset {} on, one of {}", voter.key.to_string(), offset->value(),
-            voters->size());
+  DOHLE_CO_ASSIGN(const auto voters, core_.add(voter, now()));
+  DOHLE_CO_ASSIGN(const auto offset, append_control({voters_record(voters)}));
+  log::info("raft", "node {} is a voter from offset {} on, one of {}", voter.key.to_string(), offset.value(),
+            voters.size());
   co_await settle();
   if (!until_committed) co_return Allowed<>();
   const TimeMs limit = std::clamp<TimeMs>(timeout_ms, config_.request_timeout_ms, kLongestWaitMs);
-  co_return co_await voters_committed(change.epoch(), *offset, limit);
+  co_return co_await voters_committed(offset, limit);
 }
 
 runtime::Task<protocol::AddRaftVoterResponse> RaftNodeImpl::handle(const protocol::AddRaftVoterRequest& request,
@@ -177,24 +147,21 @@ runtime::Task<protocol::AddRaftVoterResponse> RaftNodeImpl::handle(const protoco
   using Response = protocol::AddRaftVoterResponse;
   if (auto may = may_ask_for_voters(request.cluster_id); !may) co_return answer<Response>(may);
   if (auto valid = check_voter_key(request); !valid) co_return answer<Response>(valid);
-  Voter voter{.key = {request.voter_id, request.voter_directory_id}, .endpoints = {}};
-  for (const auto& at : request.listeners) voter.endpoints.push_back({at.name.str(), at.host.str(), at.port});
+  Voter voter{.key = {request.voter_id, request.voter_directory_id}, .endpoints = from_listeners(request.listeners)};
   co_return answer<Response>(co_await add_voter(std::move(voter), request.timeout_ms, request.ack_when_committed));
 }
 
 // ---- remove
 
 runtime::Task<Allowed<>> RaftNodeImpl::remove_voter(ReplicaKey voter) {
-  const auto voters = core_.remove(voter);
-  if (!voters) co_return std::unexpected(voters.error());
+  DOHLE_CO_ASSIGN(const auto voters, core_.remove(voter));
   const auto pass = gate_.enter();
   const VoterChange change(*this);
-  const auto offset = append_control({voters_record(*voters)});
-  if (!offset) co_return std::unexpected(offset.error());
-  log::info("raft", "node {} is no longer a voter from offset {} on; {} are left", voter.to_string(), offset->value(),
-            voters->size());
+  DOHLE_CO_ASSIGN(const auto offset, append_control({voters_record(voters)}));
+  log::info("raft", "node {} is no longer a voter from offset {} on; {} are left", voter.to_string(), offset.value(),
+            voters.size());
   co_await settle();
-  co_return co_await voters_committed(change.epoch(), *offset, kLongestWaitMs);
+  co_return co_await voters_committed(offset, kLongestWaitMs);
 }
 
 runtime::Task<protocol::RemoveRaftVoterResponse> RaftNodeImpl::handle(const protocol::RemoveRaftVoterRequest& request,
@@ -203,14 +170,6 @@ runtime::Task<protocol::RemoveRaftVoterResponse> RaftNodeImpl::handle(const prot
   if (auto may = may_ask_for_voters(request.cluster_id); !may) co_return answer<Response>(may);
   if (auto valid = check_voter_key(request); !valid) co_return answer<Response>(valid);
   co_return answer<Response>(co_await remove_voter({request.voter_id, request.voter_directory_id}));
-}
-
-// A controller that joins by itself removes the voter that had its id and a disk that is gone, but none that still
-// runs: that one says so when it is asked for a vote, which promises nothing.
-runtime::Task<bool> RaftNodeImpl::is_alive(ReplicaKey voter) {
-  const auto address = address_of(voter.id);
-  if (!address) co_return false;
-  co_return (co_await probe_voter(voter, *address)).has_value();
 }
 
 // ---- update
@@ -236,8 +195,7 @@ runtime::Task<protocol::UpdateRaftVoterResponse> RaftNodeImpl::handle(const prot
     co_return wire::to_response(reply, context);
   }
   UpdateVoterCall call = wire::to_call(request);
-  const auto own = std::ranges::find(call.voter.endpoints, config_.listener, &VoterEndpoint::listener);
-  if (own == call.voter.endpoints.end()) call.voter.endpoints.clear();  // nobody here could reach it
+  if (!listener_address(call.voter.endpoints)) call.voter.endpoints.clear();  // unreachable from here
   if (is_leader() && !stopping_ && call.epoch == led_ && has_new_address(call.voter)) {
     // The voter asks again until the log has its address. Apache Kafka takes INVALID_REQUEST for a fatal error.
     reply.head = {ErrorCode::kRequestTimedOut, led_, config_.node_id, core_.leader_endpoints()};

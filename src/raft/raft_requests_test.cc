@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <records/batch.h>
+#include <runtime/contiguous.h>
 
 #include "raft_log.h"
 #include "raft_world.h"
@@ -49,7 +50,7 @@ class RaftRequestsTest : public ::testing::Test {
   RaftWorld::Node* node_ = nullptr;
 };
 
-constexpr std::int16_t code(ErrorCode error) { return wire::code(error); }
+constexpr std::int16_t code(ErrorCode error) { return number(error); }
 
 TEST_F(RaftRequestsTest, FetchGivesTheLogAsItLies) {
   const auto response = ask(fetch(0, 1, 0));
@@ -62,7 +63,8 @@ TEST_F(RaftRequestsTest, FetchGivesTheLogAsItLies) {
   EXPECT_EQ(partition.last_stable_offset, -1);
   ASSERT_EQ(response.node_endpoints.size(), 1U);
   EXPECT_EQ(response.node_endpoints[0].port, 9001);
-  const auto bytes = gather(partition.records->fragments()).value();
+  const Slice slice = runtime::contiguous(partition.records->fragments()).value();
+  const Bytes bytes = slice.bytes();
   EXPECT_EQ(std::string(bytes.begin(), bytes.end()),
             world_.shards().files().content("node1/__cluster_metadata-0/00000000000000000000.log").value());
   // Leader endpoints came with version 17.
@@ -104,7 +106,8 @@ TEST_F(RaftRequestsTest, FetchAtTheEndWaitsForTheNextBatch) {
   ASSERT_TRUE(world_.append(*node_, {"c"}));
   world_.shards().run_until_idle();
   ASSERT_TRUE(late);
-  const auto bytes = gather(late->responses[0].partitions[0].records->fragments()).value();
+  const Slice slice = runtime::contiguous(late->responses[0].partitions[0].records->fragments()).value();
+  const Bytes bytes = slice.bytes();
   EXPECT_EQ(records::BatchView::parse(bytes)->base_offset(), Offset(5));
 }
 
@@ -173,7 +176,8 @@ TEST_F(RaftRequestsTest, SnapshotsAreServedInPieces) {
     if (piece.error_code == code(ErrorCode::kPositionOutOfRange)) break;
     ASSERT_EQ(piece.error_code, 0);
     EXPECT_EQ(piece.snapshot_id.end_offset, 5);
-    const auto bytes = gather(piece.unaligned_records.fragments()).value();
+    const Slice slice = runtime::contiguous(piece.unaligned_records.fragments()).value();
+    const Bytes bytes = slice.bytes();
     ASSERT_LE(bytes.size(), 50U);
     got.append(bytes.begin(), bytes.end());
     ASSERT_LE(got.size(), static_cast<std::size_t>(piece.size));

@@ -12,7 +12,7 @@
 namespace dohle::raft {
 namespace {
 
-constexpr std::int16_t code(ErrorCode error) { return wire::code(error); }
+constexpr std::int16_t code(ErrorCode error) { return number(error); }
 
 runtime::Task<std::unique_ptr<SnapshotWriter>> begin_snapshot(RaftWorld::Node* node, Offset end) {
   auto writer = node->raft->create_snapshot({end, node->raft->leader_and_epoch().epoch}, 1);

@@ -13,14 +13,6 @@ constexpr std::size_t kOffsetDigits = 20;
 constexpr std::size_t kEpochDigits = 10;
 constexpr std::size_t kNameChars = kOffsetDigits + 1 + kEpochDigits;
 
-template <typename T>
-std::optional<T> parse_digits(std::string_view text) {
-  for (const char c : text) {
-    if (c < '0' || c > '9') return std::nullopt;
-  }
-  return parse_number<T>(text);
-}
-
 }  // namespace
 
 std::string snapshot_name(SnapshotId id) { return fmt::format("{:020}-{:010}", id.offset.value(), id.epoch.value()); }
@@ -39,9 +31,9 @@ std::optional<SnapshotFile> parse_snapshot_file_name(std::string_view name) {
     return std::nullopt;
   }
   if (name.size() < kNameChars || name[kOffsetDigits] != '-') return std::nullopt;
-  const auto offset = parse_digits<std::int64_t>(name.substr(0, kOffsetDigits));
-  const auto epoch = parse_digits<std::int32_t>(name.substr(kOffsetDigits + 1, kEpochDigits));
-  if (!offset || !epoch) return std::nullopt;
+  const auto offset = parse_number<std::int64_t>(name.substr(0, kOffsetDigits));
+  const auto epoch = parse_number<std::int32_t>(name.substr(kOffsetDigits + 1, kEpochDigits));
+  if (!offset || !epoch || name[0] == '-' || name[kOffsetDigits + 1] == '-') return std::nullopt;
   // Partial names carry something random between the id and the suffix.
   if (out.kind != SnapshotFileKind::kPartial && name[kNameChars] != '.') return std::nullopt;
   out.id = {Offset(*offset), LeaderEpoch(*epoch)};

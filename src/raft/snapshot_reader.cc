@@ -79,4 +79,21 @@ Result<std::optional<SnapshotBatch>> SnapshotReader::next() {
   }
 }
 
+Result<> SnapshotReader::for_each(const std::function<Result<>(Bytes)>& visit) {
+  for (;;) {
+    DOHLE_ASSIGN(const auto batch, next());
+    if (!batch) return {};
+    for (const Bytes record : batch->records) DOHLE_TRY(visit(record));
+  }
+}
+
+Result<std::vector<std::vector<std::uint8_t>>> SnapshotReader::read_all() {
+  std::vector<std::vector<std::uint8_t>> out;
+  DOHLE_TRY(for_each([&out](Bytes record) {
+    out.emplace_back(record.begin(), record.end());
+    return Result<>();
+  }));
+  return out;
+}
+
 }  // namespace dohle::raft

@@ -28,10 +28,6 @@ SnapshotWriter::~SnapshotWriter() {
 Result<> SnapshotWriter::open() {
   DOHLE_TRY(fs_.create_directories(directory_));
   DOHLE_ASSIGN(file_, fs_.open(part_path_, runtime::OpenMode::kTruncate));
-  return write_header();
-}
-
-Result<> SnapshotWriter::write_header() {
   std::vector<ControlRecord> header = {snapshot_header_record(options_.last_contained_log_timestamp_ms)};
   if (options_.kraft_version >= 1) {
     header.push_back(kraft_version_record(options_.kraft_version));

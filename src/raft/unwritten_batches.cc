@@ -20,9 +20,7 @@ Result<> UnwrittenBatches::append(Bytes batches, Offset log_end, LeaderEpoch epo
       return fail(Errc::kCorrupt, fmt::format("the batch at offset {} is damaged", log_end.value()));
     }
     log_end = batch->next_offset();
-    added.push_back({.base = batch->base_offset(),
-                     .end = {log_end, batch->leader_epoch()},
-                     .bytes = {batch->bytes().begin(), batch->bytes().end()}});
+    added.push_back({.end = {log_end, batch->leader_epoch()}, .bytes = {batch->bytes().begin(), batch->bytes().end()}});
   }
   for (Batch& batch : added) {
     bytes_ += batch.bytes.size();

@@ -21,7 +21,6 @@ class UnwrittenBatches {
   static constexpr std::size_t kMaxBytes = std::size_t{64} << 20U;
 
   struct Batch {
-    Offset base;
     OffsetAndEpoch end;
     std::vector<std::uint8_t> bytes;
   };

@@ -19,35 +19,13 @@ std::optional<ReplicaKey> voter_key(std::int32_t id, const Uuid& directory) {
 
 std::optional<NodeId> leader_of(std::int32_t id) { return id < 0 ? std::nullopt : std::optional(id); }
 
-template <typename Endpoints>
-std::vector<VoterEndpoint> named_endpoints(const Endpoints& endpoints) {
-  std::vector<VoterEndpoint> out;
-  for (const auto& endpoint : endpoints) out.push_back({endpoint.name.str(), endpoint.host.str(), endpoint.port});
-  return out;
-}
-
-template <typename Endpoints>
-void fill_named(Endpoints& out, const std::vector<VoterEndpoint>& endpoints) {
-  for (const VoterEndpoint& endpoint : endpoints) {
-    auto& at = out.emplace_back();
-    at.name = endpoint.listener;
-    at.host = endpoint.host;
-    at.port = endpoint.port;
-  }
-}
-
 // The leader's address on the listener the request came by, from `since` on.
 template <typename Response>
 void fill_leader_endpoint(Response& response, const ReplyHead& head, const RequestContext& context,
                           std::int16_t since) {
   if (context.version < since || !head.leader) return;
-  for (const VoterEndpoint& endpoint : head.leader_endpoints) {
-    if (endpoint.listener != context.listener) continue;
-    auto& node = response.node_endpoints.emplace_back();
-    node.node_id = *head.leader;
-    node.host = endpoint.host;
-    node.port = endpoint.port;
-    return;
+  if (const auto* at = find_by(head.leader_endpoints, &VoterEndpoint::listener, context.listener)) {
+    response.node_endpoints.push_back({.node_id = *head.leader, .host = at->host, .port = at->port});
   }
 }
 
@@ -69,7 +47,7 @@ Response quorum_response(const Reply& reply, const RequestContext& context) {
   auto& topic = response.topics.emplace_back();
   topic.topic_name = kMetadataTopic;
   auto& partition = topic.partitions.emplace_back();
-  partition.error_code = code(reply.head.error);
+  partition.error_code = number(reply.head.error);
   partition.leader_id = reply.head.leader.value_or(-1);
   partition.leader_epoch = reply.head.epoch.value();
   fill_leader_endpoint(response, reply.head, context, 1);
@@ -110,7 +88,7 @@ std::optional<BeginEpochCall> to_call(const protocol::BeginQuorumEpochRequest& r
   if (in == nullptr) return std::nullopt;
   return BeginEpochCall{.leader = in->leader_id,
                         .epoch = LeaderEpoch(in->leader_epoch),
-                        .leader_endpoints = named_endpoints(request.leader_endpoints),
+                        .leader_endpoints = from_listeners(request.leader_endpoints),
                         .voter = voter_key(request.voter_id, in->voter_directory_id)};
 }
 
@@ -119,7 +97,7 @@ std::optional<EndEpochCall> to_call(const protocol::EndQuorumEpochRequest& reque
   if (in == nullptr) return std::nullopt;
   EndEpochCall call{.leader = in->leader_id,
                     .epoch = LeaderEpoch(in->leader_epoch),
-                    .leader_endpoints = named_endpoints(request.leader_endpoints)};
+                    .leader_endpoints = from_listeners(request.leader_endpoints)};
   for (const auto& candidate : in->preferred_candidates) {
     call.preferred_successors.push_back(ReplicaKey::of(candidate.candidate_id, candidate.candidate_directory_id));
   }
@@ -154,7 +132,7 @@ std::optional<FetchSnapshotCall> to_call(const protocol::FetchSnapshotRequest& r
 
 UpdateVoterCall to_call(const protocol::UpdateRaftVoterRequest& request) {
   return {.voter = {.key = ReplicaKey::of(request.voter_id, request.voter_directory_id),
-                    .endpoints = named_endpoints(request.listeners),
+                    .endpoints = from_listeners(request.listeners),
                     .min_kraft_version = request.kraft_version_feature.min_supported_version,
                     .max_kraft_version = request.kraft_version_feature.max_supported_version},
           .epoch = LeaderEpoch(request.current_leader_epoch)};
@@ -188,7 +166,7 @@ protocol::FetchResponse to_response(const FetchReply& reply, Offset log_start, c
   topic.topic = kMetadataTopic;
   topic.topic_id = kMetadataTopicUuid;
   auto& out = topic.partitions.emplace_back();
-  out.error_code = code(reply.head.error);
+  out.error_code = number(reply.head.error);
   out.log_start_offset = log_start.value();
   out.high_watermark = reply.high_watermark.value();
   out.current_leader.leader_id = reply.head.leader.value_or(-1);
@@ -211,7 +189,7 @@ protocol::FetchSnapshotResponse to_response(const FetchSnapshotReply& reply, con
   auto& topic = response.topics.emplace_back();
   topic.name = kMetadataTopic;
   auto& out = topic.partitions.emplace_back();
-  out.error_code = code(reply.head.error);
+  out.error_code = number(reply.head.error);
   out.current_leader.leader_id = reply.head.leader.value_or(-1);
   out.current_leader.leader_epoch = reply.head.epoch.value();
   out.snapshot_id.end_offset = reply.snapshot.offset.value();
@@ -224,7 +202,7 @@ protocol::FetchSnapshotResponse to_response(const FetchSnapshotReply& reply, con
 
 protocol::UpdateRaftVoterResponse to_response(const UpdateVoterReply& reply, const RequestContext& context) {
   protocol::UpdateRaftVoterResponse response;
-  response.error_code = code(reply.head.error);
+  response.error_code = number(reply.head.error);
   response.current_leader.leader_id = reply.head.leader.value_or(-1);
   response.current_leader.leader_epoch = reply.head.epoch.value();
   for (const VoterEndpoint& endpoint : reply.head.leader_endpoints) {
@@ -262,7 +240,7 @@ protocol::BeginQuorumEpochRequest to_request(const BeginEpochCall& call, const s
     request.voter_id = call.voter->id;
     out.voter_directory_id = call.voter->directory_or_zero();
   }
-  fill_named(request.leader_endpoints, call.leader_endpoints);
+  fill_listeners(request.leader_endpoints, call.leader_endpoints);
   return request;
 }
 
@@ -277,7 +255,7 @@ protocol::EndQuorumEpochRequest to_request(const EndEpochCall& call, const std::
     candidate.candidate_id = key.id;
     candidate.candidate_directory_id = key.directory_or_zero();
   }
-  fill_named(request.leader_endpoints, call.leader_endpoints);
+  fill_listeners(request.leader_endpoints, call.leader_endpoints);
   return request;
 }
 
@@ -323,7 +301,7 @@ protocol::UpdateRaftVoterRequest to_request(const UpdateVoterCall& call, const s
   request.current_leader_epoch = call.epoch.value();
   request.voter_id = call.voter.key.id;
   request.voter_directory_id = call.voter.key.directory_or_zero();
-  fill_named(request.listeners, call.voter.endpoints);
+  fill_listeners(request.listeners, call.voter.endpoints);
   request.kraft_version_feature.min_supported_version = call.voter.min_kraft_version;
   request.kraft_version_feature.max_supported_version = call.voter.max_kraft_version;
   return request;
@@ -337,7 +315,7 @@ protocol::AddRaftVoterRequest to_request(const AddVoterCall& call, const std::st
   request.timeout_ms = kTimeoutMs;
   request.voter_id = call.voter.key.id;
   request.voter_directory_id = call.voter.key.directory_or_zero();
-  fill_named(request.listeners, call.voter.endpoints);
+  fill_listeners(request.listeners, call.voter.endpoints);
   request.ack_when_committed = false;
   return request;
 }
@@ -409,16 +387,6 @@ std::optional<UpdateVoterReply> to_reply(const protocol::UpdateRaftVoterResponse
     reply.head.leader_endpoints = {{listener, in.host.str(), static_cast<std::uint16_t>(in.port)}};
   }
   return reply;
-}
-
-std::optional<ChangeVotersReply> to_reply(const protocol::AddRaftVoterResponse& response, const std::string&) {
-  return ChangeVotersReply{static_cast<ErrorCode>(response.error_code),
-                           response.error_message ? response.error_message->str() : std::string()};
-}
-
-std::optional<ChangeVotersReply> to_reply(const protocol::RemoveRaftVoterResponse& response, const std::string&) {
-  return ChangeVotersReply{static_cast<ErrorCode>(response.error_code),
-                           response.error_message ? response.error_message->str() : std::string()};
 }
 
 }  // namespace dohle::raft::wire

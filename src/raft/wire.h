@@ -4,31 +4,14 @@
 #include <optional>
 #include <string>
 
-#include <protocol/messages/add_raft_voter_request.h>
-#include <protocol/messages/add_raft_voter_response.h>
-#include <protocol/messages/begin_quorum_epoch_request.h>
-#include <protocol/messages/begin_quorum_epoch_response.h>
 #include <protocol/messages/describe_quorum_request.h>
 #include <protocol/messages/describe_quorum_response.h>
-#include <protocol/messages/end_quorum_epoch_request.h>
-#include <protocol/messages/end_quorum_epoch_response.h>
-#include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
-#include <protocol/messages/fetch_snapshot_request.h>
-#include <protocol/messages/fetch_snapshot_response.h>
-#include <protocol/messages/remove_raft_voter_request.h>
-#include <protocol/messages/remove_raft_voter_response.h>
-#include <protocol/messages/update_raft_voter_request.h>
-#include <protocol/messages/update_raft_voter_response.h>
-#include <protocol/messages/vote_request.h>
-#include <protocol/messages/vote_response.h>
 #include <raft/driver.h>
+#include <raft/outbound.h>
 
 #include "core/messages.h"
 
 namespace dohle::raft::wire {
-
-[[nodiscard]] constexpr std::int16_t code(ErrorCode error) { return static_cast<std::int16_t>(error); }
 
 // Requests name exactly the metadata partition, or nothing is returned and INVALID_REQUEST is due.
 [[nodiscard]] std::optional<VoteCall> to_call(const protocol::VoteRequest& request);
@@ -76,9 +59,10 @@ namespace dohle::raft::wire {
                                                          const std::string& listener);
 [[nodiscard]] std::optional<UpdateVoterReply> to_reply(const protocol::UpdateRaftVoterResponse& response,
                                                        const std::string& listener);
-[[nodiscard]] std::optional<ChangeVotersReply> to_reply(const protocol::AddRaftVoterResponse& response,
-                                                        const std::string& listener);
-[[nodiscard]] std::optional<ChangeVotersReply> to_reply(const protocol::RemoveRaftVoterResponse& response,
-                                                        const std::string& listener);
+// Of AddRaftVoter and RemoveRaftVoter.
+[[nodiscard]] std::optional<ChangeVotersReply> to_reply(const auto& response, const std::string& /*listener*/) {
+  return ChangeVotersReply{static_cast<ErrorCode>(response.error_code),
+                           response.error_message ? response.error_message->str() : std::string()};
+}
 
 }  // namespace dohle::raft::wire

@@ -4,11 +4,6 @@
 
 namespace dohle::raft {
 
-bool Connections::ready(NodeId to, TimeMs now) const {
-  const auto at = peers_.find(to);
-  return at == peers_.end() || now >= at->second.until;
-}
-
 bool Connections::timed_out(NodeId to, TimeMs now) const {
   const auto at = peers_.find(to);
   return at != peers_.end() && at->second.in_flight && now >= at->second.until;
@@ -44,13 +39,6 @@ bool Connections::answered(NodeId to, std::uint64_t correlation) {
 
 void Connections::abandon_in_flight() {
   std::erase_if(peers_, [](const auto& peer) { return peer.second.in_flight; });
-}
-
-bool Connections::failed(NodeId to, std::uint64_t correlation, TimeMs now) {
-  const auto at = peers_.find(to);
-  if (at == peers_.end() || !at->second.in_flight || at->second.correlation != correlation) return false;
-  at->second = Peer{.in_flight = false, .correlation = 0, .until = now + retry_backoff_ms_};
-  return true;
 }
 
 }  // namespace dohle::raft

@@ -13,7 +13,7 @@ class Connections {
   Connections(TimeMs request_timeout_ms, TimeMs retry_backoff_ms)
       : request_timeout_ms_(request_timeout_ms), retry_backoff_ms_(retry_backoff_ms) {}
 
-  [[nodiscard]] bool ready(NodeId to, TimeMs now) const;
+  [[nodiscard]] bool ready(NodeId to, TimeMs now) const { return ready_at(to, now) == now; }
   [[nodiscard]] bool timed_out(NodeId to, TimeMs now) const;
   [[nodiscard]] bool backing_off(NodeId to, TimeMs now) const;
   [[nodiscard]] bool any_in_flight(TimeMs now) const;
@@ -24,8 +24,7 @@ class Connections {
   std::uint64_t sent(NodeId to, TimeMs now);
   // False when the reply belongs to an older request.
   bool answered(NodeId to, std::uint64_t correlation);
-  bool failed(NodeId to, std::uint64_t correlation, TimeMs now);
-  // It has answered, but asking again at once would bring nothing new.
+  // It has failed, or asking again at once would bring nothing new.
   void pause(NodeId to, TimeMs now) { peers_[to] = {.until = now + retry_backoff_ms_}; }
   // Replies to the requests that are in flight are ignored from now on. Pauses stay.
   void abandon_in_flight();

@@ -1,19 +1,12 @@
 #include "core/core.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 
 #include <base/check.h>
 
 namespace dohle::raft {
-
-namespace {
-// Overloads for std::visit.
-template <class... Ts>
-struct Match : Ts... {
-  using Ts::operator()...;
-};
-}  // namespace
 
 Core::Core(CoreConfig config, const LogView& log, runtime::Random& random, VoterHistory history)
     : config_(std::move(config)),
@@ -36,22 +29,14 @@ void Core::initialize(std::optional<ElectionState> saved, TimeMs now) {
 
 void Core::restore(const ElectionState& saved, TimeMs now) {
   const TimeMs deadline = now + random_election_timeout();
-  const ReplicaKey me = self();
   epoch_ = std::max(saved.epoch, log_.end().epoch);
   if (saved.epoch < log_.end().epoch) {
     role_ = Unattached{.leader = std::nullopt, .voted = std::nullopt, .deadline = deadline};
   } else if (saved.leader == config_.node_id) {
     // A leader of the last run may not lead or vote in the same epoch again: unflushed records of it may be lost.
-    Resigned resigned{.deadline = deadline};
-    for (const auto& [id, voter] : history_.voters().voters()) {
-      if (id != config_.node_id) resigned.unacknowledged.push_back(id);
-    }
-    role_ = std::move(resigned);
-  } else if (saved.voted && saved.voted->id == me.id &&
-             (!saved.voted->directory || saved.voted->directory == me.directory)) {
-    Candidate candidate{.tally = VoteTally(history_.voters()), .deadline = deadline};
-    candidate.tally.record(config_.node_id, true);
-    role_ = std::move(candidate);
+    role_ = Resigned{.unacknowledged = history_.voters().without(config_.node_id).ids(), .deadline = deadline};
+  } else if (saved.voted && saved.voted->matches(self())) {
+    role_ = Candidate{.tally = VoteTally(history_.voters(), config_.node_id), .deadline = deadline};
   } else if (const Voter* leader = saved.leader ? history_.voters().find(*saved.leader) : nullptr;
              leader != nullptr && !leader->endpoints.empty()) {
     role_ = Following{.leader = *saved.leader,
@@ -96,10 +81,9 @@ void Core::become_prospective(TimeMs now) {
   Prospective next{.leader = leader(),
                    .leader_endpoints = leader_endpoints(),
                    .voted = voted(),
-                   .tally = VoteTally(history_.voters()),
+                   .tally = VoteTally(history_.voters(), config_.node_id),
                    .deadline = now + random_election_timeout()};
   if (next.leader == config_.node_id) next.leader.reset();  // our own resigned epoch
-  next.tally.record(config_.node_id, true);
   enter(epoch_, std::move(next));
   connections_.reset_all();
   advance_election(now);
@@ -107,8 +91,7 @@ void Core::become_prospective(TimeMs now) {
 
 void Core::become_candidate(TimeMs now) {
   DOHLE_CHECK(can_lead() && std::holds_alternative<Prospective>(role_));
-  Candidate next{.tally = VoteTally(history_.voters()), .deadline = now + random_election_timeout()};
-  next.tally.record(config_.node_id, true);
+  Candidate next{.tally = VoteTally(history_.voters(), config_.node_id), .deadline = now + random_election_timeout()};
   DOHLE_CHECK(epoch_.value() < std::numeric_limits<std::int32_t>::max());
   enter(LeaderEpoch(epoch_.value() + 1), std::move(next));
   connections_.reset_all();
@@ -147,9 +130,7 @@ void Core::become_follower(LeaderEpoch epoch, NodeId leader, std::vector<VoterEn
 
 void Core::become_resigned(std::vector<ReplicaKey> successors, TimeMs now) {
   Resigned next{.preferred_successors = std::move(successors), .deadline = now + random_election_timeout()};
-  for (const auto& [id, voter] : history_.voters().voters()) {
-    if (id != config_.node_id) next.unacknowledged.push_back(id);
-  }
+  next.unacknowledged = history_.voters().without(config_.node_id).ids();
   enter(epoch_, std::move(next));
   connections_.reset_all();
 }
@@ -198,44 +179,33 @@ void Core::adopt(LeaderEpoch epoch, std::optional<NodeId> told, std::vector<Vote
 // ---- state
 
 std::string_view Core::role_name() const {
-  return std::visit(
-      Match{[](const Unattached&) { return "unattached"; }, [](const Prospective&) { return "prospective"; },
-            [](const Candidate&) { return "candidate"; }, [](const Leading&) { return "leader"; },
-            [](const Following&) { return "follower"; }, [](const Resigned&) { return "resigned"; }},
-      role_);
+  static constexpr std::array kNames{"unattached", "prospective", "candidate", "leader", "follower", "resigned"};
+  static_assert(kNames.size() == std::variant_size_v<Role>);
+  return kNames[role_.index()];
 }
 
 std::optional<NodeId> Core::leader() const {
-  using Id = std::optional<NodeId>;
-  return std::visit(
-      Match{[](const Unattached& s) { return s.leader; }, [](const Prospective& s) { return s.leader; },
-            [](const Candidate&) { return Id(); }, [this](const Leading&) { return Id(config_.node_id); },
-            [](const Following& s) { return Id(s.leader); }, [this](const Resigned&) { return Id(config_.node_id); }},
-      role_);
+  if (const auto* state = std::get_if<Unattached>(&role_)) return state->leader;
+  if (const auto* state = std::get_if<Prospective>(&role_)) return state->leader;
+  if (const auto* state = std::get_if<Following>(&role_)) return state->leader;
+  return std::holds_alternative<Candidate>(role_) ? std::nullopt : std::optional(config_.node_id);
 }
 
 std::vector<VoterEndpoint> Core::leader_endpoints() const {
-  using List = std::vector<VoterEndpoint>;
-  return std::visit(
-      Match{[](const Unattached&) { return List(); }, [](const Prospective& s) { return s.leader_endpoints; },
-            [](const Candidate&) { return List(); }, [this](const Leading&) { return config_.endpoints; },
-            [](const Following& s) { return s.leader_endpoints; },
-            [this](const Resigned&) { return config_.endpoints; }},
-      role_);
+  if (const auto* state = std::get_if<Prospective>(&role_)) return state->leader_endpoints;
+  if (const auto* state = std::get_if<Following>(&role_)) return state->leader_endpoints;
+  return is_leader() || std::holds_alternative<Resigned>(role_) ? config_.endpoints : std::vector<VoterEndpoint>();
 }
 
 std::optional<ReplicaKey> Core::voted() const {
-  using Key = std::optional<ReplicaKey>;
-  return std::visit(Match{[](const Unattached& s) { return s.voted; }, [](const Prospective& s) { return s.voted; },
-                          [this](const Candidate&) { return Key(self()); }, [](const Leading&) { return Key(); },
-                          [](const Following& s) { return s.voted; }, [](const Resigned&) { return Key(); }},
-                    role_);
+  if (const auto* state = std::get_if<Unattached>(&role_)) return state->voted;
+  if (const auto* state = std::get_if<Prospective>(&role_)) return state->voted;
+  if (const auto* state = std::get_if<Following>(&role_)) return state->voted;
+  return std::holds_alternative<Candidate>(role_) ? std::optional(self()) : std::nullopt;
 }
 
 ElectionState Core::election() const {
-  ElectionState out{.epoch = epoch_, .leader = leader(), .voted = voted()};
-  for (const auto& [id, voter] : history_.voters().voters()) out.voters.push_back(id);
-  return out;
+  return {.epoch = epoch_, .leader = leader(), .voted = voted(), .voters = history_.voters().ids()};
 }
 
 // A resigned leader is no leader to its own state machine, although voters are still told who it was.

@@ -100,6 +100,10 @@ struct Refusal {
 template <typename T = void>
 using Allowed = std::expected<T, Refusal>;
 
+[[nodiscard]] inline std::unexpected<Refusal> refuse(ErrorCode error, std::string why) {
+  return std::unexpected(Refusal{error, std::move(why)});
+}
+
 class Core {
  public:
   Core(CoreConfig config, const LogView& log, runtime::Random& random, VoterHistory history);
@@ -185,7 +189,6 @@ class Core {
 
   // State.
   [[nodiscard]] LeaderEpoch epoch() const { return epoch_; }
-  [[nodiscard]] const Role& role() const { return role_; }
   [[nodiscard]] std::string_view role_name() const;
   [[nodiscard]] bool is_leader() const { return std::holds_alternative<Leading>(role_); }
   [[nodiscard]] const Leading* leading() const { return std::get_if<Leading>(&role_); }
@@ -249,9 +252,8 @@ class Core {
   [[nodiscard]] std::vector<VoterEndpoint> endpoints_of(NodeId leader, const std::vector<VoterEndpoint>& told) const;
   [[nodiscard]] TimeMs random_election_timeout();
   [[nodiscard]] TimeMs successor_backoff(const std::vector<ReplicaKey>& successors) const;
-  // nullopt: the reply is about the present epoch and free of errors that concern it.
-  enum class Common : std::uint8_t { kGoOn, kHandled, kFailed };
-  [[nodiscard]] Common handle_common(const ReplyHead& reply, TimeMs now);
+  // Adopts a newer epoch or leader. True if the reply is about the present epoch and has no error.
+  [[nodiscard]] bool handle_common(const ReplyHead& reply, TimeMs now);
 
   CoreConfig config_;
   const LogView& log_;

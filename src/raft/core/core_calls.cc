@@ -24,10 +24,7 @@ ErrorCode Core::check_for_leader(LeaderEpoch epoch) const {
   return shutting_down_ ? ErrorCode::kBrokerNotAvailable : ErrorCode::kNone;
 }
 
-bool Core::meant_for_us(const std::optional<ReplicaKey>& voter) const {
-  if (!voter) return true;
-  return voter->id == config_.node_id && (!voter->directory || *voter->directory == config_.directory);
-}
+bool Core::meant_for_us(const std::optional<ReplicaKey>& voter) const { return !voter || voter->matches(self()); }
 
 bool Core::consistent_leader(LeaderEpoch epoch, std::optional<NodeId> told) const {
   if (told == config_.node_id) return is_leader() || epoch < epoch_ || std::holds_alternative<Resigned>(role_);
@@ -58,9 +55,7 @@ bool Core::can_grant(const VoteCall& call) const {
   if (std::holds_alternative<Candidate>(role_) || std::holds_alternative<Resigned>(role_))
     return call.pre_vote && up_to_date;
   if (call.pre_vote) return up_to_date;
-  if (const auto key = voted()) {
-    return key->id == call.candidate.id && (!key->directory || key->directory == call.candidate.directory);
-  }
+  if (const auto key = voted()) return key->matches(call.candidate);
   return !leader() && up_to_date;
 }
 
@@ -89,8 +84,7 @@ VoteReply Core::handle(const VoteCall& call, TimeMs now) {
     } else if (const auto* nominee = std::get_if<Prospective>(&role_)) {
       Prospective next = *nominee;
       next.voted = call.candidate;
-      next.tally = VoteTally(history_.voters());
-      next.tally.record(config_.node_id, true);
+      next.tally = VoteTally(history_.voters(), config_.node_id);
       next.deadline = now + random_election_timeout();
       enter(epoch_, std::move(next));
     }
@@ -107,10 +101,9 @@ BeginEpochReply Core::handle(const BeginEpochCall& call, TimeMs now) {
 }
 
 EndEpochReply Core::handle(const EndEpochCall& call, TimeMs now) {
-  if (const ErrorCode error = check_from_voter(call.leader, call.epoch); error != ErrorCode::kNone)
-    return {head(error)};
-  if (!consistent_leader(call.epoch, call.leader)) return {head(ErrorCode::kInvalidRequest)};
-  adopt(call.epoch, call.leader, endpoints_of(call.leader, call.leader_endpoints), now);
+  // The sender has led that epoch, whether or not its announcement has arrived.
+  const BeginEpochReply begun = handle(BeginEpochCall{call.leader, call.epoch, call.leader_endpoints}, now);
+  if (begun.head.error != ErrorCode::kNone) return {begun.head};
   if (auto* state = std::get_if<Following>(&role_); state != nullptr && state->leader == call.leader) {
     state->deadline = now + successor_backoff(call.preferred_successors);
   }

@@ -2,8 +2,6 @@
 #include <algorithm>
 #include <limits>
 
-#include <base/check.h>
-
 #include "core/core.h"
 
 namespace dohle::raft {
@@ -109,12 +107,9 @@ bool Core::poll_role(Resigned& state, TimeMs now) {
 // ---- calls
 
 void Core::send(NodeId to, Call call, TimeMs now) {
-  if (!connections_.ready(to, now)) {
-    wake_at(connections_.ready_at(to, now));
-    return;
+  if (connections_.ready(to, now)) {
+    outgoing_.push_back({.to = to, .correlation = connections_.sent(to, now), .call = std::move(call)});
   }
-  const std::uint64_t correlation = connections_.sent(to, now);
-  outgoing_.push_back({.to = to, .correlation = correlation, .call = std::move(call)});
   wake_at(connections_.ready_at(to, now));
 }
 

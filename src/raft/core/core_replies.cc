@@ -14,27 +14,20 @@ constexpr TimeMs kElectionTurnMs = 100;
 
 }  // namespace
 
-Core::Common Core::handle_common(const ReplyHead& reply, TimeMs now) {
-  if (reply.epoch < epoch_ || reply.error == ErrorCode::kUnknownLeaderEpoch) return Common::kHandled;
-  if (reply.epoch > kMaxAcceptedEpoch || !consistent_leader(reply.epoch, reply.leader)) return Common::kFailed;
+bool Core::handle_common(const ReplyHead& reply, TimeMs now) {
+  if (reply.epoch < epoch_ || reply.error == ErrorCode::kUnknownLeaderEpoch) return false;
+  if (reply.epoch > kMaxAcceptedEpoch || !consistent_leader(reply.epoch, reply.leader)) return false;
   std::vector<VoterEndpoint> endpoints;
   if (reply.leader) endpoints = endpoints_of(*reply.leader, reply.leader_endpoints);
   const bool stale = reply.epoch > epoch_ || reply.error == ErrorCode::kFencedLeaderEpoch ||
                      reply.error == ErrorCode::kNotLeaderOrFollower;
-  if (stale) {
-    adopt(reply.epoch, reply.leader, std::move(endpoints), now);
-    return Common::kHandled;
-  }
-  if (reply.leader && *reply.leader != config_.node_id && !leader()) {
-    adopt(reply.epoch, reply.leader, std::move(endpoints), now);
-    return reply.error == ErrorCode::kNone ? Common::kGoOn : Common::kHandled;
-  }
-  if (reply.error == ErrorCode::kInvalidVoterKey) return Common::kHandled;
-  return reply.error == ErrorCode::kNone ? Common::kGoOn : Common::kFailed;
+  const bool names_unknown_leader = reply.leader && *reply.leader != config_.node_id && !leader();
+  if (stale || names_unknown_leader) adopt(reply.epoch, reply.leader, std::move(endpoints), now);
+  return !stale && reply.error == ErrorCode::kNone;
 }
 
 void Core::on_failure(NodeId from, std::uint64_t correlation, TimeMs now) {
-  connections_.failed(from, correlation, now);
+  if (connections_.answered(from, correlation)) connections_.pause(from, now);
 }
 
 void Core::on_peer_gone(NodeId from, TimeMs now) {
@@ -59,7 +52,7 @@ void Core::on_pre_vote_unsupported(NodeId from, std::uint64_t correlation, TimeM
 void Core::on_reply(NodeId from, std::uint64_t correlation, const VoteReply& reply, TimeMs now) {
   if (!connections_.answered(from, correlation)) return;
   const auto role = role_.index();
-  if (handle_common(reply.head, now) != Common::kGoOn) {
+  if (!handle_common(reply.head, now)) {
     if (role == role_.index()) connections_.pause(from, now);
     return;
   }
@@ -80,7 +73,7 @@ void Core::on_reply(NodeId from, std::uint64_t correlation, const BeginEpochRepl
 
 void Core::on_reply(NodeId from, std::uint64_t correlation, const EndEpochReply& reply, TimeMs now) {
   if (!connections_.answered(from, correlation)) return;
-  if (handle_common(reply.head, now) != Common::kGoOn) return;
+  if (!handle_common(reply.head, now)) return;
   if (auto* state = std::get_if<Resigned>(&role_)) std::erase(state->unacknowledged, from);
 }
 
@@ -94,7 +87,7 @@ void Core::begin_applying() {
 FollowerStep Core::on_reply(NodeId from, std::uint64_t correlation, const FetchReply& reply, TimeMs now) {
   if (!connections_.answered(from, correlation)) return {};
   const auto followed = std::pair(epoch_, leader());
-  if (handle_common(reply.head, now) != Common::kGoOn) {
+  if (!handle_common(reply.head, now)) {
     if (followed == std::pair(epoch_, leader())) connections_.pause(from, now);
     return {};
   }
@@ -132,7 +125,7 @@ bool Core::on_reply(NodeId from, std::uint64_t correlation, const FetchSnapshotR
     state->fetching_snapshot.reset();
     return false;
   }
-  if (handle_common(reply.head, now) != Common::kGoOn) return false;
+  if (!handle_common(reply.head, now)) return false;
   state = std::get_if<Following>(&role_);
   if (state == nullptr || state->fetching_snapshot != reply.snapshot) return false;
   if (state->snapshot_position != reply.position) return false;

@@ -9,10 +9,6 @@
 namespace dohle::raft {
 namespace {
 
-std::unexpected<Refusal> refuse(ErrorCode error, std::string why) {
-  return std::unexpected(Refusal{error, std::move(why)});
-}
-
 std::string names(const VoterSet& voters) {
   std::vector<std::string> out;
   for (const auto& [id, voter] : voters.voters()) out.push_back(voter.key.to_string());
@@ -189,7 +185,7 @@ bool Core::ask_for_change(Following& state, TimeMs now) {
 void Core::on_reply(NodeId from, std::uint64_t correlation, const UpdateVoterReply& reply, TimeMs now) {
   if (!connections_.answered(from, correlation)) return;
   const bool never = reply.head.error == ErrorCode::kUnsupportedVersion;  // a leader that has no use for it
-  if (!never && handle_common(reply.head, now) != Common::kGoOn) return;
+  if (!never && !handle_common(reply.head, now)) return;
   if (auto* state = std::get_if<Following>(&role_); state != nullptr && state->leader == from) {
     state->told_leader = true;
     state->deadline = now + config_.fetch_timeout_ms;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <base/check.h>
+#include <base/collections.h>
 
 namespace dohle::raft {
 
@@ -14,11 +15,6 @@ constexpr std::size_t kMaxObservers = 10'000;
 // 20,000 requests a second from all observers together, up to 2,000 observers.
 constexpr TimeMs kObserverFetchesPerMs = 20;
 constexpr TimeMs kMaxFetchDelayMs = 100;
-
-// Kafka's rule: a key without a directory id stands for any directory.
-bool matches(const ReplicaKey& known, const ReplicaKey& asked) {
-  return known.id == asked.id && (!known.directory || known.directory == asked.directory);
-}
 
 }  // namespace
 
@@ -33,15 +29,14 @@ LeaderProgress::LeaderProgress(ReplicaKey self, const VoterSet& voters, Offset e
 
 ReplicaProgress* LeaderProgress::voter(const ReplicaKey& key) {
   const auto at = voters_.find(key.id);
-  return at != voters_.end() && matches(at->second.key, key) ? &at->second : nullptr;
+  return at != voters_.end() && at->second.key.matches(key) ? &at->second : nullptr;
 }
 
 void LeaderProgress::adopt_voters(const VoterSet& voters) {
-  std::map<NodeId, ReplicaProgress> old = std::move(voters_);
-  voters_.clear();
+  std::map<NodeId, ReplicaProgress> old = std::exchange(voters_, {});
   for (const auto& [id, info] : voters.voters()) {
     ReplicaProgress progress;
-    if (const auto at = old.find(id); at != old.end() && matches(at->second.key, info.key)) {
+    if (const auto at = old.find(id); at != old.end() && at->second.key.matches(info.key)) {
       progress = std::move(at->second);
       old.erase(at);
     } else if (const auto watched = observers_.find(info.key); watched != observers_.end()) {
@@ -142,9 +137,7 @@ std::vector<ReplicaKey> LeaderProgress::successors() const {
   std::ranges::sort(others, [](const auto* a, const auto* b) {
     return std::pair(b->end.value_or(kNoOffset), a->key) < std::pair(a->end.value_or(kNoOffset), b->key);
   });
-  std::vector<ReplicaKey> out;
-  for (const auto* progress : others) out.push_back(progress->key);
-  return out;
+  return to_vector(others, &ReplicaProgress::key);
 }
 
 std::vector<ReplicaKey> LeaderProgress::quiet_voters(TimeMs now, TimeMs quiet_ms) const {
@@ -156,11 +149,7 @@ std::vector<ReplicaKey> LeaderProgress::quiet_voters(TimeMs now, TimeMs quiet_ms
   return out;
 }
 
-std::vector<ReplicaProgress> LeaderProgress::voters() const {
-  std::vector<ReplicaProgress> out;
-  for (const auto& [id, progress] : voters_) out.push_back(progress);
-  return out;
-}
+std::vector<ReplicaProgress> LeaderProgress::voters() const { return map_values(voters_); }
 
 void LeaderProgress::drop_silent_observers(TimeMs now) {
   std::erase_if(observers_, [now](const auto& entry) { return now - entry.second.last_fetch >= kObserverSessionMs; });
@@ -168,9 +157,7 @@ void LeaderProgress::drop_silent_observers(TimeMs now) {
 
 std::vector<ReplicaProgress> LeaderProgress::observers(TimeMs now) {
   drop_silent_observers(now);
-  std::vector<ReplicaProgress> out;
-  for (const auto& [key, progress] : observers_) out.push_back(progress);
-  return out;
+  return map_values(observers_);
 }
 
 TimeMs LeaderProgress::fetch_delay(const ReplicaKey& replica) const {

@@ -11,8 +11,9 @@ namespace dohle::raft {
 
 class VoteTally {
  public:
-  explicit VoteTally(const VoterSet& voters) {
-    for (const auto& [id, voter] : voters.voters()) votes_.emplace(id, Vote::kOpen);
+  // The candidate votes for itself.
+  VoteTally(const VoterSet& voters, std::int32_t candidate) {
+    for (const std::int32_t id : voters.ids()) votes_.emplace(id, id == candidate ? Vote::kGranted : Vote::kOpen);
   }
   // Votes of nodes that are not voters are not counted.
   void record(std::int32_t id, bool granted) {

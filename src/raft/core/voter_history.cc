@@ -7,11 +7,6 @@ namespace dohle::raft {
 namespace {
 
 template <typename T>
-void drop_new(std::map<Offset, T>& entries, Offset end) {
-  entries.erase(entries.lower_bound(end), entries.end());
-}
-
-template <typename T>
 void drop_old(std::map<Offset, T>& entries, Offset start) {
   auto at = entries.upper_bound(start);
   if (at != entries.begin()) entries.erase(entries.begin(), --at);
@@ -31,8 +26,8 @@ void VoterHistory::clear() {
 }
 
 void VoterHistory::truncate_new(Offset end) {
-  drop_new(voters_, end);
-  drop_new(versions_, end);
+  voters_.erase(voters_.lower_bound(end), voters_.end());
+  versions_.erase(versions_.lower_bound(end), versions_.end());
 }
 
 void VoterHistory::truncate_old(Offset start) {

@@ -1,8 +1,5 @@
 #include <raft/voter_set.h>
 
-#include <algorithm>
-#include <set>
-
 #include <base/check.h>
 #include <base/reader.h>
 #include <protocol/messages/voters_record.h>
@@ -18,14 +15,9 @@ VoterSet::VoterSet(std::vector<Voter> voters) {
   }
 }
 
-const Voter* VoterSet::find(std::int32_t id) const {
-  const auto at = voters_.find(id);
-  return at == voters_.end() ? nullptr : &at->second;
-}
-
 bool VoterSet::is_voter(const ReplicaKey& key) const {
   const Voter* voter = find(key.id);
-  return voter != nullptr && (!voter->key.directory || voter->key.directory == key.directory);
+  return voter != nullptr && voter->key.matches(key);
 }
 
 bool VoterSet::needs_update(const Voter& voter) const {
@@ -52,12 +44,7 @@ std::vector<std::uint8_t> VoterSet::encode() const {
     auto& out = record.voters.emplace_back();
     out.voter_id = id;
     out.voter_directory_id = voter.key.directory_or_zero();
-    for (const VoterEndpoint& endpoint : voter.endpoints) {
-      auto& at = out.endpoints.emplace_back();
-      at.name = endpoint.listener;
-      at.host = endpoint.host;
-      at.port = endpoint.port;
-    }
+    fill_listeners(out.endpoints, voter.endpoints);
     out.kraft_version_feature.min_supported_version = voter.min_kraft_version;
     out.kraft_version_feature.max_supported_version = voter.max_kraft_version;
   }
@@ -67,21 +54,18 @@ std::vector<std::uint8_t> VoterSet::encode() const {
 Result<VoterSet> VoterSet::decode(Bytes voters_record) {
   Reader reader(voters_record);
   DOHLE_ASSIGN(const protocol::VotersRecord record, protocol::VotersRecord::decode(reader, 0));
-  std::vector<Voter> voters;
-  std::set<std::int32_t> ids;
+  VoterSet out;
   for (const auto& in : record.voters) {
-    if (in.voter_id < 0 || !ids.insert(in.voter_id).second) {
+    if (in.voter_id < 0 || out.voters_.contains(in.voter_id)) {
       return fail(Errc::kMalformed, "a voters record names a voter twice or with a negative id");
     }
-    Voter& voter = voters.emplace_back();
+    Voter& voter = out.voters_[in.voter_id];
     voter.key = ReplicaKey::of(in.voter_id, in.voter_directory_id);
-    for (const auto& endpoint : in.endpoints) {
-      voter.endpoints.push_back({endpoint.name.str(), endpoint.host.str(), endpoint.port});
-    }
+    voter.endpoints = from_listeners(in.endpoints);
     voter.min_kraft_version = in.kraft_version_feature.min_supported_version;
     voter.max_kraft_version = in.kraft_version_feature.max_supported_version;
   }
-  return VoterSet(std::move(voters));
+  return out;
 }
 
 }  // namespace dohle::raft

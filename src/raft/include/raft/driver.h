@@ -22,25 +22,24 @@
 #include <runtime/task.h>
 #include <transport/client_traffic.h>
 
+// X(message name): one overload each of RaftNode::handle.
+#define DOHLE_RAFT_MESSAGES(X) \
+  X(AddRaftVoter)              \
+  X(BeginQuorumEpoch)          \
+  X(DescribeQuorum)            \
+  X(EndQuorumEpoch)            \
+  X(Fetch)                     \
+  X(FetchSnapshot)             \
+  X(RemoveRaftVoter)           \
+  X(UpdateRaftVoter)           \
+  X(Vote)
+
 namespace dohle::protocol {
-struct FetchRequest;
-struct FetchResponse;
-struct FetchSnapshotRequest;
-struct FetchSnapshotResponse;
-struct VoteRequest;
-struct VoteResponse;
-struct BeginQuorumEpochRequest;
-struct BeginQuorumEpochResponse;
-struct EndQuorumEpochRequest;
-struct EndQuorumEpochResponse;
-struct DescribeQuorumRequest;
-struct DescribeQuorumResponse;
-struct AddRaftVoterRequest;
-struct AddRaftVoterResponse;
-struct RemoveRaftVoterRequest;
-struct RemoveRaftVoterResponse;
-struct UpdateRaftVoterRequest;
-struct UpdateRaftVoterResponse;
+#define DOHLE_X(name)   \
+  struct name##Request; \
+  struct name##Response;
+DOHLE_RAFT_MESSAGES(DOHLE_X)
+#undef DOHLE_X
 }  // namespace dohle::protocol
 
 namespace dohle::storage {
@@ -164,24 +163,11 @@ class RaftNode {
 
   // KRaft's requests. An unknown leader, a stale epoch or a wrong cluster id is answered with Kafka's error code.
   // Fetch waits up to max_wait_ms for new data (KIP-595).
-  [[nodiscard]] virtual runtime::Task<protocol::FetchResponse> handle(const protocol::FetchRequest& request,
-                                                                      RequestContext context) = 0;
-  [[nodiscard]] virtual runtime::Task<protocol::FetchSnapshotResponse> handle(
-      const protocol::FetchSnapshotRequest& request, RequestContext context) = 0;
-  [[nodiscard]] virtual runtime::Task<protocol::VoteResponse> handle(const protocol::VoteRequest& request,
-                                                                     RequestContext context) = 0;
-  [[nodiscard]] virtual runtime::Task<protocol::BeginQuorumEpochResponse> handle(
-      const protocol::BeginQuorumEpochRequest& request, RequestContext context) = 0;
-  [[nodiscard]] virtual runtime::Task<protocol::EndQuorumEpochResponse> handle(
-      const protocol::EndQuorumEpochRequest& request, RequestContext context) = 0;
-  [[nodiscard]] virtual runtime::Task<protocol::DescribeQuorumResponse> handle(
-      const protocol::DescribeQuorumRequest& request, RequestContext context) = 0;
-  [[nodiscard]] virtual runtime::Task<protocol::AddRaftVoterResponse> handle(
-      const protocol::AddRaftVoterRequest& request, RequestContext context) = 0;
-  [[nodiscard]] virtual runtime::Task<protocol::RemoveRaftVoterResponse> handle(
-      const protocol::RemoveRaftVoterRequest& request, RequestContext context) = 0;
-  [[nodiscard]] virtual runtime::Task<protocol::UpdateRaftVoterResponse> handle(
-      const protocol::UpdateRaftVoterRequest& request, RequestContext context) = 0;
+#define DOHLE_X(name)                                                                                          \
+  [[nodiscard]] virtual runtime::Task<protocol::name##Response> handle(const protocol::name##Request& request, \
+                                                                       RequestContext context) = 0;
+  DOHLE_RAFT_MESSAGES(DOHLE_X)
+#undef DOHLE_X
 };
 
 }  // namespace dohle::raft

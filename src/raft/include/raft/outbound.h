@@ -25,6 +25,18 @@
 #include <runtime/task.h>
 #include <transport/client_traffic.h>
 
+// X(message name): one overload each of Outbound::call. ApiVersions goes to a node that is to become a voter.
+#define DOHLE_RAFT_CALLS(X) \
+  X(AddRaftVoter)           \
+  X(ApiVersions)            \
+  X(BeginQuorumEpoch)       \
+  X(EndQuorumEpoch)         \
+  X(Fetch)                  \
+  X(FetchSnapshot)          \
+  X(RemoveRaftVoter)        \
+  X(UpdateRaftVoter)        \
+  X(Vote)
+
 namespace dohle::raft {
 
 // A response and the frame that its records lie in.
@@ -43,23 +55,10 @@ class Outbound {
   template <typename Request>
   using Call = runtime::Task<Result<Answer<typename Request::Response>>>;
 
-  [[nodiscard]] virtual Call<protocol::VoteRequest> call(runtime::Endpoint to, protocol::VoteRequest request) = 0;
-  [[nodiscard]] virtual Call<protocol::BeginQuorumEpochRequest> call(runtime::Endpoint to,
-                                                                     protocol::BeginQuorumEpochRequest request) = 0;
-  [[nodiscard]] virtual Call<protocol::EndQuorumEpochRequest> call(runtime::Endpoint to,
-                                                                   protocol::EndQuorumEpochRequest request) = 0;
-  [[nodiscard]] virtual Call<protocol::FetchRequest> call(runtime::Endpoint to, protocol::FetchRequest request) = 0;
-  [[nodiscard]] virtual Call<protocol::FetchSnapshotRequest> call(runtime::Endpoint to,
-                                                                  protocol::FetchSnapshotRequest request) = 0;
-  [[nodiscard]] virtual Call<protocol::UpdateRaftVoterRequest> call(runtime::Endpoint to,
-                                                                    protocol::UpdateRaftVoterRequest request) = 0;
-  [[nodiscard]] virtual Call<protocol::AddRaftVoterRequest> call(runtime::Endpoint to,
-                                                                 protocol::AddRaftVoterRequest request) = 0;
-  [[nodiscard]] virtual Call<protocol::RemoveRaftVoterRequest> call(runtime::Endpoint to,
-                                                                    protocol::RemoveRaftVoterRequest request) = 0;
-  // Of a node that is to become a voter.
-  [[nodiscard]] virtual Call<protocol::ApiVersionsRequest> call(runtime::Endpoint to,
-                                                                protocol::ApiVersionsRequest request) = 0;
+#define DOHLE_X(name) \
+  [[nodiscard]] virtual Call<protocol::name##Request> call(runtime::Endpoint to, protocol::name##Request request) = 0;
+  DOHLE_RAFT_CALLS(DOHLE_X)
+#undef DOHLE_X
 
   // The process that answered at this address has ended: its connection closed, and new ones are refused. Silence is no
   // such evidence. Asked after a call that failed.

@@ -21,7 +21,13 @@ struct ReplicaKey {
     return {node_id, directory_id.is_zero() ? std::nullopt : std::optional(directory_id)};
   }
   [[nodiscard]] Uuid directory_or_zero() const { return directory.value_or(kZeroUuid); }
-  [[nodiscard]] std::string to_string() const;
+  [[nodiscard]] std::string to_string() const {
+    return std::to_string(id) + (directory ? " (directory " + directory->to_string() + ")" : "");
+  }
+  // Kafka's rule: a key without a directory id stands for any directory.
+  [[nodiscard]] bool matches(const ReplicaKey& other) const {
+    return id == other.id && (!directory || directory == other.directory);
+  }
   friend auto operator<=>(const ReplicaKey&, const ReplicaKey&) = default;
 };
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -37,6 +38,10 @@ class SnapshotReader {
 
   // The next data batch; nullopt after the footer. kCorrupt when the file ends without one.
   [[nodiscard]] Result<std::optional<SnapshotBatch>> next();
+  // Calls `visit` with each remaining record, until it fails.
+  [[nodiscard]] Result<> for_each(const std::function<Result<>(Bytes)>& visit);
+  // Copies of the remaining records.
+  [[nodiscard]] Result<std::vector<std::vector<std::uint8_t>>> read_all();
 
  private:
   SnapshotReader(runtime::FileRef file, std::uint64_t size, SnapshotId id)

@@ -44,13 +44,11 @@ class SnapshotWriter {
   // The same in steps, for who syncs elsewhere: complete(), sync the file, publish(), sync the directory.
   [[nodiscard]] Result<runtime::FileRef> complete();
   [[nodiscard]] Result<> publish();
-  [[nodiscard]] const std::string& directory() const { return directory_; }
   [[nodiscard]] std::uint64_t size_bytes() const { return written_; }
 
  private:
   SnapshotWriter(runtime::FileSystem& fs, std::string directory, SnapshotId id, SnapshotOptions options);
   Result<> open();
-  Result<> write_header();
   Result<> flush_batch();
   Result<> write(Bytes batch);
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <base/bytes.h>
+#include <base/collections.h>
 #include <base/result.h>
 #include <raft/replica_key.h>
 
@@ -19,6 +20,14 @@ struct VoterEndpoint {
   std::uint16_t port = 0;
   friend bool operator==(const VoterEndpoint&, const VoterEndpoint&) = default;
 };
+
+// From and to the listeners of a message or a record.
+[[nodiscard]] std::vector<VoterEndpoint> from_listeners(const auto& listeners) {
+  return to_vector(listeners, [](const auto& at) { return VoterEndpoint{at.name.str(), at.host.str(), at.port}; });
+}
+void fill_listeners(auto& listeners, const std::vector<VoterEndpoint>& endpoints) {
+  for (const auto& [name, host, port] : endpoints) listeners.push_back({.name = name, .host = host, .port = port});
+}
 
 struct Voter {
   ReplicaKey key;
@@ -38,7 +47,8 @@ class VoterSet {
   [[nodiscard]] std::size_t size() const { return voters_.size(); }
   [[nodiscard]] std::size_t majority() const { return voters_.size() / 2 + 1; }
   [[nodiscard]] const std::map<std::int32_t, Voter>& voters() const { return voters_; }
-  [[nodiscard]] const Voter* find(std::int32_t id) const;
+  [[nodiscard]] const Voter* find(std::int32_t id) const { return find_or_null(voters_, id); }
+  [[nodiscard]] std::vector<std::int32_t> ids() const { return map_keys(voters_); }  // ascending
   // True when `key` names a voter; where the set knows the voter's directory id, it must be the same.
   [[nodiscard]] bool is_voter(const ReplicaKey& key) const;
   // True when it is a voter of this set, but with other endpoints or versions.
