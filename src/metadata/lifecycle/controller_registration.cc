@@ -16,7 +16,6 @@ namespace dohle::metadata {
 namespace {
 
 using std::chrono::milliseconds;
-constexpr milliseconds kMetadataPoll{20};
 constexpr milliseconds kFirstRetry{5};
 constexpr milliseconds kLongestRetry{1000};
 
@@ -37,31 +36,35 @@ bool ControllerRegistrar::is_registered() const {
   return at != controllers.end() && at->second->incarnation_id == config_.incarnation_id;
 }
 
-void ControllerRegistrar::start() { runtime::spawn(run(gate_.enter())); }
+void ControllerRegistrar::start() {
+  metadata_.add_listener(this);
+  runtime::spawn(run(gate_.enter()));
+}
+
+void ControllerRegistrar::on_metadata_update(const MetadataUpdate& update) {
+  if (MetadataVersion(update.image->features().metadata_version()).has_controller_registration()) can_register_.set();
+}
 
 runtime::Task<void> ControllerRegistrar::run([[maybe_unused]] runtime::Gate::Pass pass) {
   DOHLE_CHECK(shard_.executor().is_current());
   const auto request = registration_of(config_);
   // The first election must not lengthen the backoff: Java's admin client hangs if it finds other controllers
   // registered before the active one.
-  while (!stop_.stopped() && metadata_.image()->features().metadata_version() == 0) {
-    co_await runtime::sleep_for(kMetadataPoll, &stop_);
-  }
+  co_await can_register_.wait();
+  metadata_.remove_listener(this);
   for (std::int64_t retries = 0; !stop_.stopped() && !is_registered(); ++retries) {
-    if (MetadataVersion(metadata_.image()->features().metadata_version()).has_controller_registration()) {
-      ControllerRequestContext context;
-      auto sent = channel_.send(request, std::move(context));
-      const auto response = co_await std::move(sent);
-      if (response && response->error_code == 0 && is_registered()) co_return;
-      log::debug("metadata", "Controller {} is not registered yet: {}.", config_.controller_id,
-                 response ? protocol::name(protocol::error_code_from(response->error_code)) : response.error().message);
-    }
+    auto sent = channel_.send(request, {});
+    const auto response = co_await std::move(sent);
+    if (response && response->error_code == 0 && is_registered()) co_return;
+    log::debug("metadata", "Controller {} is not registered yet: {}.", config_.controller_id,
+               response ? protocol::name(protocol::error_code_from(response->error_code)) : response.error().message);
     co_await runtime::sleep_for(exponential_backoff(kFirstRetry, kLongestRetry, retries), &stop_);
   }
 }
 
 runtime::Task<void> ControllerRegistrar::stop() {
   stop_.stop();
+  can_register_.set();
   co_await gate_.wait_empty();
 }
 

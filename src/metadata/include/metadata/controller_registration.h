@@ -19,7 +19,7 @@ struct ControllerRegistrationConfig {
   std::vector<EndpointImage> endpoints;  // of the controller listeners, as advertised
 };
 
-class ControllerRegistrar {
+class ControllerRegistrar final : public MetadataListener {
  public:
   // `metadata` is that of `shard`. All must outlive the registrar.
   ControllerRegistrar(ControllerRegistrationConfig config, runtime::Shard& shard, ControllerChannel& channel,
@@ -28,6 +28,7 @@ class ControllerRegistrar {
 
   // Registers as soon as the cluster's metadata.version allows it, and tries until it has worked.
   void start();
+  void on_metadata_update(const MetadataUpdate& update) override;
   // The last call.
   [[nodiscard]] runtime::Task<void> stop();
 
@@ -39,6 +40,7 @@ class ControllerRegistrar {
   runtime::Shard& shard_;
   ControllerChannel& channel_;
   ShardMetadata& metadata_;
+  runtime::Event can_register_;
   runtime::StopSource stop_;
   runtime::Gate gate_;
 };
