@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include <base/log.h>
 #include <base/reader.h>
 #include <controller/core/controller_messages.h>
 #include <controller/security/authorization_rules.h>
@@ -13,8 +12,6 @@
 #include <metadata/refusals.h>
 #include <metadata/security_requests.h>
 #include <protocol/error_code.h>
-#include <protocol/messages/begin_quorum_epoch_request.h>
-#include <protocol/messages/begin_quorum_epoch_response.h>
 #include <protocol/messages/default_principal_data.h>
 #include <protocol/messages/describe_acls_request.h>
 #include <protocol/messages/describe_acls_response.h>
@@ -24,22 +21,9 @@
 #include <protocol/messages/describe_delegation_token_response.h>
 #include <protocol/messages/describe_user_scram_credentials_request.h>
 #include <protocol/messages/describe_user_scram_credentials_response.h>
-#include <protocol/messages/end_quorum_epoch_request.h>
-#include <protocol/messages/end_quorum_epoch_response.h>
 #include <protocol/messages/envelope_request.h>
 #include <protocol/messages/envelope_response.h>
-#include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
-#include <protocol/messages/fetch_snapshot_request.h>
-#include <protocol/messages/fetch_snapshot_response.h>
-#include <protocol/messages/sasl_authenticate_request.h>
-#include <protocol/messages/sasl_authenticate_response.h>
-#include <protocol/messages/sasl_handshake_request.h>
-#include <protocol/messages/sasl_handshake_response.h>
-#include <protocol/messages/update_raft_voter_request.h>
-#include <protocol/messages/update_raft_voter_response.h>
-#include <protocol/messages/vote_request.h>
-#include <protocol/messages/vote_response.h>
+#include <raft/outbound.h>
 #include <security/ip_address.h>
 
 namespace dohle::metadata {
@@ -93,7 +77,8 @@ bool read_principal(const protocol::EnvelopeRequest& envelope, ControllerApis::R
   X(DescribeCluster)               \
   X(DescribeDelegationToken)       \
   X(DescribeUserScramCredentials)  \
-  DOHLE_REFUSED_MESSAGES(X)
+  X(SaslHandshake)                 \
+  X(SaslAuthenticate)
 
 bool ControllerApis::serves(std::int16_t api_key) {
 #define DOHLE_X(name) \

@@ -6,13 +6,12 @@
 #include <utility>
 
 #include <channel/owned.h>
+#include <controller/core/broker_calls.h>
 #include <controller/core/controller_messages.h>
 #include <metadata/controller.h>
 #include <protocol/error_code.h>
 #include <protocol/header.h>
 #include <protocol/messages/default_principal_data.h>
-#include <protocol/messages/describe_quorum_request.h>
-#include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/envelope_request.h>
 #include <protocol/messages/envelope_response.h>
 #include <security/client_address.h>
@@ -80,9 +79,8 @@ class Channel final : public QuorumChannel {
 #undef DOHLE_X
 
   void begin_close() override {
-    if (stop_.stopped()) return;
     stop_.stop();
-    if (peer_ != nullptr) runtime::spawn(let_go(gate_.enter(), std::exchange(peer_, nullptr)));
+    if (peer_ != nullptr) runtime::spawn(close_peer(gate_.enter(), std::exchange(peer_, nullptr)));
   }
 
   Task<void> close() override {
@@ -176,16 +174,12 @@ class Channel final : public QuorumChannel {
     const auto address = stop_.stopped() ? std::nullopt : parts_.raft.leader_address();
     if (!address) return nullptr;
     if (peer_ == nullptr || peer_->endpoint() != *address) {
-      if (peer_ != nullptr) runtime::spawn(let_go(gate_.enter(), std::exchange(peer_, nullptr)));
+      if (peer_ != nullptr) runtime::spawn(close_peer(gate_.enter(), std::exchange(peer_, nullptr)));
       peer_ = std::make_shared<transport::Peer>(
           parts_.shard, *address,
           transport::ClientOptions{.client_id = config_.client_id, .security = config_.security});
     }
     return peer_;
-  }
-
-  static Task<void> let_go([[maybe_unused]] runtime::Gate::Pass pass, std::shared_ptr<transport::Peer> peer) {
-    co_await peer->close();
   }
 
   // A client that was told of a new topic looks for it here next. What is committed now holds the change.

@@ -203,7 +203,8 @@ ApiError Controller::BalancerRun::add_edits(const std::vector<placement::ConfigE
   }
   ApiError first;
   for (const auto& [resource, own] : changes) {
-    ApiError error = controller_.managers_->configs.alter_incrementally(term_.view(), resource, own, false, true, out);
+    ApiError error =
+        controller_.managers_->configs.alter(term_.view(), resource, own, AlterMode::kIncremental, true, out);
     if (!first.failed()) first = std::move(error);
   }
   return first;

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include <controller/core/broker_calls.h>
+
 namespace dohle::metadata {
 namespace {
 
@@ -48,11 +50,9 @@ void BrokerWatch::consider(std::int32_t id, const BrokerRegistration* broker) {
 
 runtime::Task<void> BrokerWatch::watch([[maybe_unused]] runtime::Gate::Pass pass, std::shared_ptr<Watched> broker) {
   const auto peer = broker->peer;
-  const auto handle = broker->over.on_stop([this, peer, &broker] {
+  broker->over.on_stop([this, peer, &broker] {
     end_loss(*broker);
-    runtime::spawn([](runtime::Gate::Pass, std::shared_ptr<transport::Peer> closing) -> runtime::Task<void> {
-      co_await closing->close();
-    }(gate_.enter(), peer));
+    runtime::spawn(close_peer(gate_.enter(), peer));
   });
   while (!broker->over.stopped()) {
     const auto reached = co_await peer->ready(kConnectTimeout);
@@ -71,7 +71,6 @@ runtime::Task<void> BrokerWatch::watch([[maybe_unused]] runtime::Gate::Pass pass
     const bool closes = reached.error().code == Errc::kClosed || reached.error().code == Errc::kWrongProtocol;
     co_await runtime::sleep_for(closes ? kWhileGone : kWhileUnreachable, &broker->over);
   }
-  broker->over.remove(handle);
 }
 
 // Most losses end at once: a broker closes this idle connection after connections.max.idle.ms.

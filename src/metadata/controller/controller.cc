@@ -75,15 +75,16 @@ void Controller::claim(LeaderEpoch epoch) {
     raft_.resign(epoch);
     return;
   }
-  start_periodic(config_.max_idle_interval, &Controller::write_no_op);
-  start_periodic(std::max<runtime::Duration>(config_.broker_session_timeout / 8, std::chrono::milliseconds(1)),
-                 &Controller::fence_stale_brokers);
-  start_periodic(config_.leader_imbalance_check, &Controller::elect_preferred_leaders);
-  start_periodic(config_.unclean_election_check, &Controller::elect_unclean_leaders);
+  runtime::spawn(run_periodic(config_.max_idle_interval, &Controller::write_no_op));
+  const runtime::Duration min_interval = std::chrono::milliseconds(1);
+  runtime::spawn(run_periodic(std::max(config_.broker_session_timeout / 8, min_interval),
+                              &Controller::fence_stale_brokers));
+  runtime::spawn(run_periodic(config_.leader_imbalance_check, &Controller::elect_preferred_leaders));
+  runtime::spawn(run_periodic(config_.unclean_election_check, &Controller::elect_unclean_leaders));
   if (!config_.tokens.secret_key.empty()) {
     const std::chrono::milliseconds interval(config_.tokens.expiry_check_interval_ms);
-    start_periodic(std::min<std::chrono::milliseconds>(interval, std::chrono::days(365)),
-                   &Controller::remove_expired_tokens);
+    runtime::spawn(run_periodic(std::min<std::chrono::milliseconds>(interval, std::chrono::days(365)),
+                                &Controller::remove_expired_tokens));
   }
   start_recovery();
   start_balancer();
@@ -117,30 +118,24 @@ ApiError Controller::write_activation_records() {
   auto records = activation_records(*term_->image, loader_.open_transaction().has_value(), bootstrap,
                                     managers_->configs.static_min_insync_replicas());
   if (!records) return {ErrorCode::kUnknownServerError, records.error().message};
-  auto appended = append(records->take(), false);
+  auto appended = append(std::move(*records));
   if (appended && managers_->restore_marker == restore_marker(*term_->image)) {
     log::warn(kModule,
               "The disks were restored. Each partition gets a leader once all its replicas have been compared.");
-    appended = append(restore_records(*term_->image, shard_.clock().wall_ms()).take(), false);
+    appended = append(restore_records(*term_->image, shard_.clock().wall_ms()));
   }
   return appended ? ApiError{} : appended.error();
 }
 
 // ---- the log --------------------------------------------------------------------------------------------------------
 
-std::expected<Offset, ApiError> Controller::append(std::vector<EncodedRecord> records, bool atomic) {
-  if (atomic || records.size() <= kMaxRecordsPerBatch) {
-    if (!records.empty()) {
-      if (ApiError error = append_batch(std::move(records)); error.failed()) return std::unexpected(std::move(error));
-    }
-    return term_->next_write_offset.prev();
-  }
-  for (std::size_t from = 0; from < records.size(); from += kMaxRecordsPerBatch) {
-    const auto first = records.begin() + static_cast<std::ptrdiff_t>(from);
-    const auto last =
-        records.begin() + static_cast<std::ptrdiff_t>(std::min(from + kMaxRecordsPerBatch, records.size()));
-    std::vector<EncodedRecord> batch(std::make_move_iterator(first), std::make_move_iterator(last));
+std::expected<Offset, ApiError> Controller::append(RecordList list, bool atomic) {
+  std::vector<EncodedRecord> records = list.take();
+  for (std::span rest(records); !rest.empty();) {
+    const auto part = rest.first(atomic ? rest.size() : std::min(rest.size(), kMaxRecordsPerBatch));
+    std::vector<EncodedRecord> batch(std::make_move_iterator(part.begin()), std::make_move_iterator(part.end()));
     if (ApiError error = append_batch(std::move(batch)); error.failed()) return std::unexpected(std::move(error));
+    rest = rest.subspan(part.size());
   }
   return term_->next_write_offset.prev();
 }
@@ -197,21 +192,12 @@ void Controller::note_brokers(const MetadataChanges& changes, const MetadataImag
   }
 }
 
-runtime::Task<ApiError> Controller::settle(std::shared_ptr<Term> term, Offset offset) {
-  const Result<> committed = co_await raft_.wait_committed(term->epoch, offset);
-  if (!committed) co_return ApiError(ErrorCode::kNotController);
-  co_await loader_.publisher().wait_published(offset);
-  co_return ApiError{};
-}
-
 // ---- periodic work --------------------------------------------------------------------------------------------------
 
-void Controller::start_periodic(runtime::Duration interval, void (Controller::*task)()) {
-  if (interval.count() > 0) runtime::spawn(run_periodic(gate_.enter(), term_, interval, task));
-}
-
-runtime::Task<void> Controller::run_periodic([[maybe_unused]] runtime::Gate::Pass pass, std::shared_ptr<Term> term,
-                                             runtime::Duration interval, void (Controller::*task)()) {
+runtime::Task<void> Controller::run_periodic(runtime::Duration interval, void (Controller::*task)()) {
+  if (interval.count() <= 0) co_return;
+  const auto pass = gate_.enter();
+  const std::shared_ptr<Term> term = term_;
   while (co_await runtime::sleep_for(interval, &term->stop)) {
     if (term_ != term) co_return;
     const runtime::MonotonicTime start = shard_.clock().now();
@@ -229,7 +215,7 @@ void Controller::write_no_op() {
   if (raft_.short_of_space()) return;
   RecordList records;
   records.add(protocol::NoOpRecord{}, 0);
-  static_cast<void>(append(records.take(), true));
+  static_cast<void>(append(std::move(records)));
 }
 
 void Controller::fence_stale_brokers() {
@@ -237,7 +223,7 @@ void Controller::fence_stale_brokers() {
   while (term_ != nullptr) {
     RecordList records;
     const bool more = managers_->cluster.fence_stale(term_->view(), shard_.clock().now(), term_->heartbeats, records);
-    if (!records.empty() && !append(records.take(), false)) return;
+    if (!append(std::move(records))) return;
     if (!more) return;
   }
 }
@@ -246,7 +232,7 @@ void Controller::broker_has_ended(std::int32_t broker, std::int64_t epoch) {
   if (term_ == nullptr) return;
   RecordList records;
   managers_->cluster.fence_ended(term_->view(), {broker, epoch}, term_->heartbeats, records);
-  if (!records.empty()) static_cast<void>(append(records.take(), false));
+  static_cast<void>(append(std::move(records)));
 }
 
 void Controller::elect_preferred_leaders() {
@@ -256,7 +242,7 @@ void Controller::elect_preferred_leaders() {
     do {
       RecordList records;
       next = self->managers_->partitions.elect_preferred(term->view(), *next, kMaxElectionsAtOnce, records);
-      if (!records.empty() && !self->append(records.take(), false)) co_return;
+      if (!self->append(std::move(records))) co_return;
       if (next) co_await runtime::sleep_for(kElectionBatchPause, &term->stop);
     } while (next && self->term_ == term);
   };
@@ -267,7 +253,7 @@ void Controller::elect_unclean_leaders() {
   for (bool more = true; more && term_ != nullptr;) {
     RecordList records;
     more = managers_->partitions.elect_unclean(term_->view(), kMaxElectionsAtOnce, records);
-    if (!records.empty() && !append(records.take(), false)) return;
+    if (!append(std::move(records))) return;
   }
 }
 

@@ -103,7 +103,7 @@ void Controller::elect_recovered_leaders() {
                     name, logs),
         now);
   }
-  if (!records.empty()) static_cast<void>(append(records.take(), false));
+  static_cast<void>(append(std::move(records)));
 }
 
 }  // namespace dohle::metadata

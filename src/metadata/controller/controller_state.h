@@ -83,11 +83,13 @@ runtime::Task<std::expected<T, ApiError>> Controller::write(Decide decide, Appen
   const runtime::MonotonicTime start = shard_.clock().now();
   Decided<T> decided = decide(*term);
   if (!decided) co_return std::unexpected(std::move(decided).error());
-  const auto last = append(decided->records.take(), decided->atomic);
+  const auto last = append(std::move(decided->records), decided->atomic);
   if (!last) co_return std::unexpected(last.error());
   appended(*term, std::as_const(decided->response), *last);
   note_processed(start);
-  if (ApiError error = co_await settle(term, *last); error.failed()) co_return std::unexpected(std::move(error));
+  const Result<> committed = co_await raft_.wait_committed(term->epoch, *last);
+  if (!committed) co_return std::unexpected(ApiError(protocol::ErrorCode::kNotController));
+  co_await loader_.publisher().wait_published(*last);
   co_return std::move(decided->response);
 }
 

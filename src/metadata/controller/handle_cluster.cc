@@ -2,21 +2,11 @@
 #include <fmt/format.h>
 
 #include <controller/cluster/feature_control.h>
-#include <controller/cluster/producer_id_control.h>
 #include <controller/controller_state.h>
+#include <controller/core/controller_messages.h>
 #include <metadata/error_responses.h>
 #include <metadata/restore.h>
-#include <protocol/messages/allocate_producer_ids_request.h>
-#include <protocol/messages/allocate_producer_ids_response.h>
-#include <protocol/messages/broker_registration_response.h>
-#include <protocol/messages/controller_registration_response.h>
 #include <protocol/messages/no_op_record.h>
-#include <protocol/messages/unregister_broker_request.h>
-#include <protocol/messages/unregister_broker_response.h>
-#include <protocol/messages/unregister_controller_request.h>
-#include <protocol/messages/unregister_controller_response.h>
-#include <protocol/messages/update_features_request.h>
-#include <protocol/messages/update_features_response.h>
 
 namespace dohle::metadata {
 
@@ -24,35 +14,24 @@ using protocol::ErrorCode;
 
 runtime::Task<protocol::AllocateProducerIdsResponse> Controller::execute(
     const protocol::AllocateProducerIdsRequest& request, ControllerRequestContext /*context*/) {
-  using Response = protocol::AllocateProducerIdsResponse;
-  const auto block = co_await write<ProducerIdBlock>([this, &request](Term& term) {
+  co_return co_await respond(request, [this, &request](Term& term) {
     // A new cluster counts from 0, as in Kafka. In any later epoch, the log may be an undeclared earlier copy.
     const std::int64_t min_first = term.epoch > LeaderEpoch(1) ? producer_id_floor(shard_.clock().wall_ms()) : 0;
-    return allocate_producer_ids(term.view(), request.broker_id, request.broker_epoch, min_first);
+    return ClusterControl::allocate_producer_ids(term.view(), {request.broker_id, request.broker_epoch}, min_first);
   });
-  if (!block) co_return error_response(request, block.error());
-  Response response;
-  response.producer_id_start = block->first;
-  response.producer_id_len = block->size;
-  co_return response;
 }
 
 runtime::Task<protocol::BrokerRegistrationResponse> Controller::execute(
     const protocol::BrokerRegistrationRequest& request, ControllerRequestContext context) {
-  using Response = protocol::BrokerRegistrationResponse;
   // Brokers that crashed together must be fenced together, before the first of them registers again.
   fence_stale_brokers();
-  const auto epoch = co_await write<std::int64_t>([this, &request, version = context.api_version](Term& term) {
+  co_return co_await respond(request, [this, &request, version = context.api_version](Term& term) {
     return managers_->cluster.register_broker(term.view(), request,
                                               {.next_write_offset = term.next_write_offset.value(),
                                                .kraft_version = raft_.kraft_version(),
                                                .request_version = version,
                                                .now = shard_.clock().now()});
   });
-  if (!epoch) co_return error_response(request, epoch.error());
-  Response response;
-  response.broker_epoch = *epoch;
-  co_return response;
 }
 
 // A fault in one broker's network can make all others seem dead to it, so a second broker has to agree if there is one.
@@ -96,9 +75,8 @@ runtime::Task<protocol::BrokerHeartbeatResponse> Controller::execute(const proto
         term.heartbeats.contact({broker, request.broker_epoch}, shard_.clock().now());
         const auto registered = term.registration_offsets.find(broker);
         if (registered == term.registration_offsets.end()) {
-          return std::unexpected(
-              ApiError(ErrorCode::kStaleBrokerEpoch,
-                       fmt::format("Receive a heartbeat from broker {} before registration", broker)));
+          return reject(ErrorCode::kStaleBrokerEpoch,
+                        fmt::format("Receive a heartbeat from broker {} before registration", broker));
         }
         return managers_->cluster.heartbeat(term.view(), request, registered->second.value(), term.heartbeats);
       },
@@ -114,27 +92,23 @@ runtime::Task<protocol::BrokerHeartbeatResponse> Controller::execute(const proto
 
 runtime::Task<protocol::ControllerRegistrationResponse> Controller::execute(
     const protocol::ControllerRegistrationRequest& request, ControllerRequestContext /*context*/) {
-  using Response = protocol::ControllerRegistrationResponse;
-  const auto done = co_await write<bool>(
-      [this, &request](Term& term) { return managers_->cluster.register_controller(term.view(), request); });
-  co_return done ? Response{} : error_response(request, done.error());
+  co_return co_await respond(request, [this, &request](Term& term) {
+    return managers_->cluster.register_controller(term.view(), request);
+  });
 }
 
 runtime::Task<protocol::UnregisterBrokerResponse> Controller::execute(const protocol::UnregisterBrokerRequest& request,
                                                                       ControllerRequestContext /*context*/) {
-  using Response = protocol::UnregisterBrokerResponse;
-  const auto done = co_await write<bool>(
-      [this, &request](Term& term) { return managers_->cluster.unregister_broker(term.view(), request.broker_id); });
-  co_return done ? Response{} : error_response(request, done.error());
+  co_return co_await respond(request, [this, &request](Term& term) {
+    return managers_->cluster.unregister_broker(term.view(), request.broker_id);
+  });
 }
 
 runtime::Task<protocol::UnregisterControllerResponse> Controller::execute(
     const protocol::UnregisterControllerRequest& request, ControllerRequestContext /*context*/) {
-  using Response = protocol::UnregisterControllerResponse;
-  const auto done = co_await write<bool>([this, &request](const Term& term) {
+  co_return co_await respond(request, [this, &request](const Term& term) {
     return ClusterControl::unregister_controller(term.view(), request.controller_id, config_.node_id);
   });
-  co_return done ? Response{} : error_response(request, done.error());
 }
 
 runtime::Task<protocol::UpdateFeaturesResponse> Controller::execute(const protocol::UpdateFeaturesRequest& request,
@@ -142,9 +116,7 @@ runtime::Task<protocol::UpdateFeaturesResponse> Controller::execute(const protoc
   using Response = protocol::UpdateFeaturesResponse;
   const auto done = co_await write<ApiError>([this, &request](Term& term) -> Decided<ApiError> {
     const ControlView view = term.view();
-    QuorumSetting quorum{.node_id = config_.node_id, .voters = {}, .kraft_version = raft_.kraft_version()};
-    const raft::VoterSet voters = raft_.voters();
-    for (const auto& [id, voter] : voters.voters()) quorum.voters.push_back(id);
+    const QuorumSetting quorum{config_.node_id, raft_.voters().ids(), raft_.kraft_version()};
     std::vector<FeatureUpdate> updates;
     std::optional<std::int16_t> kraft_version;
     bool turns_elr_on = false;
@@ -163,7 +135,7 @@ runtime::Task<protocol::UpdateFeaturesResponse> Controller::execute(const protoc
     }
     if (!decision.response.failed() && kraft_version) {
       const auto raised = raft_.upgrade_kraft_version(term.epoch, *kraft_version, request.validate_only);
-      if (!raised) return std::unexpected(ApiError(ErrorCode::kInvalidUpdateVersion, raised.error().message));
+      if (!raised) return reject(ErrorCode::kInvalidUpdateVersion, raised.error().message);
       decision.records.add(protocol::NoOpRecord{}, 0);  // stands behind it: the answer waits for the commit
     }
     if (request.validate_only) decision.records.clear();

@@ -5,11 +5,8 @@
 #include <fmt/format.h>
 
 #include <controller/controller_state.h>
+#include <controller/core/controller_messages.h>
 #include <metadata/error_responses.h>
-#include <protocol/messages/alter_configs_request.h>
-#include <protocol/messages/alter_configs_response.h>
-#include <protocol/messages/incremental_alter_configs_request.h>
-#include <protocol/messages/incremental_alter_configs_response.h>
 
 namespace dohle::metadata {
 namespace {
@@ -62,50 +59,40 @@ Response alter_each(const Request& request, Alter alter) {
   return response;
 }
 
-template <typename Response, typename Request>
-Response failure(const Request& request, const ApiError& error) {
-  Response response;
-  for (const auto& asked : request.resources) answer(response, asked.resource_type, asked.resource_name.get(), error);
-  return response;
-}
-
 }  // namespace
 
-runtime::Task<protocol::IncrementalAlterConfigsResponse> Controller::execute(
-    const protocol::IncrementalAlterConfigsRequest& request, ControllerRequestContext context) {
-  using Response = protocol::IncrementalAlterConfigsResponse;
-  auto done = co_await write<Response>([this, &request, forwarded = context.forwarded](Term& term) {
+template <typename Request>
+runtime::Task<typename Request::Response> Controller::alter_configs(const Request& request, bool forwarded) {
+  using Response = Request::Response;
+  constexpr bool kIsIncremental = std::is_same_v<Request, protocol::IncrementalAlterConfigsRequest>;
+  auto done = co_await write<Response>([&](const Term& term) {
+    const auto mode = kIsIncremental ? AlterMode::kIncremental : AlterMode::kReplace;
     RecordList records;
-    const ControlView view = term.view();
     auto response = alter_each<Response>(request, [&](const ConfigResource& resource, const auto& asked) {
       ConfigChanges changes;
       for (const auto& config : asked.configs) {
-        changes[config.name.str()] = {static_cast<ConfigOperation>(config.config_operation),
-                                      config.value ? std::optional(config.value->str()) : std::nullopt};
+        ConfigChange& change = changes[config.name.str()];
+        change.value = config.value ? std::optional(config.value->str()) : std::nullopt;
+        if constexpr (kIsIncremental) change.operation = static_cast<ConfigOperation>(config.config_operation);
       }
-      return managers_->configs.alter_incrementally(view, resource, changes, false, forwarded, records);
+      return managers_->configs.alter(term.view(), resource, changes, mode, forwarded, records);
     });
     return finish_decision<Response>({std::move(records), std::move(response)}, request.validate_only);
   });
-  co_return done ? std::move(*done) : failure<Response>(request, done.error());
+  if (done) co_return std::move(*done);
+  Response failure;
+  for (const auto& asked : request.resources) answer(failure, asked.resource_type, asked.resource_name, done.error());
+  co_return failure;
+}
+
+runtime::Task<protocol::IncrementalAlterConfigsResponse> Controller::execute(
+    const protocol::IncrementalAlterConfigsRequest& request, ControllerRequestContext context) {
+  return alter_configs(request, context.forwarded);
 }
 
 runtime::Task<protocol::AlterConfigsResponse> Controller::execute(const protocol::AlterConfigsRequest& request,
                                                                   ControllerRequestContext context) {
-  using Response = protocol::AlterConfigsResponse;
-  auto done = co_await write<Response>([this, &request, forwarded = context.forwarded](Term& term) {
-    RecordList records;
-    const ControlView view = term.view();
-    auto response = alter_each<Response>(request, [&](const ConfigResource& resource, const auto& asked) {
-      std::map<std::string, std::optional<std::string>, std::less<>> values;
-      for (const auto& config : asked.configs) {
-        values[config.name.str()] = config.value ? std::optional(config.value->str()) : std::nullopt;
-      }
-      return managers_->configs.alter_legacy(view, resource, values, forwarded, records);
-    });
-    return finish_decision<Response>({std::move(records), std::move(response)}, request.validate_only);
-  });
-  co_return done ? std::move(*done) : failure<Response>(request, done.error());
+  return alter_configs(request, context.forwarded);
 }
 
 }  // namespace dohle::metadata

@@ -59,7 +59,7 @@ runtime::Task<protocol::ExpireDelegationTokenResponse> Controller::execute(
 
 void Controller::remove_expired_tokens() {
   RecordList records = TokenControl::sweep(term_->image->security(), shard_.clock().wall_ms());
-  if (!records.empty()) static_cast<void>(append(records.take(), false));
+  static_cast<void>(append(std::move(records)));
 }
 
 }  // namespace dohle::metadata

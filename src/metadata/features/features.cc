@@ -4,6 +4,9 @@
 #include <array>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <base/collections.h>
 
 namespace dohle::metadata {
 namespace {
@@ -28,11 +31,6 @@ constexpr auto kVersions = std::to_array<VersionRow>({
     {34, "4.5-IV0", "4.5", false},
 });
 
-const VersionRow* find_version(std::int16_t level) {
-  const auto at = std::ranges::find(kVersions, level, &VersionRow::level);
-  return at == kVersions.end() ? nullptr : &*at;
-}
-
 constexpr MetadataVersion mv(std::int16_t level) { return MetadataVersion(level); }
 
 constexpr std::array<FeatureDependency, 1> kElrNeeds{{{kMetadataVersionFeature, 23}}};
@@ -55,7 +53,7 @@ constexpr std::array<Feature, 6> kFeatures{{
 }  // namespace
 
 std::string_view MetadataVersion::name() const {
-  const VersionRow* row = find_version(level_);
+  const VersionRow* row = find_by(kVersions, &VersionRow::level, level_);
   return row == nullptr ? std::string_view{} : row->name;
 }
 
@@ -73,14 +71,16 @@ Result<MetadataVersion> MetadataVersion::parse(std::string_view text, bool allow
   }
   const MetadataVersion newest = allow_unstable ? kNewestMetadataVersion : kProductionMetadataVersion;
   std::optional<MetadataVersion> found;
+  std::vector<std::string_view> supported;
   for (const VersionRow& row : kVersions) {
     if (row.level > newest.level()) break;
+    supported.push_back(row.name);
     if (row.name == key) return MetadataVersion(row.level);
     if (row.release == key && row.level <= kProductionMetadataVersion.level()) found = MetadataVersion(row.level);
   }
   if (found) return *found;
   return fail(Errc::kInvalidConfig, fmt::format("Unknown metadata.version '{}'. Supported metadata.version are: {}",
-                                                text, metadata_versions_text(kMinMetadataVersion, newest)));
+                                                text, fmt::join(supported, ", ")));
 }
 
 bool MetadataVersion::metadata_changed_between(MetadataVersion a, MetadataVersion b) {
@@ -88,16 +88,6 @@ bool MetadataVersion::metadata_changed_between(MetadataVersion a, MetadataVersio
   return std::ranges::any_of(kVersions, [low, high](const VersionRow& row) {
     return row.level > low.level() && row.level <= high.level() && row.metadata_changed;
   });
-}
-
-std::string metadata_versions_text(MetadataVersion first, MetadataVersion last) {
-  std::string out;
-  for (const VersionRow& row : kVersions) {
-    if (row.level < first.level() || row.level > last.level()) continue;
-    if (!out.empty()) out += ", ";
-    out += row.name;
-  }
-  return out;
 }
 
 std::int16_t Feature::default_level(MetadataVersion version) const {
@@ -109,34 +99,24 @@ std::int16_t Feature::default_level(MetadataVersion version) const {
   return out;
 }
 
-const FeatureLevel* Feature::find(std::int16_t level) const {
-  const auto at = std::ranges::find(levels, level, &FeatureLevel::level);
-  return at == levels.end() ? nullptr : &*at;
-}
+const FeatureLevel* Feature::find(std::int16_t level) const { return find_by(levels, &FeatureLevel::level, level); }
 
 std::span<const Feature> features() { return kFeatures; }
 
-const Feature* find_feature(std::string_view name) {
-  const auto at = std::ranges::find(kFeatures, name, &Feature::name);
-  return at == kFeatures.end() ? nullptr : &*at;
-}
+const Feature* find_feature(std::string_view name) { return find_by(kFeatures, &Feature::name, name); }
 
 Result<> check_feature_dependencies(const Feature& feature, std::int16_t level, const FeatureLevels& all) {
   const FeatureLevel* wanted = feature.find(level);
   if (wanted == nullptr) {
     return fail(Errc::kInvalidConfig, fmt::format("No feature:{} with feature level {}", feature.name, level));
   }
-  const auto level_of = [&all](std::string_view name) {
-    const auto at = all.find(name);
-    return at == all.end() ? std::int16_t{-1} : at->second;
-  };
-  if (level >= 1 && level_of(kMetadataVersionFeature) < kMinMetadataVersion.level()) {
+  if (level >= 1 && find_or(all, kMetadataVersionFeature, -1) < kMinMetadataVersion.level()) {
     return fail(Errc::kInvalidConfig,
                 fmt::format("{} could not be set to {} because it depends on metadata.version={} ({})", feature.name,
                             level, kMinMetadataVersion.level(), kMinMetadataVersion.name()));
   }
   for (const FeatureDependency& need : wanted->dependencies) {
-    if (level_of(need.feature) >= need.level) continue;
+    if (find_or(all, need.feature, -1) >= need.level) continue;
     return fail(Errc::kInvalidConfig, fmt::format("{} could not be set to {} because it depends on {} level {}",
                                                   feature.name, level, need.feature, need.level));
   }

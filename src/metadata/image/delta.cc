@@ -5,13 +5,12 @@
 
 #include <fmt/format.h>
 
-#include <base/reader.h>
+#include <base/collections.h>
 #include <image/partition_records.h>
 #include <image/record_builders.h>
-#include <image/record_codec.h>
 #include <image/security_records.h>
 #include <metadata/features.h>
-#include <protocol/metadata_records.h>
+#include <protocol/metadata_record.h>
 
 namespace dohle::metadata {
 namespace {
@@ -35,21 +34,6 @@ std::unexpected<Error> misfit(fmt::format_string<Args...> format, Args&&... args
 
 }  // namespace
 
-Result<RecordFrame> parse_frame(Bytes framed_record) {
-  Reader reader(framed_record);
-  const std::uint32_t frame_version = reader.read_uvarint();
-  const std::uint32_t type = reader.read_uvarint();
-  const std::uint32_t version = reader.read_uvarint();
-  if (!reader.ok() || type > INT16_MAX || version > INT16_MAX) {
-    return fail(Errc::kMalformed, "A metadata record has an incomplete frame.");
-  }
-  if (frame_version != 1) {
-    return fail(Errc::kUnsupported,
-                fmt::format("A metadata record has frame version {}; only 1 is supported.", frame_version));
-  }
-  return RecordFrame{static_cast<std::int16_t>(type), static_cast<std::int16_t>(version), reader.rest()};
-}
-
 MetadataDelta::MetadataDelta(ImageRef base) : base_(std::move(base)), image_(*base_) {}
 
 ClusterImage& MetadataDelta::cluster() {
@@ -67,38 +51,12 @@ TopicImage* MetadataDelta::touch_topic(const TopicId& id) {
   return touched_.emplace(id, std::make_shared<TopicImage>(*known)).first->second.get();
 }
 
-const TopicImage* MetadataDelta::topic_named(std::string_view name) const { return image_.topics_.find(name); }
-
-void MetadataDelta::create_topic(TopicRef topic) {
-  changes_.topics.try_emplace(topic->id);
-  image_.topics_.put(std::move(topic));
-}
-
-bool MetadataDelta::remove_topic(const TopicId& id) {
-  const TopicImage* topic = touch_topic(id);
-  if (topic == nullptr) return false;
-  const ConfigResource resource{ConfigResourceType::kTopic, topic->name};
-  if (image_.configs_.all().contains(resource)) {
-    image_.configs_.put(resource, {});
-    changes_.configs.insert(resource);
-  }
-  if (base_->topics().find(id) == nullptr) {
-    changes_.topics.erase(id);
-  } else {
-    auto& partitions = changes_.topics[id];
-    for (auto [partition, registration] : topic->partitions) partitions.insert(partition);
-  }
-  touched_.erase(id);
-  image_.topics_.remove(id);
-  return true;
-}
-
-void MetadataDelta::put_partition(TopicImage& topic, std::int32_t id, PartitionRef partition) {
+void MetadataDelta::put_partition(TopicImage& topic, std::int32_t id, PartitionRegistration partition) {
   const bool is_first_change = changes_.topics[topic.id].insert(id).second;
   if (const PartitionRegistration* replaced = is_first_change ? nullptr : topic.find(id)) {
     changes_.superseded[{topic.id, id}].push_back(std::make_shared<const PartitionRegistration>(*replaced));
   }
-  topic.partitions.set(id, std::move(partition));
+  topic.partitions.set(id, std::make_shared<const PartitionRegistration>(std::move(partition)));
 }
 
 void MetadataDelta::clear_elr(TopicImage& topic) {
@@ -109,7 +67,7 @@ void MetadataDelta::clear_elr(TopicImage& topic) {
     next.elr.clear();
     next.last_known_elr.clear();
     ++next.partition_epoch;
-    put_partition(topic, id, std::make_shared<const PartitionRegistration>(std::move(next)));
+    put_partition(topic, id, std::move(next));
   }
 }
 
@@ -124,10 +82,14 @@ ImageRef MetadataDelta::apply(const Provenance& provenance) {
 // One overload per record type.
 struct MetadataDelta::Replay {
   MetadataDelta& delta;
-  const RecordFrame& frame;
+  std::int16_t type;
 
   MetadataImage& image() const { return delta.image_; }
   MetadataChanges& changes() const { return delta.changes_; }
+  SecurityImage& edit_security() const {
+    changes().security = true;
+    return image().security_;
+  }
 
   Result<> on(const protocol::FeatureLevelRecord& record) const {
     const std::string name = record.name.str();
@@ -171,42 +133,37 @@ struct MetadataDelta::Replay {
     return {};
   }
 
-  // The registration that a record speaks of, for change.
-  Result<std::shared_ptr<BrokerRegistration>> registration(std::int32_t id, std::int64_t epoch) const {
+  // Replaces the registration that a record names with a copy that may be changed.
+  Result<BrokerRegistration*> edit_broker(std::int32_t id, std::int64_t epoch) const {
     const BrokerRegistration* known = image().cluster().broker(id);
-    if (known == nullptr) return misfit("Record type {} names broker {}, which is not registered.", frame.type, id);
+    if (known == nullptr) return misfit("Record type {} names broker {}, which is not registered.", type, id);
     if (known->epoch != epoch) {
-      return misfit("Record type {} names broker {} at epoch {}, but its epoch is {}.", frame.type, id, epoch,
+      return misfit("Record type {} names broker {} at epoch {}, but its epoch is {}.", type, id, epoch,
                     known->epoch);
     }
-    return std::make_shared<BrokerRegistration>(*known);
-  }
-  void put(std::shared_ptr<BrokerRegistration> broker) const {
-    changes().brokers.insert(broker->id);
-    const std::int32_t id = broker->id;
-    delta.cluster().brokers[id] = std::move(broker);
+    const auto copy = std::make_shared<BrokerRegistration>(*known);
+    delta.cluster().brokers[id] = copy;
+    changes().brokers.insert(id);
+    return copy.get();
   }
 
   Result<> on(const protocol::UnregisterBrokerRecord& record) const {
-    DOHLE_TRY(registration(record.broker_id, record.broker_epoch));
+    DOHLE_TRY(edit_broker(record.broker_id, record.broker_epoch));
     delta.cluster().brokers.erase(record.broker_id);
-    changes().brokers.insert(record.broker_id);
     return {};
   }
   Result<> on(const protocol::FenceBrokerRecord& record) const {
-    DOHLE_ASSIGN(auto broker, registration(record.id, record.epoch));
+    DOHLE_ASSIGN(auto broker, edit_broker(record.id, record.epoch));
     broker->fenced = true;
-    put(std::move(broker));
     return {};
   }
   Result<> on(const protocol::UnfenceBrokerRecord& record) const {
-    DOHLE_ASSIGN(auto broker, registration(record.id, record.epoch));
+    DOHLE_ASSIGN(auto broker, edit_broker(record.id, record.epoch));
     broker->fenced = false;
-    put(std::move(broker));
     return {};
   }
   Result<> on(const protocol::BrokerRegistrationChangeRecord& record) const {
-    DOHLE_ASSIGN(auto broker, registration(record.broker_id, record.broker_epoch));
+    DOHLE_ASSIGN(auto broker, edit_broker(record.broker_id, record.broker_epoch));
     if (record.fenced < -1 || record.fenced > 1 || record.in_controlled_shutdown < 0 ||
         record.in_controlled_shutdown > 1) {
       return misfit("A change of broker {} has an unknown fencing ({}) or shutdown ({}) value.", record.broker_id,
@@ -216,7 +173,6 @@ struct MetadataDelta::Replay {
     if (record.in_controlled_shutdown != 0) broker->in_controlled_shutdown = true;
     if (!record.log_dirs.empty()) broker->directories = sorted(record.log_dirs);
     if (record.cordoned_log_dirs) broker->cordoned_directories = sorted(*record.cordoned_log_dirs);
-    put(std::move(broker));
     return {};
   }
   Result<> on(const protocol::RegisterControllerRecord& record) const {
@@ -240,30 +196,40 @@ struct MetadataDelta::Replay {
 
   Result<> on(const protocol::TopicRecord& record) const {
     const TopicId id{record.topic_id};
-    if (const TopicImage* known = delta.topic_named(record.name.get()); known != nullptr) {
+    if (const TopicImage* known = image().topics_.find(record.name.get()); known != nullptr) {
       return misfit("Topic {} is created twice, as {} and {}.", record.name.get(), known->id.uuid.to_string(),
                     record.topic_id.to_string());
     }
     if (image().topics_.find(id) != nullptr)
       return misfit("Topic id {} is created twice.", record.topic_id.to_string());
-    auto topic = std::make_shared<TopicImage>();
-    topic->name = record.name.str();
-    topic->id = id;
-    delta.create_topic(std::move(topic));
+    changes().topics.try_emplace(id);
+    image().topics_.put(std::make_shared<const TopicImage>(TopicImage{.name = record.name.str(), .id = id}));
     return {};
   }
   Result<> on(const protocol::RemoveTopicRecord& record) const {
-    if (!delta.remove_topic(TopicId{record.topic_id})) {
-      return misfit("Topic id {} is to be removed, but does not exist.", record.topic_id.to_string());
+    const TopicId id{record.topic_id};
+    const TopicImage* topic = delta.touch_topic(id);
+    if (topic == nullptr) return misfit("Topic id {} is to be removed, but does not exist.", id.uuid.to_string());
+    const ConfigResource resource{ConfigResourceType::kTopic, topic->name};
+    if (image().configs_.all().contains(resource)) {
+      image().configs_.put(resource, {});
+      changes().configs.insert(resource);
     }
+    if (delta.base_->topics().find(id) == nullptr) {
+      changes().topics.erase(id);
+    } else {
+      auto& partitions = changes().topics[id];
+      for (auto [partition, registration] : topic->partitions) partitions.insert(partition);
+    }
+    delta.touched_.erase(id);
+    image().topics_.remove(id);
     return {};
   }
   Result<> on(const protocol::PartitionRecord& record) const {
     TopicImage* topic = delta.touch_topic(TopicId{record.topic_id});
     if (topic == nullptr) return misfit("A partition is added to unknown topic id {}.", record.topic_id.to_string());
     DOHLE_ASSIGN(PartitionRegistration partition, partition_from_record(record));
-    delta.put_partition(*topic, record.partition_id,
-                        std::make_shared<const PartitionRegistration>(std::move(partition)));
+    delta.put_partition(*topic, record.partition_id, std::move(partition));
     return {};
   }
   Result<> on(const protocol::PartitionChangeRecord& record) const {
@@ -272,13 +238,12 @@ struct MetadataDelta::Replay {
     const PartitionRegistration* known = topic->find(record.partition_id);
     if (known == nullptr) return misfit("Unknown partition {}-{} is changed.", topic->name, record.partition_id);
     DOHLE_ASSIGN(PartitionRegistration partition, merge_partition(*known, record));
-    delta.put_partition(*topic, record.partition_id,
-                        std::make_shared<const PartitionRegistration>(std::move(partition)));
+    delta.put_partition(*topic, record.partition_id, std::move(partition));
     return {};
   }
   Result<> on(const protocol::ClearElrRecord& record) const {
     if (!record.topic_name.empty()) {
-      const TopicImage* topic = delta.topic_named(record.topic_name.get());
+      const TopicImage* topic = image().topics_.find(record.topic_name.get());
       if (topic == nullptr) return misfit("The ELR of unknown topic {} is cleared.", record.topic_name.get());
       delta.clear_elr(*delta.touch_topic(topic->id));
       return {};
@@ -319,85 +284,53 @@ struct MetadataDelta::Replay {
     std::ranges::sort(key.entity);
     key.key = record.key.str();
     if (record.remove) {
-      image().security_.client_quotas.erase(key);
+      edit_security().client_quotas.erase(key);
     } else {
-      image().security_.client_quotas.set(std::move(key), record.value);
+      edit_security().client_quotas.set(std::move(key), record.value);
     }
-    changes().security = true;
     return {};
   }
   Result<> on(const protocol::UserScramCredentialRecord& record) const {
-    const auto bytes = [](const Blob& blob) {
-      const Bytes from = blob.get();
-      return std::vector<std::uint8_t>(from.begin(), from.end());
-    };
-    image().security_.scram.set({record.mechanism, record.name.str()},
-                                std::make_shared<const ScramCredential>(bytes(record.salt), bytes(record.stored_key),
-                                                                        bytes(record.server_key), record.iterations));
-    changes().security = true;
+    auto credential =
+        std::make_shared<const ScramCredential>(to_vector(record.salt.get()), to_vector(record.stored_key.get()),
+                                                to_vector(record.server_key.get()), record.iterations);
+    edit_security().scram.set({record.mechanism, record.name.str()}, std::move(credential));
     return {};
   }
   Result<> on(const protocol::RemoveUserScramCredentialRecord& record) const {
-    image().security_.scram.erase(ScramKey{record.mechanism, record.name.str()});
-    changes().security = true;
+    edit_security().scram.erase(ScramKey{record.mechanism, record.name.str()});
     return {};
   }
   Result<> on(const protocol::AccessControlEntryRecord& record) const {
-    image().security_.acls.add(record.id, from_record(record));
-    changes().security = true;
+    edit_security().acls.add(record.id, acl_of(record, record.pattern_type));
     return {};
   }
   Result<> on(const protocol::RemoveAccessControlEntryRecord& record) const {
-    image().security_.acls.remove(record.id);
-    changes().security = true;
+    edit_security().acls.remove(record.id);
     return {};
   }
   Result<> on(const protocol::DelegationTokenRecord& record) const {
-    image().security_.delegation_tokens.set(record.token_id.str(),
-                                            std::make_shared<const DelegationToken>(from_record(record)));
-    changes().security = true;
+    edit_security().delegation_tokens.set(record.token_id.str(),
+                                          std::make_shared<const DelegationToken>(from_record(record)));
     return {};
   }
   Result<> on(const protocol::RemoveDelegationTokenRecord& record) const {
-    image().security_.delegation_tokens.erase(record.token_id.str());
-    changes().security = true;
+    edit_security().delegation_tokens.erase(record.token_id.str());
     return {};
   }
 
-  template <typename T>
-  Result<> decode_and_replay() const {
-    Reader reader(frame.body);
-    DOHLE_ASSIGN(const T record, T::decode(reader, frame.version));
-    if (reader.remaining() > 0) {
-      return fail(Errc::kMalformed,
-                  fmt::format("A metadata record of type {} ends {} bytes early.", frame.type, reader.remaining()));
-    }
-    return on(record);
-  }
-
-  // Tries the types one after the other; false when none matches.
-  template <typename... Ts>
-  bool dispatch(Result<>& result) const {
-    return ((frame.type == Ts::kType && (result = decode_and_replay<Ts>(), true)) || ...);
-  }
+  // These leave the image as it is.
+  Result<> on(const protocol::NoOpRecord&) const { return {}; }
+  Result<> on(const protocol::ZkMigrationStateRecord&) const { return {}; }
+  Result<> on(const protocol::BeginTransactionRecord&) const { return {}; }
+  Result<> on(const protocol::EndTransactionRecord&) const { return {}; }
+  Result<> on(const protocol::AbortTransactionRecord&) const { return {}; }
 };
 
 Result<> MetadataDelta::replay(Bytes framed_record) {
-  DOHLE_ASSIGN(const RecordFrame frame, parse_frame(framed_record));
-  using namespace protocol;  // NOLINT: the list below
-  Result<> result;
-  const Replay replay{*this, frame};
-  const bool known =
-      replay.dispatch<PartitionChangeRecord, PartitionRecord, TopicRecord, RemoveTopicRecord, ConfigRecord,
-                      ClearElrRecord, RegisterBrokerRecord, UnregisterBrokerRecord, FenceBrokerRecord,
-                      UnfenceBrokerRecord, BrokerRegistrationChangeRecord, RegisterControllerRecord,
-                      UnregisterControllerRecord, FeatureLevelRecord, ProducerIdsRecord, ClientQuotaRecord,
-                      UserScramCredentialRecord, RemoveUserScramCredentialRecord, AccessControlEntryRecord,
-                      RemoveAccessControlEntryRecord, DelegationTokenRecord, RemoveDelegationTokenRecord>(result);
-  if (known) return result;
-  // NoOp (20), ZkMigrationState (21) and the transaction markers (23 to 25) leave the image as it is.
-  if (frame.type == 20 || frame.type == 21 || (frame.type >= 23 && frame.type <= 25)) return {};
-  return fail(Errc::kUnsupported, fmt::format("The metadata log has a record of unknown type {}.", frame.type));
+  const auto decoded = protocol::decode_metadata_record(framed_record);
+  if (!decoded) return fail(decoded.error());
+  return std::visit([this](const auto& record) { return Replay{*this, record.kType}.on(record); }, decoded->record);
 }
 
 }  // namespace dohle::metadata

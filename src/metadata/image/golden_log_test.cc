@@ -86,7 +86,7 @@ TEST(GoldenLog, BootstrapRecordsShowOnlyWhenTheirTransactionEnds) {
   ASSERT_TRUE(first.has_value());
   EXPECT_FALSE(first->has_value());
   EXPECT_EQ(replayer.open_transaction(), bootstrap.base_offset);
-  EXPECT_TRUE(replayer.image()->is_empty());
+  EXPECT_TRUE(compare(*MetadataImage::empty(), *replayer.image()).empty());
   const auto rest = replayer.replay_batch(bootstrap.base_offset + 4, all.subspan(4), bootstrap.end);
   ASSERT_TRUE(rest.has_value() && rest->has_value());
   EXPECT_EQ(replayer.image()->features().metadata_version(), 33);

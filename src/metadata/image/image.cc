@@ -91,13 +91,6 @@ std::int16_t FeaturesImage::level(std::string_view feature) const {
 MetadataImage::MetadataImage()
     : features_(std::make_shared<const FeaturesImage>()), cluster_(std::make_shared<const ClusterImage>()) {}
 
-bool MetadataImage::is_empty() const {
-  return features_->finalized.empty() && cluster_->brokers.empty() && cluster_->controllers.empty() &&
-         topics_.size() == 0 && configs_.all().empty() && producer_ids_.next_producer_id < 0 &&
-         security_.scram.empty() && security_.client_quotas.empty() && security_.acls.empty() &&
-         security_.delegation_tokens.empty();
-}
-
 const std::shared_ptr<const MetadataImage>& MetadataImage::empty() {
   static const auto kEmpty = std::make_shared<const MetadataImage>();
   return kEmpty;

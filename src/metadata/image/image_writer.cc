@@ -9,18 +9,17 @@
 namespace dohle::metadata {
 namespace {
 
-using Sink = std::function<Result<>(EncodedRecord)>;
+// Drops the records that follow a failure of the sink.
+struct RecordSink {
+  const std::function<Result<>(EncodedRecord)>& sink;
+  Result<> result;
 
-Result<> write_features(const FeaturesImage& features, const Sink& sink) {
-  // metadata.version comes first: readers decide by it how to understand the rest.
-  DOHLE_TRY(sink(encode_record(feature_level_record(kMetadataVersionFeature, features.metadata_version()), 0)));
-  for (const auto& [name, level] : features.finalized) {
-    if (name != kMetadataVersionFeature) DOHLE_TRY(sink(encode_record(feature_level_record(name, level), 0)));
+  void add(const auto& record, std::int16_t version = 0) {
+    if (result) result = sink(encode_record(record, version));
   }
-  return {};
-}
+};
 
-Result<> write_cluster(const ClusterImage& cluster, MetadataVersion version, const Sink& sink) {
+void write_cluster(const ClusterImage& cluster, MetadataVersion version, RecordSink& out) {
   for (const auto& [id, broker] : cluster.brokers) {
     protocol::RegisterBrokerRecord record;
     record.broker_id = id;
@@ -34,9 +33,9 @@ Result<> write_cluster(const ClusterImage& cluster, MetadataVersion version, con
     if (version.has_cordoned_directories()) record.cordoned_log_dirs = broker->cordoned_directories;
     add_listeners(record.end_points, broker->endpoints);
     for (const auto& [name, range] : broker->features) add_feature(record.features, name, range);
-    DOHLE_TRY(sink(encode_record(record, version.register_broker_record())));
+    out.add(record, version.register_broker_record());
   }
-  if (!version.has_controller_registration()) return {};
+  if (!version.has_controller_registration()) return;
   for (const auto& [id, controller] : cluster.controllers) {
     protocol::RegisterControllerRecord record;
     record.controller_id = id;
@@ -44,66 +43,41 @@ Result<> write_cluster(const ClusterImage& cluster, MetadataVersion version, con
     record.zk_migration_ready = controller->zk_migration_ready;
     add_listeners(record.end_points, controller->endpoints);
     for (const auto& [name, range] : controller->features) add_feature(record.features, name, range);
-    DOHLE_TRY(sink(encode_record(record, 0)));
+    out.add(record);
   }
-  return {};
-}
-
-Result<> write_topics(const TopicsImage& topics, MetadataVersion version, bool elr_enabled, const Sink& sink) {
-  for (auto [id, topic] : topics.by_id()) {
-    protocol::TopicRecord record;
-    record.name = topic->name;
-    record.topic_id = id.uuid;
-    DOHLE_TRY(sink(encode_record(record, 0)));
-    for (auto [index, partition] : topic->partitions) {
-      DOHLE_TRY(
-          sink(encode_record(to_record(*partition, id, index, version, elr_enabled), version.partition_record())));
-    }
-  }
-  return {};
-}
-
-Result<> write_configs(const ConfigsImage& configs, const Sink& sink) {
-  for (auto [resource, values] : configs.all()) {
-    for (const auto& [name, value] : *values) {
-      DOHLE_TRY(sink(encode_record(config_record(resource, name, value), 0)));
-    }
-  }
-  return {};
-}
-
-Result<> write_client_quotas(const SecurityImage& security, const Sink& sink) {
-  for (auto [key, value] : security.client_quotas) {
-    DOHLE_TRY(sink(encode_record(quota_record(key.entity, key.key, value), 0)));
-  }
-  return {};
-}
-
-Result<> write_scram(const SecurityImage& security, const Sink& sink) {
-  for (auto [key, credential] : security.scram) {
-    const auto mechanism = static_cast<ScramMechanism>(key.mechanism);
-    DOHLE_TRY(sink(encode_record(to_record(key.user, mechanism, *credential), 0)));
-  }
-  return {};
 }
 
 }  // namespace
 
-Result<> write_image(const MetadataImage& image, const Sink& sink) {
+Result<> write_image(const MetadataImage& image, const std::function<Result<>(EncodedRecord)>& sink) {
   const MetadataVersion version(image.features().metadata_version());
   const bool elr_enabled = image.features().level(kElrFeature) > 0;
-  DOHLE_TRY(write_features(image.features(), sink));
-  DOHLE_TRY(write_cluster(image.cluster(), version, sink));
-  DOHLE_TRY(write_topics(image.topics(), version, elr_enabled, sink));
-  DOHLE_TRY(write_configs(image.configs(), sink));
-  DOHLE_TRY(write_client_quotas(image.security(), sink));
-  if (image.producer_ids().next_producer_id >= 0) {
-    DOHLE_TRY(sink(encode_record(next_producer_id_record(image.producer_ids().next_producer_id), 0)));
+  RecordSink out{sink};
+  // metadata.version comes first: readers decide by it how to understand the rest.
+  out.add(feature_level_record(kMetadataVersionFeature, version.level()));
+  for (const auto& [name, level] : image.features().finalized) {
+    if (name != kMetadataVersionFeature) out.add(feature_level_record(name, level));
   }
-  for (auto [id, acl] : image.security().acls.by_id()) DOHLE_TRY(sink(encode_record(to_record(id, *acl), 0)));
-  if (version.has_scram()) DOHLE_TRY(write_scram(image.security(), sink));
-  for (auto [id, token] : image.security().delegation_tokens) DOHLE_TRY(sink(encode_record(to_record(*token), 0)));
-  return {};
+  write_cluster(image.cluster(), version, out);
+  for (auto [id, topic] : image.topics().by_id()) {
+    out.add(protocol::TopicRecord{.name = topic->name, .topic_id = id.uuid});
+    for (auto [index, partition] : topic->partitions) {
+      out.add(to_record(*partition, id, index, version, elr_enabled), version.partition_record());
+    }
+  }
+  for (auto [resource, values] : image.configs().all()) {
+    for (const auto& [name, value] : *values) out.add(config_record(resource, name, value));
+  }
+  for (auto [key, value] : image.security().client_quotas) out.add(quota_record(key.entity, key.key, value));
+  if (const std::int64_t next = image.producer_ids().next_producer_id; next >= 0) {
+    out.add(next_producer_id_record(next));
+  }
+  for (auto [id, acl] : image.security().acls.by_id()) out.add(to_record(id, *acl));
+  for (auto [key, credential] : image.security().scram) {
+    if (version.has_scram()) out.add(to_record(key.user, static_cast<ScramMechanism>(key.mechanism), *credential));
+  }
+  for (auto [id, token] : image.security().delegation_tokens) out.add(to_record(*token));
+  return out.result;
 }
 
 }  // namespace dohle::metadata

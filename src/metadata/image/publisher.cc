@@ -8,47 +8,32 @@
 namespace dohle::metadata {
 namespace {
 
-std::set<std::int32_t> partitions_of(const TopicImage& topic) {
-  std::set<std::int32_t> out;
-  for (auto [id, partition] : topic.partitions) out.insert(out.end(), id);
-  return out;
+// The keys of the entries that are in one map only, or whose values differ.
+template <typename Key, typename Value, typename Equal>
+std::set<Key> differing_keys(const PersistentMap<Key, Value>& before, const PersistentMap<Key, Value>& after,
+                             Equal equal) {
+  std::set<Key> keys;
+  if (before.same_as(after)) return keys;
+  for (auto [key, value] : after) {
+    const Value* old = before.find(key);
+    if (old == nullptr || !equal(*old, value)) keys.insert(keys.end(), key);
+  }
+  for (auto [key, value] : before) {
+    if (!after.contains(key)) keys.insert(key);
+  }
+  return keys;
 }
 
-void compare_topic(const TopicImage& before, const TopicImage& after, MetadataChanges& changes) {
-  if (before.partitions.same_as(after.partitions)) return;
-  std::set<std::int32_t> differing;
-  for (auto [id, partition] : after.partitions) {
-    const PartitionRef* old = before.partitions.find(id);
-    if (old == nullptr || (*old != partition && **old != *partition)) differing.insert(id);
-  }
-  for (auto [id, partition] : before.partitions) {
-    if (!after.partitions.contains(id)) differing.insert(id);
-  }
-  if (!differing.empty()) changes.topics[after.id] = std::move(differing);
-}
+constexpr auto kSameContent = [](const auto& a, const auto& b) { return a == b || *a == *b; };
 
 void compare_topics(const TopicsImage& before, const TopicsImage& after, MetadataChanges& changes) {
-  if (before.by_id().same_as(after.by_id())) return;
-  for (auto [id, topic] : after.by_id()) {
+  const TopicImage absent{};
+  for (const TopicId& id : differing_keys(before.by_id(), after.by_id(), std::equal_to{})) {
     const TopicImage* old = before.find(id);
-    if (old == nullptr) {
-      changes.topics[id] = partitions_of(*topic);
-    } else if (old != topic.get()) {
-      compare_topic(*old, *topic, changes);
-    }
-  }
-  for (auto [id, topic] : before.by_id()) {
-    if (after.find(id) == nullptr) changes.topics[id] = partitions_of(*topic);
-  }
-}
-
-void compare_configs(const ConfigsImage& before, const ConfigsImage& after, MetadataChanges& changes) {
-  if (before.all().same_as(after.all())) return;
-  for (auto [resource, values] : after.all()) {
-    if (before.of(resource) != *values) changes.configs.insert(resource);
-  }
-  for (auto [resource, values] : before.all()) {
-    if (!after.all().contains(resource)) changes.configs.insert(resource);
+    const TopicImage* topic = after.find(id);
+    auto partitions = differing_keys((old != nullptr ? *old : absent).partitions,
+                                     (topic != nullptr ? *topic : absent).partitions, kSameContent);
+    if (old == nullptr || topic == nullptr || !partitions.empty()) changes.topics[id] = std::move(partitions);
   }
 }
 
@@ -67,7 +52,7 @@ void compare_brokers(const ClusterImage& before, const ClusterImage& after, Meta
 MetadataChanges compare(const MetadataImage& before, const MetadataImage& after) {
   MetadataChanges changes;
   compare_topics(before.topics(), after.topics(), changes);
-  compare_configs(before.configs(), after.configs(), changes);
+  changes.configs = differing_keys(before.configs().all(), after.configs().all(), kSameContent);
   compare_brokers(before.cluster(), after.cluster(), changes);
   changes.controllers =
       !std::ranges::equal(before.cluster().controllers, after.cluster().controllers,
@@ -127,12 +112,11 @@ void Publisher::publish(MetadataUpdate update) {
       });
     });
   }
-  if (targets_.empty()) acknowledge(0, update.image->last_offset());
 }
 
 void Publisher::acknowledge(std::size_t target, Offset offset) {
-  if (!reached_.empty()) reached_[target] = offset;
-  published_ = reached_.empty() ? offset : *std::ranges::min_element(reached_);
+  reached_[target] = offset;
+  published_ = *std::ranges::min_element(reached_);
   while (!waiters_.empty() && waiters_.begin()->first <= published_) {
     waiters_.begin()->second.try_set();
     waiters_.erase(waiters_.begin());
@@ -145,22 +129,15 @@ void Publisher::close() {
   for (auto& [offset, promise] : waiters) promise.try_set();
 }
 
-runtime::Task<void> Publisher::wait_published(Offset offset) {
-  if (published_ >= offset || closed_) co_return;
-  runtime::Promise<> promise;
-  auto future = promise.future();
-  waiters_.emplace(offset, std::move(promise));
-  co_await future;
-}
-
-runtime::Task<void> Publisher::wait_published(Offset offset, runtime::Duration limit) {
+runtime::Task<void> Publisher::wait_published(Offset offset, std::optional<runtime::Duration> limit) {
   if (published_ >= offset || closed_) co_return;
   runtime::Promise<> promise;
   auto future = promise.future();
   waiters_.emplace(offset, promise);
-  const auto timer = shared_->home->start_timer(limit, [promise]() mutable { promise.try_set(); });
+  runtime::TimerId timer = runtime::kNoTimer;
+  if (limit) timer = shared_->home->start_timer(*limit, [promise]() mutable { promise.try_set(); });
   co_await future;
-  shared_->home->cancel_timer(timer);
+  if (limit) shared_->home->cancel_timer(timer);
 }
 
 }  // namespace dohle::metadata

@@ -5,21 +5,19 @@
 #include <cstdint>
 
 #include <base/bytes.h>
-#include <base/result.h>
+#include <base/reader.h>
 #include <metadata/delta.h>
 #include <protocol/metadata_record.h>
 #include <protocol/writer.h>
 
 namespace dohle::metadata {
 
-// RecordType and version as the frame says; `body` views the record.
-struct RecordFrame {
-  std::int16_t type = 0;
-  std::int16_t version = 0;
-  Bytes body;
-};
-
-[[nodiscard]] Result<RecordFrame> parse_frame(Bytes framed_record);
+// The type that the frame names. Neither the frame nor the record is validated.
+[[nodiscard]] inline std::int64_t record_type(Bytes framed_record) {
+  Reader reader(framed_record);
+  reader.read_uvarint();  // frame version
+  return reader.read_uvarint();
+}
 
 template <typename T>
 EncodedRecord encode_record(const T& record, std::int16_t version) {

@@ -1,7 +1,6 @@
 #include <metadata/scram.h>
 
 #include <algorithm>
-#include <array>
 
 #include <protocol/messages/user_scram_credential_record.h>
 #include <security/digest.h>
@@ -9,12 +8,8 @@
 namespace dohle::metadata {
 namespace {
 
-struct Named {
-  ScramMechanism mechanism;
-  std::string_view name;
-};
-constexpr std::array<Named, 2> kMechanisms = {
-    {{ScramMechanism::kSha256, "SCRAM-SHA-256"}, {ScramMechanism::kSha512, "SCRAM-SHA-512"}}};
+constexpr std::string_view kScramSha256 = "SCRAM-SHA-256";
+constexpr std::string_view kScramSha512 = "SCRAM-SHA-512";
 
 security::HashAlgorithm algorithm_of(ScramMechanism mechanism) {
   return mechanism == ScramMechanism::kSha256 ? security::HashAlgorithm::kSha256 : security::HashAlgorithm::kSha512;
@@ -25,16 +20,14 @@ std::vector<std::uint8_t> digest_bytes(std::string_view digest) { return {digest
 }  // namespace
 
 std::optional<std::string_view> scram_name(std::int8_t mechanism) {
-  for (const Named& row : kMechanisms) {
-    if (static_cast<std::int8_t>(row.mechanism) == mechanism) return row.name;
-  }
+  if (ScramMechanism{mechanism} == ScramMechanism::kSha256) return kScramSha256;
+  if (ScramMechanism{mechanism} == ScramMechanism::kSha512) return kScramSha512;
   return std::nullopt;
 }
 
 std::optional<ScramMechanism> scram_named(std::string_view name) {
-  for (const Named& row : kMechanisms) {
-    if (row.name == name) return row.mechanism;
-  }
+  if (name == kScramSha256) return ScramMechanism::kSha256;
+  if (name == kScramSha512) return ScramMechanism::kSha512;
   return std::nullopt;
 }
 

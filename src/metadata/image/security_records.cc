@@ -2,27 +2,8 @@
 
 namespace dohle::metadata {
 
-security::Acl from_record(const protocol::AccessControlEntryRecord& record) {
-  return {.resource = static_cast<security::AclResource>(record.resource_type),
-          .name = record.resource_name.str(),
-          .pattern = static_cast<security::AclPattern>(record.pattern_type),
-          .principal = record.principal.str(),
-          .host = record.host.str(),
-          .operation = static_cast<security::AclOperation>(record.operation),
-          .permission = static_cast<security::AclPermission>(record.permission_type)};
-}
-
 protocol::AccessControlEntryRecord to_record(const Uuid& id, const security::Acl& acl) {
-  protocol::AccessControlEntryRecord record;
-  record.id = id;
-  record.resource_type = static_cast<std::int8_t>(acl.resource);
-  record.resource_name = acl.name;
-  record.pattern_type = static_cast<std::int8_t>(acl.pattern);
-  record.principal = acl.principal;
-  record.host = acl.host;
-  record.operation = static_cast<std::int8_t>(acl.operation);
-  record.permission_type = static_cast<std::int8_t>(acl.permission);
-  return record;
+  return with_acl(protocol::AccessControlEntryRecord{.id = id}, acl);
 }
 
 DelegationToken from_record(const protocol::DelegationTokenRecord& record) {

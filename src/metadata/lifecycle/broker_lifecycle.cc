@@ -60,8 +60,6 @@ BrokerLifecycle::BrokerLifecycle(BrokerLifecycleConfig config, runtime::Shard& s
                                  ShardMetadata& metadata)
     : config_(std::move(config)), shard_(shard), channel_(channel), metadata_(metadata) {}
 
-BrokerLifecycle::~BrokerLifecycle() = default;
-
 void BrokerLifecycle::on_metadata_update(const MetadataUpdate& update) {
   const auto leaves = [](const BrokerRegistration* broker) {
     return broker != nullptr && broker->in_controlled_shutdown;
@@ -110,9 +108,7 @@ runtime::Task<bool> BrokerLifecycle::send_amendment(bool with_substitutes) {
   for (Uuid& directory : request.log_dirs) {
     if (with_substitutes && substitutes_.contains(directory)) directory = substitutes_.at(directory);
   }
-  ControllerRequestContext context;
-  context.api_version = protocol::BrokerRegistrationRequest::kMaxVersion;
-  auto sent = channel_.send(request, std::move(context));
+  auto sent = channel_.send(request, {.api_version = request.kMaxVersion});
   const auto response = co_await std::move(sent);
   co_return response && response->error_code == 0;
 }
@@ -175,9 +171,7 @@ runtime::Task<Result<>> BrokerLifecycle::register_broker() {
   milliseconds min_retry = kFirstRetry;
   std::string why = "no controller responded";
   for (std::int64_t retries = 0; !stopped_ && shard_.clock().now() < deadline; ++retries) {
-    ControllerRequestContext context;
-    context.api_version = protocol::BrokerRegistrationRequest::kMaxVersion;
-    auto sent = channel_.send(request, std::move(context));
+    auto sent = channel_.send(request, {.api_version = request.kMaxVersion});
     const auto response = co_await std::move(sent);
     const ErrorCode error = response ? protocol::error_code_from(response->error_code) : ErrorCode::kNone;
     if (response && error == ErrorCode::kNone) {
@@ -210,10 +204,8 @@ runtime::Task<runtime::Duration> BrokerLifecycle::heartbeat() {
   add_ended_brokers(request.unknown_tags, std::exchange(ended_, {}));
   // Before the broker has caught up it does not know which ones are cordoned now.
   if (state_ != BrokerState::kStarting) request.cordoned_log_dirs = config_.cordoned_directories;
-  ControllerRequestContext context;
-  context.api_version = protocol::BrokerHeartbeatRequest::kMaxVersion;
   const auto sent_at = shard_.clock().now();
-  auto sent = channel_.send(request, std::move(context));
+  auto sent = channel_.send(request, {.api_version = request.kMaxVersion});
   const auto response = co_await std::move(sent);
   if (!response || response->error_code != 0) {
     const auto error = response ? protocol::error_code_from(response->error_code) : ErrorCode::kNotController;
@@ -294,7 +286,7 @@ runtime::Task<bool> BrokerLifecycle::controlled_shutdown(runtime::Duration limit
 }
 
 runtime::Task<void> BrokerLifecycle::stop() {
-  if (!stopped_ && state_ != BrokerState::kNotRunning) metadata_.remove_listener(this);
+  metadata_.remove_listener(this);
   stopped_ = true;
   if (pausing_ != nullptr) pausing_->stop();
   co_await gate_.wait_empty();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <metadata/node_health.h>
@@ -13,6 +14,7 @@
 #include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/list_offsets_response.h>
+#include <runtime/start_all.h>
 
 namespace dohle::metadata {
 namespace {
@@ -44,18 +46,6 @@ std::set<std::int32_t> recent_fetchers(const protocol::DescribeQuorumResponse& r
   return nodes;
 }
 
-runtime::Task<void> erase_unless_responding(std::set<std::int32_t>* nodes, std::int32_t id, runtime::Task<bool> probe,
-                                            runtime::Gate::Pass /*pass*/) {
-  if (!co_await std::move(probe)) nodes->erase(id);
-}
-
-runtime::Task<void> note_free_space(ClusterHealth* health, std::int32_t id,
-                                    runtime::Task<std::optional<std::string>> finding, runtime::Gate::Pass /*pass*/) {
-  const std::optional<std::string> full = co_await std::move(finding);
-  if (!full) health->unreliable[id] = "the state of its log directories is unknown: DescribeLogDirs failed";
-  if (full && !full->empty()) health->unreliable[id] = fmt::format("log directory {} is full", *full);
-}
-
 // The replicas of one broker that have yet to reach their targets, and their log end offsets at the last request.
 struct PendingReplicas {
   std::set<TopicPartition> partitions;
@@ -78,16 +68,11 @@ protocol::ListOffsetsRequest log_end_request(const std::set<TopicPartition>& par
   return request;
 }
 
-runtime::Task<void> store_log_ends(LogEnds* ends, runtime::Task<LogEnds> reading, runtime::Gate::Pass /*pass*/) {
-  *ends = co_await std::move(reading);
-}
-
 runtime::Task<void> refresh_log_ends(std::map<std::int32_t, PendingReplicas>* by_broker, const ReadLogEnds* read) {
-  runtime::Gate requests;
-  for (auto& [id, pending] : *by_broker) {
-    runtime::spawn(store_log_ends(&pending.ends, (*read)(id, log_end_request(pending.partitions)), requests.enter()));
-  }
-  co_await requests.wait_empty();
+  auto ends = co_await runtime::start_all(to_vector(*by_broker, [read](const auto& entry) {
+    return (*read)(entry.first, log_end_request(entry.second.partitions));
+  }));
+  for (std::size_t i = 0; auto& [id, pending] : *by_broker) pending.ends = std::move(ends[i++]);
 }
 
 void erase_caught_up(std::map<std::int32_t, PendingReplicas>& by_broker, const LogEnds& targets) {
@@ -106,12 +91,12 @@ runtime::Task<std::set<std::int32_t>> find_live_nodes(const protocol::DescribeQu
                                                       std::vector<std::int32_t> brokers,
                                                       std::function<runtime::Task<bool>(std::int32_t)> responds) {
   std::set<std::int32_t> live = recent_fetchers(*quorum);
-  runtime::Gate probes;
-  for (const std::int32_t id : brokers) {
-    // Waiting for a broker that is known to be down would only age the other responses.
-    if (live.contains(id)) runtime::spawn(erase_unless_responding(&live, id, responds(id), probes.enter()));
+  // Waiting for a broker that is known to be down would only age the other responses.
+  std::erase_if(brokers, [&live](std::int32_t id) { return !live.contains(id); });
+  const auto responded = co_await runtime::start_all(to_vector(brokers, std::ref(responds)));
+  for (std::size_t i = 0; i < brokers.size(); ++i) {
+    if (!responded[i]) live.erase(brokers[i]);
   }
-  co_await probes.wait_empty();
   co_return live;
 }
 
@@ -141,14 +126,16 @@ runtime::Task<ClusterHealth> read_cluster_health(const protocol::DescribeQuorumR
     if (report.age_ms > kMaxFetchAge.count()) reason = is_live ? "its health is unknown: its last report is old" : "";
     if (!reason.empty()) health.unreliable[report.node_id] = std::move(reason);
   }
-  runtime::Gate requests;
-  for (const std::int32_t id : brokers) {
-    if (!health.unreported.contains(id)) continue;
-    protocol::DescribeLogDirsRequest request;
-    request.topics.emplace();  // no partitions
-    runtime::spawn(note_free_space(&health, id, find_full_directory(id, std::move(request)), requests.enter()));
+  std::erase_if(brokers, [&health](std::int32_t id) { return !health.unreported.contains(id); });
+  protocol::DescribeLogDirsRequest request;
+  request.topics.emplace();  // no partitions
+  auto requests = to_vector(brokers, [&](std::int32_t id) { return find_full_directory(id, request); });
+  const auto found = co_await runtime::start_all(std::move(requests));
+  for (std::size_t i = 0; i < brokers.size(); ++i) {
+    const std::optional<std::string>& full = found[i];
+    if (!full) health.unreliable[brokers[i]] = "the state of its log directories is unknown: DescribeLogDirs failed";
+    if (full && !full->empty()) health.unreliable[brokers[i]] = fmt::format("log directory {} is full", *full);
   }
-  co_await requests.wait_empty();
   co_return health;
 }
 

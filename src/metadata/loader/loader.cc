@@ -16,22 +16,6 @@ constexpr std::int64_t kWorthASnapshotBytes = 64 << 10;
 // with 100,000 partitions.
 constexpr std::int64_t kMaxPostponedBytes = 64 << 20;
 
-// On the I/O thread: the image is immutable and the writer is ours alone.
-Result<> fill_snapshot(const MetadataImage& image, raft::SnapshotWriter& writer) {
-  constexpr std::size_t kChunk = 1024;
-  std::vector<EncodedRecord> chunk;
-  const auto flush = [&]() -> Result<> {
-    DOHLE_TRY(writer.append(chunk));
-    chunk.clear();
-    return {};
-  };
-  DOHLE_TRY(write_image(image, [&](EncodedRecord record) -> Result<> {
-    chunk.push_back(std::move(record));
-    return chunk.size() < kChunk ? Result<>{} : flush();
-  }));
-  return flush();
-}
-
 }  // namespace
 
 MetadataLoader::MetadataLoader(runtime::Shard& shard, raft::RaftNode& raft, runtime::IoThread& io, Publisher& publisher,
@@ -43,8 +27,6 @@ MetadataLoader::MetadataLoader(runtime::Shard& shard, raft::RaftNode& raft, runt
       policy_(policy),
       fault_(std::move(fault)),
       last_snapshot_(shard.clock().now()) {}
-
-MetadataLoader::~MetadataLoader() = default;
 
 runtime::Task<void> MetadataLoader::leave_snapshot() {
   co_await gate_.wait_empty();
@@ -89,21 +71,13 @@ void MetadataLoader::on_commit(const raft::CommittedBatch& batch) {
 }
 
 Result<> MetadataLoader::load_bootstrap(raft::SnapshotReader& snapshot) {
-  bootstrap_records_.clear();
-  while (true) {
-    DOHLE_ASSIGN(const auto batch, snapshot.next());
-    if (!batch) return {};
-    for (const Bytes record : batch->records) bootstrap_records_.emplace_back(record.begin(), record.end());
-  }
+  DOHLE_ASSIGN(bootstrap_records_, snapshot.read_all());
+  return {};
 }
 
 Result<> MetadataLoader::load_snapshot(raft::SnapshotReader& snapshot) {
   replayer_.begin_snapshot();
-  while (true) {
-    DOHLE_ASSIGN(const auto batch, snapshot.next());
-    if (!batch) break;
-    DOHLE_TRY(replayer_.add_to_snapshot(batch->records));
-  }
+  DOHLE_TRY(snapshot.for_each([this](Bytes record) { return replayer_.add_to_snapshot({&record, 1}); }));
   const raft::SnapshotId id = snapshot.id();
   MetadataUpdate update = replayer_.finish_snapshot(
       {id.offset.prev(), id.epoch, snapshot.last_contained_log_timestamp_ms(), raft_.kraft_version()});
@@ -127,11 +101,6 @@ void MetadataLoader::on_leader_change(const raft::LeaderAndEpoch& leader) {
   if (!faulted_ && leadership_ != nullptr) leadership_->on_leader_change(leader);
 }
 
-bool MetadataLoader::is_snapshot_postponed() const {
-  return leadership_ != nullptr && leadership_->needs_log() &&
-         bytes_since_snapshot_ < kMaxPostponedBytes;
-}
-
 void MetadataLoader::maybe_snapshot() {
   const bool enough = bytes_since_snapshot_ >= policy_.max_new_bytes;
   const bool late = policy_.max_interval.count() > 0 && shard_.clock().now() - last_snapshot_ >= policy_.max_interval;
@@ -139,7 +108,8 @@ void MetadataLoader::maybe_snapshot() {
 }
 
 void MetadataLoader::begin_snapshot() {
-  if (snapshotting_ || is_snapshot_postponed() || image()->features().metadata_version() == 0) return;
+  if (leadership_ != nullptr && leadership_->needs_log() && bytes_since_snapshot_ < kMaxPostponedBytes) return;
+  if (snapshotting_ || image()->features().metadata_version() == 0) return;
   snapshotting_ = true;
   bytes_since_snapshot_ = 0;
   last_snapshot_ = shard_.clock().now();
@@ -153,11 +123,12 @@ runtime::Task<void> MetadataLoader::write_snapshot([[maybe_unused]] runtime::Gat
     log::warn(kModule, "No snapshot at offset {}: {}", end.last_offset.value(), writer.error().message);
   } else if (*writer != nullptr) {
     raft::SnapshotWriter& target = **writer;
-    // Named first: gcc and clang differ on temporaries inside co_await.
-    auto fill = runtime::run_on(io_, [&target, image] { return fill_snapshot(*image, target); });
-    const Result<> filled = co_await std::move(fill);
-    Result<> finished = filled;
-    if (filled) finished = co_await raft_.finish_snapshot(std::move(*writer));
+    const auto append = [&target](const EncodedRecord& record) { return target.append({&record, 1}); };
+    // The image is immutable and the writer is ours alone. Named first: gcc and clang differ on temporaries inside
+    // co_await.
+    auto fill = runtime::run_on(io_, [append, image] { return write_image(*image, append); });
+    Result<> finished = co_await std::move(fill);
+    if (finished) finished = co_await raft_.finish_snapshot(std::move(*writer));
     if (finished) {
       log::info(kModule, "Wrote a metadata snapshot up to offset {}.", end.last_offset.value());
     } else {

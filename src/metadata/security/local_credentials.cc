@@ -2,12 +2,9 @@
 
 #include <optional>
 
-#include <base/reader.h>
+#include <image/record_codec.h>
 #include <metadata/delta.h>
 #include <metadata/storage_format.h>
-#include <protocol/messages/config_record.h>
-#include <protocol/messages/remove_user_scram_credential_record.h>
-#include <protocol/messages/user_scram_credential_record.h>
 #include <raft/snapshot_reader.h>
 #include <records/reader.h>
 
@@ -15,24 +12,12 @@ namespace dohle::metadata {
 namespace {
 
 Result<> replay_if_credential(MetadataDelta& delta, Bytes framed_record) {
-  Reader reader(framed_record);
-  reader.read_uvarint();  // frame version
-  const auto type = static_cast<std::int16_t>(reader.read_uvarint());
+  const std::int64_t type = record_type(framed_record);
   if (type != protocol::UserScramCredentialRecord::kType && type != protocol::RemoveUserScramCredentialRecord::kType &&
       type != protocol::ConfigRecord::kType) {
     return {};
   }
   return delta.replay(framed_record);
-}
-
-Result<> replay_snapshot_credentials(MetadataDelta& delta, runtime::FileSystem& files, const std::string& directory,
-                                     raft::SnapshotId id) {
-  DOHLE_ASSIGN(const auto reader, raft::SnapshotReader::open(files, raft::snapshot_path(directory, id), id));
-  for (;;) {
-    DOHLE_ASSIGN(const auto batch, reader->next());
-    if (!batch) return {};
-    for (const Bytes record : batch->records) DOHLE_TRY(replay_if_credential(delta, record));
-  }
 }
 
 // Replays the batches from `next` on and advances it. The first batch that is torn ends the segment.
@@ -74,7 +59,10 @@ Result<ImageRef> read_local_credentials(runtime::FileSystem& files, const std::s
     DOHLE_ASSIGN(const auto bootstrap, read_bootstrap_records(files, metadata_log_dir));
     for (const EncodedRecord& record : bootstrap) DOHLE_TRY(replay_if_credential(delta, record));
   }
-  if (newest) DOHLE_TRY(replay_snapshot_credentials(delta, files, directory, *newest));
+  if (newest) {
+    DOHLE_ASSIGN(auto reader, raft::SnapshotReader::open(files, raft::snapshot_path(directory, *newest), *newest));
+    DOHLE_TRY(reader->for_each([&delta](Bytes record) { return replay_if_credential(delta, record); }));
+  }
   for (const auto& entry : entries) {
     if (!entry.name.ends_with(".log")) continue;
     DOHLE_ASSIGN(const auto segment, files.open(runtime::join_path(directory, entry.name), runtime::OpenMode::kRead));

@@ -1,7 +1,6 @@
 #include <storage_format/format_plan.h>
 
 #include <algorithm>
-#include <iterator>
 #include <set>
 #include <utility>
 
@@ -13,15 +12,9 @@
 #include <base/trim.h>
 #include <image/record_builders.h>
 #include <image/record_codec.h>
-#include <storage_format/scram_arguments.h>
 
 namespace dohle::metadata {
 namespace {
-
-template <typename... Args>
-std::unexpected<Error> refuse(fmt::format_string<Args...> format, Args&&... args) {
-  return fail(Errc::kInvalidConfig, fmt::format(format, std::forward<Args>(args)...));
-}
 
 Result<FeatureLevels> parse_levels(const std::vector<std::string>& arguments) {
   FeatureLevels out;
@@ -146,6 +139,21 @@ Result<raft::Voter> parse_voter(std::string_view text, std::string_view listener
   return voter;
 }
 
+// "0@example.com:8082:JEXY6aqzQY-32P5TStzaFg,1@..."
+Result<raft::VoterSet> parse_initial_controllers(std::string_view text, std::string_view listener) {
+  std::vector<raft::Voter> voters;
+  std::set<std::int32_t> ids;
+  for (const std::string& item : split_at_commas(text)) {
+    const std::string_view part = trimmed(item, " ");
+    if (part.empty()) continue;
+    DOHLE_ASSIGN(raft::Voter voter, parse_voter(part, listener));
+    if (!ids.insert(voter.key.id).second) return refuse("Node id {} was specified more than once.", voter.key.id);
+    voters.push_back(std::move(voter));
+  }
+  if (voters.empty()) return refuse("No voters given.");
+  return raft::VoterSet(std::move(voters));
+}
+
 Result<std::optional<raft::VoterSet>> choose_voters(const StorageSettings& settings, const FormatOptions& options,
                                                     runtime::Random& random) {
   if (settings.has_static_voters && (options.initial_controllers || options.standalone)) {
@@ -165,8 +173,7 @@ Result<std::optional<raft::VoterSet>> choose_voters(const StorageSettings& setti
     return raft::VoterSet({voter});
   }
   if (options.initial_controllers) {
-    DOHLE_ASSIGN(auto voters, parse_initial_controllers(*options.initial_controllers, settings.controller_listener));
-    return voters;
+    return parse_initial_controllers(*options.initial_controllers, settings.controller_listener);
   }
   if (!options.no_initial_controllers && settings.is_controller && !settings.has_static_voters) {
     return refuse(
@@ -177,20 +184,6 @@ Result<std::optional<raft::VoterSet>> choose_voters(const StorageSettings& setti
 }
 
 }  // namespace
-
-Result<raft::VoterSet> parse_initial_controllers(std::string_view text, std::string_view listener) {
-  std::vector<raft::Voter> voters;
-  std::set<std::int32_t> ids;
-  for (const std::string& item : split_at_commas(text)) {
-    const std::string_view part = trimmed(item, " ");
-    if (part.empty()) continue;
-    DOHLE_ASSIGN(raft::Voter voter, parse_voter(part, listener));
-    if (!ids.insert(voter.key.id).second) return refuse("Node id {} was specified more than once.", voter.key.id);
-    voters.push_back(std::move(voter));
-  }
-  if (voters.empty()) return refuse("No voters given.");
-  return raft::VoterSet(std::move(voters));
-}
 
 std::vector<EncodedRecord> bootstrap_records(MetadataVersion version, const FeatureLevels& levels) {
   std::vector<EncodedRecord> out;
@@ -220,8 +213,9 @@ Result<FormatPlan> plan_format(const StorageSettings& settings, const FormatOpti
   plan.records = bootstrap_records(plan.version, plan.levels);
   if (options.add_scram.empty()) return plan;
   if (!plan.version.has_scram()) return refuse("SCRAM is only supported in metadata.version 3.5-IV2 or later.");
-  DOHLE_ASSIGN(auto users, scram_records(options.add_scram, random));
-  std::ranges::move(users, std::back_inserter(plan.records));
+  for (const std::string& argument : options.add_scram) {
+    DOHLE_ASSIGN(plan.records.emplace_back(), scram_record(argument, random));
+  }
   return plan;
 }
 

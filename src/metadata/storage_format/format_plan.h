@@ -5,6 +5,8 @@
 #include <map>
 #include <string>
 
+#include <fmt/format.h>
+
 #include <base/result.h>
 #include <metadata/features.h>
 #include <metadata/storage_format.h>
@@ -23,7 +25,13 @@ struct FormatPlan {
 // The error is the sentence to print.
 [[nodiscard]] Result<FormatPlan> plan_format(const StorageSettings& settings, const FormatOptions& options,
                                              runtime::Random& random);
-// "0@example.com:8082:JEXY6aqzQY-32P5TStzaFg,1@..."
-[[nodiscard]] Result<raft::VoterSet> parse_initial_controllers(std::string_view text, std::string_view listener);
+// --add-scram: a user that a new cluster begins with, such as SCRAM-SHA-256=[name=alice,password=secret]; iterations,
+// salt and saltedpassword may be there too.
+[[nodiscard]] Result<EncodedRecord> scram_record(std::string_view argument, runtime::Random& random);
+
+template <typename... Args>
+std::unexpected<Error> refuse(fmt::format_string<Args...> format, Args&&... args) {
+  return fail(Errc::kInvalidConfig, fmt::format(format, std::forward<Args>(args)...));
+}
 
 }  // namespace dohle::metadata

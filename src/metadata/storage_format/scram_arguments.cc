@@ -1,5 +1,4 @@
-#include <storage_format/scram_arguments.h>
-
+// Parses the --add-scram option.
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -11,17 +10,14 @@
 
 #include <base/ascii.h>
 #include <base/base64.h>
+#include <base/collections.h>
 #include <image/record_codec.h>
 #include <metadata/scram.h>
 #include <protocol/messages/user_scram_credential_record.h>
+#include <storage_format/format_plan.h>
 
 namespace dohle::metadata {
 namespace {
-
-template <typename... Args>
-std::unexpected<Error> refuse(fmt::format_string<Args...> format, Args&&... args) {
-  return fail(Errc::kInvalidConfig, fmt::format(format, std::forward<Args>(args)...));
-}
 
 using Parts = std::map<std::string, std::string>;
 
@@ -61,6 +57,8 @@ Result<std::int32_t> parse_iterations(const std::optional<std::string>& text, st
   return *out;
 }
 
+}  // namespace
+
 Result<EncodedRecord> scram_record(std::string_view argument, runtime::Random& random) {
   const auto equals = argument.find('=');
   if (equals == std::string_view::npos) return refuse("Failed to find equals sign in SCRAM argument '{}'", argument);
@@ -86,11 +84,7 @@ Result<EncodedRecord> scram_record(std::string_view argument, runtime::Random& r
   }
   if (!password && !salted_text) return refuse("You must supply one of 'password' or 'saltedpassword' to add-scram");
   if (!password && !salt_text) return refuse("You must supply 'salt' with 'saltedpassword' to add-scram");
-  if (!parts.empty()) {
-    std::vector<std::string_view> unknown;
-    for (const auto& [key, value] : parts) unknown.push_back(key);
-    return refuse("Unknown SCRAM configurations: {}", fmt::join(unknown, ", "));
-  }
+  if (!parts.empty()) return refuse("Unknown SCRAM configurations: {}", fmt::join(map_keys(parts), ", "));
   DOHLE_ASSIGN(const std::int32_t iterations, parse_iterations(iterations_text, name));
   std::vector<std::uint8_t> salted;
   if (password) {
@@ -101,17 +95,6 @@ Result<EncodedRecord> scram_record(std::string_view argument, runtime::Random& r
     salted = std::move(*decoded);
   }
   return encode_record(to_record(*user, *mechanism, make_credential(*mechanism, salted, salt, iterations)), 0);
-}
-
-}  // namespace
-
-Result<std::vector<EncodedRecord>> scram_records(const std::vector<std::string>& arguments, runtime::Random& random) {
-  std::vector<EncodedRecord> out;
-  for (const std::string& argument : arguments) {
-    DOHLE_ASSIGN(EncodedRecord record, scram_record(argument, random));
-    out.push_back(std::move(record));
-  }
-  return out;
 }
 
 }  // namespace dohle::metadata

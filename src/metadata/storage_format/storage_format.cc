@@ -1,13 +1,14 @@
 #include <metadata/storage_format.h>
 
-#include <charconv>
 #include <map>
 #include <ostream>
 #include <set>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <base/ascii.h>
 #include <metadata/partition_registration.h>
 #include <raft/snapshot_reader.h>
 #include <raft/snapshot_writer.h>
@@ -99,68 +100,42 @@ Result<> create_durably(runtime::FileSystem& files, const std::string& directory
   return {};
 }
 
-// One directory's part of a format.
-class Formatter {
- public:
-  Formatter(StorageTool& tool, const StorageSettings& settings, const FormatOptions& options, const FormatPlan& plan)
-      : tool_(tool), settings_(settings), options_(options), plan_(plan) {}
+Result<> write_bootstrap_snapshot(StorageTool& tool, const FormatPlan& plan, const std::string& directory) {
+  const std::int64_t now = tool.clock.wall_ms();
+  raft::SnapshotOptions options;
+  options.last_contained_log_timestamp_ms = now;
+  options.now_ms = now;
+  options.kraft_version = plan.kraft_version();
+  if (plan.kraft_version() > 0) options.voters = plan.voters;
+  DOHLE_ASSIGN(auto writer,
+               raft::SnapshotWriter::create(tool.files, runtime::join_path(directory, raft::kMetadataDirectory),
+                                            raft::kBootstrapSnapshotId, options));
+  DOHLE_TRY(writer->append(plan.records));
+  return writer->freeze();
+}
 
-  Result<> run(const Directories& directories) {
-    std::set<Uuid> taken;
-    for (const auto& [directory, meta] : directories.formatted) {
-      if (meta.directory_id) taken.insert(*meta.directory_id);
-    }
-    for (const std::string& directory : directories.empty) {
-      Uuid id;
-      do id = tool_.random.uuid();
-      while (is_reserved_directory(id) || !taken.insert(id).second);
-      DOHLE_TRY(format_one(directory, id));
-    }
-    return {};
+Result<> format_one(StorageTool& tool, const StorageSettings& settings, const FormatOptions& options,
+                    const FormatPlan& plan, const std::string& directory, Uuid id) {
+  const bool is_metadata = directory == settings.metadata_log_dir;
+  const raft::Voter* voter = is_metadata && plan.voters ? plan.voters->find(settings.node_id) : nullptr;
+  if (voter != nullptr) id = voter->key.directory_or_zero();
+  const std::string_view kind = !is_metadata       ? "data directory"
+                                : !plan.voters     ? "metadata directory"
+                                : voter != nullptr ? "dynamic metadata voter directory"
+                                                   : "dynamic metadata directory";
+  tool.out << fmt::format("Formatting {} {} with metadata.version {}.\n", kind, directory, plan.version.name());
+  DOHLE_TRY(create_durably(tool.files, directory));
+  if (settings.is_controller && is_metadata) DOHLE_TRY(write_bootstrap_snapshot(tool, plan, directory));
+  MetaProperties meta;
+  meta.cluster_id = options.cluster_id;
+  meta.node_id = settings.node_id;
+  meta.directory_id = id;
+  if (auto written = storage::write_meta_properties(tool.files, directory, meta); !written) {
+    return fail(written.error().code,
+                fmt::format("Error while writing meta.properties file {}: {}", directory, written.error().message));
   }
-
- private:
-  Result<> format_one(const std::string& directory, Uuid id) {
-    const bool is_metadata = directory == settings_.metadata_log_dir;
-    const raft::Voter* voter = is_metadata && plan_.voters ? plan_.voters->find(settings_.node_id) : nullptr;
-    if (voter != nullptr) id = voter->key.directory_or_zero();
-    const std::string_view kind = !is_metadata       ? "data directory"
-                                  : !plan_.voters    ? "metadata directory"
-                                  : voter != nullptr ? "dynamic metadata voter directory"
-                                                     : "dynamic metadata directory";
-    tool_.out << fmt::format("Formatting {} {} with metadata.version {}.\n", kind, directory, plan_.version.name());
-    DOHLE_TRY(create_durably(tool_.files, directory));
-    if (settings_.is_controller && is_metadata) DOHLE_TRY(write_bootstrap_snapshot(directory));
-    MetaProperties meta;
-    meta.cluster_id = options_.cluster_id;
-    meta.node_id = settings_.node_id;
-    meta.directory_id = id;
-    if (auto written = storage::write_meta_properties(tool_.files, directory, meta); !written) {
-      return fail(written.error().code,
-                  fmt::format("Error while writing meta.properties file {}: {}", directory, written.error().message));
-    }
-    return {};
-  }
-
-  Result<> write_bootstrap_snapshot(const std::string& directory) {
-    const std::int64_t now = tool_.clock.wall_ms();
-    raft::SnapshotOptions options;
-    options.last_contained_log_timestamp_ms = now;
-    options.now_ms = now;
-    options.kraft_version = plan_.kraft_version();
-    if (plan_.kraft_version() > 0) options.voters = plan_.voters;
-    DOHLE_ASSIGN(auto writer,
-                 raft::SnapshotWriter::create(tool_.files, runtime::join_path(directory, raft::kMetadataDirectory),
-                                              raft::kBootstrapSnapshotId, options));
-    DOHLE_TRY(writer->append(plan_.records));
-    return writer->freeze();
-  }
-
-  StorageTool& tool_;
-  const StorageSettings& settings_;
-  const FormatOptions& options_;
-  const FormatPlan& plan_;
-};
+  return {};
+}
 
 Result<> run_format(StorageTool& tool, const StorageSettings& settings, const FormatOptions& options) {
   DOHLE_ASSIGN(const FormatPlan plan, plan_format(settings, options, tool.random));
@@ -184,7 +159,17 @@ Result<> run_format(StorageTool& tool, const StorageSettings& settings, const Fo
     return {};
   }
   tool.out << "Bootstrap metadata: " << describe(plan) << '\n';
-  return Formatter(tool, settings, options, plan).run(directories);
+  std::set<Uuid> taken;
+  for (const auto& [directory, meta] : directories.formatted) {
+    if (meta.directory_id) taken.insert(*meta.directory_id);
+  }
+  for (const std::string& directory : directories.empty) {
+    Uuid id;
+    do id = tool.random.uuid();
+    while (is_reserved_directory(id) || !taken.insert(id).second);
+    DOHLE_TRY(format_one(tool, settings, options, plan, directory, id));
+  }
+  return {};
 }
 
 void print_list(std::ostream& out, std::string_view one, std::string_view many, const std::vector<std::string>& items) {
@@ -249,9 +234,7 @@ int StorageTool::info(const StorageSettings& settings) {
     if (first->directory_id) entries.push_back(fmt::format("directory.id={}", first->directory_id->to_string()));
     if (first->version != 0 && first->node_id) entries.push_back(fmt::format("node.id={}", *first->node_id));
     entries.push_back(fmt::format("version={}", first->version));
-    out << "Found metadata: {";
-    for (std::size_t i = 0; i < entries.size(); ++i) out << (i == 0 ? "" : ", ") << entries[i];
-    out << "}\n\n";
+    out << fmt::format("Found metadata: {{{}}}\n\n", fmt::join(entries, ", "));
   }
   print_list(out, "Found problem", "Found problems", problems);
   return problems.empty() ? 0 : 1;
@@ -288,11 +271,9 @@ int StorageTool::feature_dependencies(const std::vector<std::string>& arguments)
     }
     const std::string name = argument.substr(0, equals);
     const std::string text = argument.substr(equals + 1);
-    std::int16_t level = 0;
-    const auto [end, parsed] = std::from_chars(text.data(), text.data() + text.size(), level);
-    if (parsed != std::errc{} || end != text.data() + text.size()) {
-      return refuse(fmt::format("Invalid version format: {} for feature {}", text, name));
-    }
+    const auto parsed = parse_number<std::int16_t>(text);
+    if (!parsed) return refuse(fmt::format("Invalid version format: {} for feature {}", text, name));
+    const std::int16_t level = *parsed;
     if (name == kMetadataVersionFeature) {
       const MetadataVersion version(level);
       if (!version.is_known()) return refuse(fmt::format("Unknown metadata.version {}", level));
@@ -322,12 +303,7 @@ Result<std::vector<EncodedRecord>> read_bootstrap_records(runtime::FileSystem& f
   const std::string path = runtime::join_path(metadata_log_dir, "bootstrap.checkpoint");
   if (!files.exists(path)) return bootstrap_records(kProductionMetadataVersion, {});
   DOHLE_ASSIGN(auto reader, raft::SnapshotReader::open(files, path, raft::kBootstrapSnapshotId));
-  std::vector<EncodedRecord> out;
-  while (true) {
-    DOHLE_ASSIGN(const auto batch, reader->next());
-    if (!batch) return out;
-    for (const Bytes record : batch->records) out.emplace_back(record.begin(), record.end());
-  }
+  return reader->read_all();
 }
 
 }  // namespace dohle::metadata

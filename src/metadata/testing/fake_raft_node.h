@@ -137,15 +137,7 @@ class FakeRaftNode final : public raft::RaftNode {
   runtime::Task<protocol::name##Response> handle(const protocol::name##Request&, raft::RequestContext) override { \
     co_return protocol::name##Response{};                                                                         \
   }
-  DOHLE_X(Fetch)
-  DOHLE_X(FetchSnapshot)
-  DOHLE_X(Vote)
-  DOHLE_X(BeginQuorumEpoch)
-  DOHLE_X(EndQuorumEpoch)
-  DOHLE_X(DescribeQuorum)
-  DOHLE_X(AddRaftVoter)
-  DOHLE_X(RemoveRaftVoter)
-  DOHLE_X(UpdateRaftVoter)
+  DOHLE_RAFT_MESSAGES(DOHLE_X)
 #undef DOHLE_X
 
   std::optional<raft::SnapshotId> asked_snapshot;

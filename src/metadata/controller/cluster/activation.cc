@@ -7,18 +7,10 @@
 #include <image/record_builders.h>
 #include <metadata/features.h>
 #include <metadata/restore.h>
-#include <protocol/messages/abort_transaction_record.h>
-#include <protocol/messages/begin_transaction_record.h>
-#include <protocol/messages/end_transaction_record.h>
+#include <protocol/metadata_records.h>
 
 namespace dohle::metadata {
 namespace {
-
-protocol::AbortTransactionRecord abort_record() {
-  protocol::AbortTransactionRecord record;
-  record.reason = "Controller failover";
-  return record;
-}
 
 protocol::ConfigRecord cluster_setting(std::string_view name, std::int64_t value) {
   return config_record({ConfigResourceType::kBroker, ""}, name, std::to_string(value));
@@ -39,10 +31,8 @@ PartitionRegistration after_restore(PartitionRegistration partition, std::int32_
 Result<RecordList> activation_records(const MetadataImage& image, bool transaction_is_open,
                                       std::span<const EncodedRecord> bootstrap, std::int32_t min_insync_replicas) {
   RecordList records;
-  if (image.features().metadata_version() != 0) {
-    if (transaction_is_open) records.add(abort_record(), 0);
-    return records;
-  }
+  if (transaction_is_open) records.add(protocol::AbortTransactionRecord{.reason = "Controller failover"}, 0);
+  if (image.features().metadata_version() != 0) return records;
   // Replayed onto nothing, the bootstrap records say which levels the cluster starts with.
   MetadataDelta delta(MetadataImage::empty());
   for (const EncodedRecord& record : bootstrap) DOHLE_TRY(delta.replay(record));
@@ -53,7 +43,6 @@ Result<RecordList> activation_records(const MetadataImage& image, bool transacti
                 "The metadata log is empty and there are no bootstrap records that set metadata.version: "
                 "the directory has to be formatted with kafka-storage first.");
   }
-  if (transaction_is_open) records.add(abort_record(), 0);
   if (version.has_transactions()) {
     protocol::BeginTransactionRecord begin;
     begin.name = "Bootstrap records";

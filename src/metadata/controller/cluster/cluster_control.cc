@@ -6,13 +6,10 @@
 
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <image/record_builders.h>
-#include <protocol/messages/broker_registration_change_record.h>
-#include <protocol/messages/register_broker_record.h>
-#include <protocol/messages/register_controller_record.h>
-#include <protocol/messages/unregister_broker_record.h>
-#include <protocol/messages/unregister_controller_record.h>
+#include <protocol/metadata_records.h>
 
 namespace dohle::metadata {
 namespace {
@@ -36,17 +33,9 @@ constexpr std::int8_t kFence = 1;
 constexpr std::int8_t kUnfence = -1;
 constexpr std::int8_t kEnterControlledShutdown = 1;
 
-protocol::BrokerRegistrationChangeRecord change_of(std::int32_t broker, std::int64_t epoch) {
-  protocol::BrokerRegistrationChangeRecord record;
-  record.broker_id = broker;
-  record.broker_epoch = epoch;
-  return record;
-}
+using BrokerChange = protocol::BrokerRegistrationChangeRecord;
 
-}  // namespace
-
-ApiError ClusterControl::check_directories(const ControlView& view,
-                                           const protocol::BrokerRegistrationRequest& request) const {
+ApiError check_directories(const ControlView& view, const protocol::BrokerRegistrationRequest& request) {
   const auto invalid = [](std::string text) { return ApiError(ErrorCode::kInvalidRegistration, std::move(text)); };
   if (request.log_dirs.empty()) return invalid("No directories specified in request");
   if (std::ranges::any_of(request.log_dirs, is_reserved_directory)) return invalid("Reserved directory ID in request");
@@ -63,8 +52,8 @@ ApiError ClusterControl::check_directories(const ControlView& view,
   return {};
 }
 
-ApiError ClusterControl::check_features(const ControlView& view, const protocol::BrokerRegistrationRequest& request,
-                                        std::int16_t kraft_version) const {
+ApiError check_features(const ControlView& view, const protocol::BrokerRegistrationRequest& request,
+                        std::int16_t kraft_version) {
   const auto check = [&](std::string_view name, std::int16_t min, std::int16_t max,
                          std::int16_t finalized) -> ApiError {
     if (min <= finalized && finalized <= max) return {};
@@ -78,8 +67,7 @@ ApiError ClusterControl::check_features(const ControlView& view, const protocol:
   bool names_metadata_version = false;
   for (const auto& feature : request.features) {
     const std::string name = feature.name.str();
-    const auto at = unverified.find(name);
-    const std::int16_t finalized = at == unverified.end() ? std::int16_t{0} : at->second;
+    const std::int16_t finalized = find_or(unverified, name);
     ApiError error = check(name, feature.min_supported_version, feature.max_supported_version, finalized);
     if (error.failed()) return error;
     names_metadata_version |= name == kMetadataVersionFeature;
@@ -94,12 +82,13 @@ ApiError ClusterControl::check_features(const ControlView& view, const protocol:
   return {};
 }
 
-Decided<std::int64_t> ClusterControl::register_broker(const ControlView& view,
-                                                      const protocol::BrokerRegistrationRequest& request,
-                                                      const Registration& registration) const {
-  const auto refuse = [](ErrorCode code, std::string text) { return std::unexpected(ApiError(code, std::move(text))); };
+}  // namespace
+
+Decided<protocol::BrokerRegistrationResponse> ClusterControl::register_broker(
+    const ControlView& view, const protocol::BrokerRegistrationRequest& request,
+    const Registration& registration) const {
   if (request.cluster_id.get() != cluster_id_) {
-    return refuse(ErrorCode::kInconsistentClusterId,
+    return reject(ErrorCode::kInconsistentClusterId,
                   fmt::format("Expected cluster ID {}, but got cluster ID {}", cluster_id_, request.cluster_id.get()));
   }
   const BrokerRegistration* existing = view.image.cluster().broker(request.broker_id);
@@ -109,13 +98,13 @@ Decided<std::int64_t> ClusterControl::register_broker(const ControlView& view,
       existing != nullptr && registration.request_version >= 3 && existing->epoch == request.previous_broker_epoch;
   if (existing != nullptr && !same_incarnation &&
       view.heartbeats.blocks_registration({request.broker_id, existing->epoch}, clean, registration.now)) {
-    return refuse(
+    return reject(
         ErrorCode::kDuplicateBrokerRegistration,
         "Another broker is registered with that broker id. After a restart this clears when the session of the old "
         "process expires.");
   }
   if (request.is_migrating_zk_broker) {
-    return refuse(ErrorCode::kBrokerIdNotRegistered, "Controller does not support registering ZK brokers.");
+    return reject(ErrorCode::kBrokerIdNotRegistered, "Controller does not support registering ZK brokers.");
   }
   const MetadataVersion version = view.version();
   if (version.has_directory_assignment()) {
@@ -125,14 +114,14 @@ Decided<std::int64_t> ClusterControl::register_broker(const ControlView& view,
     return std::unexpected(std::move(error));
   }
 
-  Decision<std::int64_t> decision{.records = {}, .response = registration.next_write_offset, .atomic = false};
+  const std::int64_t epoch = same_incarnation ? existing->epoch : registration.next_write_offset;
+  Decision<protocol::BrokerRegistrationResponse> decision{.response = {.broker_epoch = epoch}, .atomic = false};
   auto record = registration_record<protocol::RegisterBrokerRecord>(request);
   record.broker_id = request.broker_id;
   record.rack.reset();  // the schema's default is an empty string
   if (request.rack) record.rack = request.rack->str();
   if (version.has_directory_assignment()) record.log_dirs = request.log_dirs;
   if (same_incarnation) {
-    decision.response = existing->epoch;
     record.fenced = existing->fenced;
     record.in_controlled_shutdown = existing->in_controlled_shutdown;
     // See BrokerLifecycle::report_lost_records().
@@ -142,23 +131,23 @@ Decided<std::int64_t> ClusterControl::register_broker(const ControlView& view,
   } else {
     partitions_.broker_restarted(view, request.broker_id, clean, record.log_dirs, decision.records);
     log::info(kModule, "Registering broker {} as incarnation {} with epoch {}, {}; {} partition(s) change.",
-              request.broker_id, request.incarnation_id.to_string(), decision.response,
+              request.broker_id, request.incarnation_id.to_string(), epoch,
               clean ? "after a clean stop" : "as new or after an unclean stop", decision.records.size());
   }
-  record.broker_epoch = decision.response;
+  record.broker_epoch = epoch;
   // The registration comes last: if only a part of this gets through, the broker tries again and the rest is made up
   // for.
   decision.records.add(record, version.register_broker_record());
   return decision;
 }
 
-Decided<bool> ClusterControl::unregister_broker(const ControlView& view, std::int32_t broker) const {
+Decided<protocol::UnregisterBrokerResponse> ClusterControl::unregister_broker(const ControlView& view,
+                                                                              std::int32_t broker) const {
   const BrokerRegistration* existing = view.image.cluster().broker(broker);
   if (existing == nullptr) {
-    return std::unexpected(
-        ApiError(ErrorCode::kBrokerIdNotRegistered, fmt::format("Broker ID {} is not currently registered", broker)));
+    return reject(ErrorCode::kBrokerIdNotRegistered, fmt::format("Broker ID {} is not currently registered", broker));
   }
-  Decision<bool> decision{.records = {}, .response = true, .atomic = false};
+  Decision<protocol::UnregisterBrokerResponse> decision{.atomic = false};
   partitions_.broker_is_gone(view, broker, decision.records);
   protocol::UnregisterBrokerRecord record;
   record.broker_id = broker;
@@ -167,46 +156,57 @@ Decided<bool> ClusterControl::unregister_broker(const ControlView& view, std::in
   return decision;
 }
 
-Decided<bool> ClusterControl::register_controller(const ControlView& view,
-                                                  const protocol::ControllerRegistrationRequest& request) const {
+Decided<protocol::ControllerRegistrationResponse> ClusterControl::register_controller(
+    const ControlView& view, const protocol::ControllerRegistrationRequest& request) {
   if (!view.version().has_controller_registration()) {
-    return std::unexpected(ApiError(ErrorCode::kUnsupportedVersion,
-                                    "The current metadata.version is too old to support controller registrations."));
+    return reject(ErrorCode::kUnsupportedVersion,
+                  "The current metadata.version is too old to support controller registrations.");
   }
   auto record = registration_record<protocol::RegisterControllerRecord>(request);
   record.controller_id = request.controller_id;
-  record.zk_migration_ready = false;
-  Decision<bool> decision{.records = {}, .response = true};
+  Decision<protocol::ControllerRegistrationResponse> decision;
   decision.records.add(record, 0);
   return decision;
 }
 
-Decided<bool> ClusterControl::unregister_controller(const ControlView& view, std::int32_t controller,
-                                                    std::int32_t self) {
+Decided<protocol::UnregisterControllerResponse> ClusterControl::unregister_controller(
+    const ControlView& view, std::int32_t controller, std::int32_t self) {
   if (controller == self) {
-    return std::unexpected(
-        ApiError(ErrorCode::kInvalidRequest, "The active controller cannot unregister itself."));
+    return reject(ErrorCode::kInvalidRequest, "The active controller cannot unregister itself.");
   }
   if (!view.version().has_controller_unregistration()) {
-    return std::unexpected(ApiError(ErrorCode::kUnsupportedVersion,
-                                    "The metadata.version of this cluster is too old to unregister controllers."));
+    return reject(ErrorCode::kUnsupportedVersion,
+                  "The metadata.version of this cluster is too old to unregister controllers.");
   }
   if (!view.image.cluster().controllers.contains(controller)) {
-    return std::unexpected(
-        ApiError(ErrorCode::kControllerIdNotRegistered, fmt::format("Controller {} is not registered.", controller)));
+    return reject(ErrorCode::kControllerIdNotRegistered, fmt::format("Controller {} is not registered.", controller));
   }
-  Decision<bool> decision{.records = {}, .response = true};
+  Decision<protocol::UnregisterControllerResponse> decision;
   protocol::UnregisterControllerRecord record;
   record.controller_id = controller;
   decision.records.add(record, 0);
   return decision;
 }
 
-void ClusterControl::fence(const ControlView& view, std::int32_t broker, RecordList& out) const {
-  partitions_.broker_stops_leading(view, broker, out);
-  auto record = change_of(broker, view.image.cluster().broker(broker)->epoch);
-  record.fenced = kFence;
-  out.add(record, 0);
+Decided<protocol::AllocateProducerIdsResponse> ClusterControl::allocate_producer_ids(
+    const ControlView& view, BrokerIdAndEpoch broker, std::int64_t min_first) {
+  constexpr std::int32_t kBlockSize = 1000;
+  if (ApiError error = view.check_broker_epoch(broker.id, broker.epoch); error.failed()) return std::unexpected(error);
+  const std::int64_t first = std::max({view.image.producer_ids().next_producer_id, min_first, std::int64_t{0}});
+  if (first > INT64_MAX - kBlockSize) return reject(ErrorCode::kUnknownServerError, "Producer ids are exhausted.");
+  Decision<protocol::AllocateProducerIdsResponse> decision{
+      .response = {.producer_id_start = first, .producer_id_len = kBlockSize}};
+  const protocol::ProducerIdsRecord record{
+      .broker_id = broker.id, .broker_epoch = broker.epoch, .next_producer_id = first + kBlockSize};
+  decision.records.add(record, 0);
+  return decision;
+}
+
+void ClusterControl::fence(const ControlView& view, const ReplicaIds& brokers, RecordList& out) const {
+  partitions_.brokers_stop_leading(view, brokers, out);
+  for (const std::int32_t id : brokers) {
+    out.add(BrokerChange{.broker_id = id, .broker_epoch = view.image.cluster().broker(id)->epoch, .fenced = kFence}, 0);
+  }
 }
 
 void ClusterControl::note_directories(const ControlView& view, const protocol::BrokerHeartbeatRequest& request,
@@ -223,7 +223,7 @@ void ClusterControl::note_directories(const ControlView& view, const protocol::B
       }
     }
     if (online.size() != broker.directories.size()) {
-      auto record = change_of(broker.id, broker.epoch);
+      BrokerChange record{.broker_id = broker.id, .broker_epoch = broker.epoch};
       record.log_dirs = std::move(online);
       out.add(record, 2);
     }
@@ -232,7 +232,7 @@ void ClusterControl::note_directories(const ControlView& view, const protocol::B
   // Absent so far means not known, which is not the same as none.
   const std::set<Uuid> cordoned(request.cordoned_log_dirs->begin(), request.cordoned_log_dirs->end());
   if (broker.cordoned_directories && std::ranges::equal(*broker.cordoned_directories, cordoned)) return;
-  auto record = change_of(broker.id, broker.epoch);
+  BrokerChange record{.broker_id = broker.id, .broker_epoch = broker.epoch};
   record.cordoned_log_dirs = *request.cordoned_log_dirs;
   out.add(record, 3);
 }
@@ -259,10 +259,10 @@ Decided<ClusterControl::HeartbeatReply> ClusterControl::heartbeat(const ControlV
     switch (next) {
       case BrokerControlState::kFenced:
       case BrokerControlState::kShutdownNow:
-        fence(view, broker, records);
+        fence(view, {broker}, records);
         break;
       case BrokerControlState::kUnfenced: {
-        auto record = change_of(broker, request.broker_epoch);
+        BrokerChange record{.broker_id = broker, .broker_epoch = request.broker_epoch};
         record.fenced = kUnfence;
         records.add(record, 0);
         partitions_.broker_may_lead(view, broker, records);
@@ -270,11 +270,11 @@ Decided<ClusterControl::HeartbeatReply> ClusterControl::heartbeat(const ControlV
       }
       case BrokerControlState::kControlledShutdown:
         if (!view.image.cluster().broker(broker)->in_controlled_shutdown) {
-          auto record = change_of(broker, request.broker_epoch);
+          BrokerChange record{.broker_id = broker, .broker_epoch = request.broker_epoch};
           record.in_controlled_shutdown = kEnterControlledShutdown;
           records.add(record, 1);
         }
-        partitions_.broker_stops_leading(view, broker, records);
+        partitions_.brokers_stop_leading(view, {broker}, records);
         break;
     }
   }
@@ -294,7 +294,7 @@ void ClusterControl::fence_ended(const ControlView& view, BrokerIdAndEpoch ended
   const BrokerRegistration* broker = view.image.cluster().broker(ended.id);
   if (broker == nullptr || broker->epoch != ended.epoch || broker->fenced) return;
   log::warn(kModule, "Fencing broker {}: connection refused.", ended.id);
-  fence(view, ended.id, out);
+  fence(view, {ended.id}, out);
   heartbeats.fence(ended.id);
   heartbeats.end_session(ended);
 }
@@ -313,13 +313,8 @@ bool ClusterControl::fence_stale(const ControlView& view, runtime::MonotonicTime
     ids.push_back(stale->id);
   }
   if (ids.empty()) return false;
-  partitions_.brokers_stop_leading(view, ids, out);
-  for (const std::int32_t id : ids) {
-    auto record = change_of(id, view.image.cluster().broker(id)->epoch);
-    record.fenced = kFence;
-    out.add(record, 0);
-    heartbeats.fence(id);
-  }
+  fence(view, ids, out);
+  for (const std::int32_t id : ids) heartbeats.fence(id);
   return true;
 }
 

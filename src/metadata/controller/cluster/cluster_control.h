@@ -6,12 +6,9 @@
 #include <string>
 
 #include <controller/core/control_view.h>
+#include <controller/core/controller_messages.h>
 #include <controller/core/record_list.h>
 #include <controller/partitions/partition_control.h>
-#include <protocol/messages/broker_heartbeat_request.h>
-#include <protocol/messages/broker_heartbeat_response.h>
-#include <protocol/messages/broker_registration_request.h>
-#include <protocol/messages/controller_registration_request.h>
 
 namespace dohle::metadata {
 
@@ -26,16 +23,19 @@ class ClusterControl {
     std::int16_t request_version = 0;
     runtime::MonotonicTime now;
   };
-  // The response is the broker's epoch.
-  [[nodiscard]] Decided<std::int64_t> register_broker(const ControlView& view,
-                                                      const protocol::BrokerRegistrationRequest& request,
-                                                      const Registration& registration) const;
-  [[nodiscard]] Decided<bool> unregister_broker(const ControlView& view, std::int32_t broker) const;
-  [[nodiscard]] Decided<bool> register_controller(const ControlView& view,
-                                                  const protocol::ControllerRegistrationRequest& request) const;
+  [[nodiscard]] Decided<protocol::BrokerRegistrationResponse> register_broker(
+      const ControlView& view, const protocol::BrokerRegistrationRequest& request,
+      const Registration& registration) const;
+  [[nodiscard]] Decided<protocol::UnregisterBrokerResponse> unregister_broker(const ControlView& view,
+                                                                              std::int32_t broker) const;
+  [[nodiscard]] static Decided<protocol::ControllerRegistrationResponse> register_controller(
+      const ControlView& view, const protocol::ControllerRegistrationRequest& request);
   // Forgets a controller that is gone for good; `self`, the active one, stays.
-  [[nodiscard]] static Decided<bool> unregister_controller(const ControlView& view, std::int32_t controller,
-                                                           std::int32_t self);
+  [[nodiscard]] static Decided<protocol::UnregisterControllerResponse> unregister_controller(
+      const ControlView& view, std::int32_t controller, std::int32_t self);
+  // Gives a registered broker a block of producer ids that were never used. It starts at `min_first` or later.
+  [[nodiscard]] static Decided<protocol::AllocateProducerIdsResponse> allocate_producer_ids(
+      const ControlView& view, BrokerIdAndEpoch broker, std::int64_t min_first = 0);
 
   struct HeartbeatReply {
     protocol::BrokerHeartbeatResponse response;
@@ -53,11 +53,7 @@ class ClusterControl {
                    RecordList& out) const;
 
  private:
-  [[nodiscard]] ApiError check_directories(const ControlView& view,
-                                           const protocol::BrokerRegistrationRequest& request) const;
-  [[nodiscard]] ApiError check_features(const ControlView& view, const protocol::BrokerRegistrationRequest& request,
-                                        std::int16_t kraft_version) const;
-  void fence(const ControlView& view, std::int32_t broker, RecordList& out) const;
+  void fence(const ControlView& view, const ReplicaIds& brokers, RecordList& out) const;
   void note_directories(const ControlView& view, const protocol::BrokerHeartbeatRequest& request,
                         RecordList& out) const;
 

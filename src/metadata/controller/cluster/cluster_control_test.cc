@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <controller/cluster/feature_control.h>
-#include <controller/cluster/producer_id_control.h>
 #include <protocol/messages/partition_change_record.h>
 #include <testing/control_fixture.h>
 #include <testing/golden_log.h>
@@ -34,7 +33,7 @@ class ClusterControlTest : public ControlFixture {
     feature("kraft.version", 0, 1);
     return request;
   }
-  Decided<std::int64_t> try_register(const protocol::BrokerRegistrationRequest& request, std::int16_t version = 4) {
+  auto try_register(const protocol::BrokerRegistrationRequest& request, std::int16_t version = 4) {
     auto decided = cluster.register_broker(
         view(), request,
         {.next_write_offset = next.value(), .kraft_version = 1, .request_version = version, .now = now});
@@ -70,7 +69,7 @@ class ClusterControlTest : public ControlFixture {
 TEST_F(ClusterControlTest, RegistersFencedAndUnfencesOnceCaughtUp) {
   const auto decided = try_register(asking(1));
   ASSERT_TRUE(decided.has_value());
-  EXPECT_EQ(decided->response, epoch_of(1));
+  EXPECT_EQ(decided->response.broker_epoch, epoch_of(1));
   EXPECT_TRUE(image->cluster().broker(1)->fenced);
   auto reply = beat(1, false, false, epoch_of(1) - 1);
   EXPECT_FALSE(reply.response.is_caught_up);
@@ -249,13 +248,13 @@ TEST_F(ClusterControlTest, UnregisteredBrokersLeaveTheirPartitions) {
 TEST_F(ClusterControlTest, ProducerIdsComeInBlocks) {
   ASSERT_EQ(error_of(asking(1)), ErrorCode::kNone);
   for (const std::int64_t first : {0, 1000, 2000}) {
-    auto block = allocate_producer_ids(view(), 1, epoch_of(1));
+    auto block = cluster.allocate_producer_ids(view(), {1, epoch_of(1)});
     ASSERT_TRUE(block.has_value());
-    EXPECT_EQ(block->response.first, first);
-    EXPECT_EQ(block->response.size, 1000);
+    EXPECT_EQ(block->response.producer_id_start, first);
+    EXPECT_EQ(block->response.producer_id_len, 1000);
     apply(block->records);
   }
-  EXPECT_EQ(allocate_producer_ids(view(), 1, epoch_of(1) + 1).error().code, ErrorCode::kStaleBrokerEpoch);
+  EXPECT_EQ(cluster.allocate_producer_ids(view(), {1, epoch_of(1) + 1}).error().code, ErrorCode::kStaleBrokerEpoch);
 }
 
 TEST_F(ClusterControlTest, FeatureUpdates) {

@@ -1,10 +1,10 @@
 #include <controller/cluster/feature_control.h>
 
 #include <optional>
-#include <set>
 
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <image/record_builders.h>
 
 namespace dohle::metadata {
@@ -24,11 +24,6 @@ std::optional<std::string> reason_not_supported(std::int16_t level, std::string_
   return fmt::format("{} only supports versions {}-{}", who, range.min, range.max);
 }
 
-VersionRange range_in(const std::map<std::string, VersionRange, std::less<>>& features, std::string_view name) {
-  const auto at = features.find(name);
-  return at == features.end() ? VersionRange{} : at->second;
-}
-
 std::optional<std::string> reason_not_supported(const ControlView& view, const QuorumSetting& quorum,
                                                 const FeatureUpdate& update) {
   const auto own = supported_range(update.name);
@@ -36,19 +31,17 @@ std::optional<std::string> reason_not_supported(const ControlView& view, const Q
   if (auto why = reason_not_supported(update.level, fmt::format("Local controller {}", quorum.node_id), local))
     return why;
   for (const auto& [id, broker] : view.image.cluster().brokers) {
-    const VersionRange range = range_in(broker->features, update.name);
+    const VersionRange range = find_or(broker->features, update.name);
     if (auto why = reason_not_supported(update.level, fmt::format("Broker {}", id), range)) return why;
   }
   if (!view.version().has_controller_registration()) return std::nullopt;
-  std::set<std::int32_t> found{quorum.node_id};
   for (const auto& [id, controller] : view.image.cluster().controllers) {
     if (id == quorum.node_id) continue;
-    const VersionRange range = range_in(controller->features, update.name);
+    const VersionRange range = find_or(controller->features, update.name);
     if (auto why = reason_not_supported(update.level, fmt::format("Controller {}", id), range)) return why;
-    found.insert(id);
   }
   for (const std::int32_t id : quorum.voters) {
-    if (!found.contains(id))
+    if (id != quorum.node_id && !view.image.cluster().controllers.contains(id))
       return fmt::format("controller {} has not registered, and may not support this feature", id);
   }
   return std::nullopt;
@@ -106,9 +99,7 @@ Decision<ApiError> update_features(const ControlView& view, const QuorumSetting&
   Decision<ApiError> decision;
   for (const FeatureUpdate& update : updates) {
     if (ApiError error = check_update(view, quorum, update, proposed); error.failed()) {
-      decision.records.clear();
-      decision.response = std::move(error);
-      return decision;
+      return {.response = std::move(error)};
     }
     if (update.name == kKRaftVersionFeature) continue;
     decision.records.add(feature_level_record(update.name, update.level), 0);

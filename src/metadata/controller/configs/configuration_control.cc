@@ -34,9 +34,9 @@ bool is_broker(const ConfigResource& resource) { return resource.type == ConfigR
 ConfigurationControl::ConfigurationControl(const ConfigValidator& validator, std::int32_t node_id)
     : validator_(validator), node_name_(std::to_string(node_id)) {}
 
-ApiError ConfigurationControl::alter_incrementally(const ControlView& view, const ConfigResource& resource,
-                                                   const ConfigChanges& changes, bool new_resource, bool forwarded,
-                                                   RecordList& out) const {
+ApiError ConfigurationControl::alter(const ControlView& view, const ConfigResource& resource,
+                                     const ConfigChanges& changes, AlterMode mode, bool forwarded,
+                                     RecordList& out) const {
   const ConfigMap& current = view.image.configs().of(resource);
   std::vector<Edit> edits;
   for (const auto& [name, change] : changes) {
@@ -77,28 +77,12 @@ ApiError ConfigurationControl::alter_incrementally(const ControlView& view, cons
     // Brokers reload what a file holds when a setting is written again, so theirs is always written (KAFKA-14136).
     if (after != before || is_broker(resource)) edits.push_back({name, std::move(after)});
   }
-  if (ApiError error = check(view, resource, edits, new_resource, forwarded); error.failed()) return error;
-  write(view, resource, edits, out);
-  return {};
-}
-
-ApiError ConfigurationControl::alter_legacy(
-    const ControlView& view, const ConfigResource& resource,
-    const std::map<std::string, std::optional<std::string>, std::less<>>& values, bool forwarded,
-    RecordList& out) const {
-  const ConfigMap& current = view.image.configs().of(resource);
-  std::vector<Edit> edits;
-  for (const auto& [name, value] : values) {
-    const auto at = current.find(name);
-    const bool same = at == current.end() ? !value : value && *value == at->second;
-    if (!same || is_broker(resource)) edits.push_back({name, value});
-  }
   for (const auto& [name, value] : current) {
-    if (!values.contains(name)) edits.push_back({name, std::nullopt});
+    if (mode == AlterMode::kReplace && !changes.contains(name)) edits.push_back({name, std::nullopt});
   }
-  if (ApiError error = check(view, resource, edits, false, forwarded); error.failed()) return error;
-  write(view, resource, edits, out);
-  return {};
+  ApiError error = check(view, resource, edits, mode == AlterMode::kCreate, forwarded);
+  if (!error.failed()) write(view, resource, edits, out);
+  return error;
 }
 
 ApiError ConfigurationControl::check_edit(const ControlView& view, const ConfigResource& resource, const Edit& edit,

@@ -23,19 +23,17 @@ struct ConfigChange {
 };
 using ConfigChanges = std::map<std::string, ConfigChange, std::less<>>;  // by setting
 
+// kReplace also removes the settings that are not named. With kCreate, the resource need not exist.
+enum class AlterMode : std::uint8_t { kIncremental, kReplace, kCreate };
+
 class ConfigurationControl {
  public:
   ConfigurationControl(const ConfigValidator& validator, std::int32_t node_id);
 
-  // Appends the records of one resource to `out`, or appends nothing and fails. A resource that is `new_resource` need
-  // not exist; `forwarded` requests have been checked by the broker already.
-  [[nodiscard]] ApiError alter_incrementally(const ControlView& view, const ConfigResource& resource,
-                                             const ConfigChanges& changes, bool new_resource, bool forwarded,
-                                             RecordList& out) const;
-  // Replaces all settings of the resource.
-  [[nodiscard]] ApiError alter_legacy(const ControlView& view, const ConfigResource& resource,
-                                      const std::map<std::string, std::optional<std::string>, std::less<>>& values,
-                                      bool forwarded, RecordList& out) const;
+  // Appends the records of one resource to `out`, or appends nothing and fails. `forwarded` requests have been checked
+  // by the broker already.
+  [[nodiscard]] ApiError alter(const ControlView& view, const ConfigResource& resource, const ConfigChanges& changes,
+                               AlterMode mode, bool forwarded, RecordList& out) const;
 
   [[nodiscard]] EffectiveConfig topic_config(const MetadataImage& image, std::string_view topic,
                                              std::string_view name) const;

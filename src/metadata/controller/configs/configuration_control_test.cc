@@ -22,7 +22,7 @@ class ConfigurationControlTest : public ControlFixture {
   }
   ErrorCode alter(const ConfigResource& resource, const ConfigChanges& changes) {
     RecordList records;
-    const ApiError error = configs.alter_incrementally(view(), resource, changes, false, true, records);
+    const ApiError error = configs.alter(view(), resource, changes, AlterMode::kIncremental, true, records);
     EXPECT_TRUE(!error.failed() || records.empty());
     apply(records);
     return error.code;
@@ -77,7 +77,7 @@ TEST_F(ConfigurationControlTest, MinInSyncReplicasUnderElr) {
 
 TEST_F(ConfigurationControlTest, ChangingMinInSyncReplicasClearsTheElr) {
   RecordList records;
-  partitions.broker_stops_leading(view(), 1, records);
+  partitions.brokers_stop_leading(view(), {1}, records);
   apply(records);
   ASSERT_FALSE(partition("t").elr.empty());
   const auto epoch = partition("t").partition_epoch;
@@ -92,8 +92,8 @@ TEST_F(ConfigurationControlTest, LegacyAlterReplacesEverything) {
       alter(topic, {{"retention.ms", {ConfigOperation::kSet, "5"}}, {"segment.bytes", {ConfigOperation::kSet, "9"}}}),
       ErrorCode::kNone);
   RecordList records;
-  const std::map<std::string, std::optional<std::string>, std::less<>> wanted{{"segment.bytes", "10"}};
-  EXPECT_FALSE(configs.alter_legacy(view(), topic, wanted, true, records).failed());
+  const ConfigChanges wanted{{"segment.bytes", {.value = "10"}}};
+  EXPECT_FALSE(configs.alter(view(), topic, wanted, AlterMode::kReplace, true, records).failed());
   apply(records);
   EXPECT_EQ(values(topic), (ConfigMap{{"segment.bytes", "10"}}));
 }
@@ -102,7 +102,7 @@ TEST_F(ConfigurationControlTest, CordonedDirectoriesFromOutsideMayOnlyShrink) {
   const auto set = [&](const char* value, bool forwarded) {
     RecordList records;
     const ConfigChanges changes{{"cordoned.log.dirs", {ConfigOperation::kSet, value}}};
-    const ApiError error = configs.alter_incrementally(view(), broker, changes, false, forwarded, records);
+    const ApiError error = configs.alter(view(), broker, changes, AlterMode::kIncremental, forwarded, records);
     apply(records);
     return error.code;
   };

@@ -10,12 +10,11 @@ constexpr std::chrono::seconds kBrokerCallTimeout{5};
 // A broker repeats its report until the dead one is fenced.
 constexpr std::chrono::seconds kEndedReportLifetime{3};
 
-runtime::Task<void> close_broker_peer([[maybe_unused]] runtime::Gate::Pass pass,
-                                      std::shared_ptr<transport::Peer> peer) {
+}  // namespace
+
+runtime::Task<void> close_peer([[maybe_unused]] runtime::Gate::Pass pass, std::shared_ptr<transport::Peer> peer) {
   co_await peer->close();
 }
-
-}  // namespace
 
 BrokerCalls::BrokerCalls(Parts parts, LeaderEpoch term)
     : parts_(std::move(parts)), last_id_(term.value() * (std::int64_t{1} << 32U)) {}
@@ -107,7 +106,7 @@ runtime::Task<Result<Blob>> BrokerCalls::call_directly(BrokerRef broker, DirectC
     const auto& chosen = usable[attempt % usable.size()];
     const auto peer = std::make_shared<transport::Peer>(
         parts_.shard, chosen.first, transport::ClientOptions{.client_id = parts_.client_id, .security = chosen.second});
-    const auto handle = closed_.on_stop([this, peer] { runtime::spawn(close_broker_peer(parts_.gate.enter(), peer)); });
+    const auto handle = closed_.on_stop([this, peer] { runtime::spawn(close_peer(parts_.gate.enter(), peer)); });
     result = co_await direct(peer);
     closed_.remove(handle);
     co_await peer->close();

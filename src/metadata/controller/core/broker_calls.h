@@ -22,6 +22,9 @@
 
 namespace dohle::metadata {
 
+// For spawn(): holds `pass` until the connection has closed.
+runtime::Task<void> close_peer(runtime::Gate::Pass pass, std::shared_ptr<transport::Peer> peer);
+
 class BrokerCalls {
  public:
   struct Parts {

@@ -67,4 +67,42 @@ protocol::ElectLeadersResponse error_response(const protocol::ElectLeadersReques
   return response;
 }
 
+protocol::CreateTopicsResponse error_response(const protocol::CreateTopicsRequest& request, const ApiError& error) {
+  protocol::CreateTopicsResponse response;
+  for (const auto& topic : request.topics) {
+    auto& result = response.topics.emplace_back();
+    result.name = topic.name.str();
+    set_error(result, error);
+  }
+  return response;
+}
+
+protocol::DeleteTopicsResponse error_response(const protocol::DeleteTopicsRequest& request, const ApiError& error) {
+  protocol::DeleteTopicsResponse response;
+  for (const auto& topic : request.topics) {
+    auto& result = response.responses.emplace_back();
+    result.name.reset();
+    if (topic.name) result.name = topic.name->str();
+    result.topic_id = topic.topic_id;
+    result.error_code = error.number();
+  }
+  for (const Text& name : request.topic_names) {
+    auto& result = response.responses.emplace_back();
+    result.name = name.str();
+    result.error_code = error.number();
+  }
+  return response;
+}
+
+protocol::CreatePartitionsResponse error_response(const protocol::CreatePartitionsRequest& request,
+                                                  const ApiError& error) {
+  protocol::CreatePartitionsResponse response;
+  for (const auto& topic : request.topics) {
+    auto& result = response.results.emplace_back();
+    result.name = topic.name.str();
+    set_error(result, error);
+  }
+  return response;
+}
+
 }  // namespace dohle::metadata

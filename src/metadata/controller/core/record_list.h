@@ -49,6 +49,10 @@ struct Decision {
 template <typename T>
 using Decided = std::expected<Decision<T>, ApiError>;
 
+[[nodiscard]] inline std::unexpected<ApiError> reject(protocol::ErrorCode code, std::string message) {
+  return std::unexpected(ApiError(code, std::move(message)));
+}
+
 // Rejects a user's operation that exceeds one batch, and drops the records of one that is only validated.
 template <typename T>
 [[nodiscard]] Decided<T> finish_decision(Decision<T> decision, bool validate_only = false) {

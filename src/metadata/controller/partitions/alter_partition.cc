@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <controller/partitions/partition_control.h>
 #include <image/partition_records.h>
 
@@ -12,23 +13,9 @@ namespace {
 using protocol::ErrorCode;
 using PartitionData = protocol::AlterPartitionRequest::PartitionData;
 
-struct NewIsr {
-  ReplicaIds ids;
-  std::vector<std::int64_t> epochs;  // -1: not checked
-};
-
-NewIsr new_isr(const PartitionData& data, std::int16_t version) {
-  NewIsr out;
-  if (version < 3) {
-    out.ids = data.new_isr;
-    out.epochs.assign(data.new_isr.size(), -1);
-  } else {
-    for (const auto& broker : data.new_isr_with_epochs) {
-      out.ids.push_back(broker.broker_id);
-      out.epochs.push_back(broker.broker_epoch);
-    }
-  }
-  return out;
+ReplicaIds new_isr(const PartitionData& data, std::int16_t version) {
+  if (version < 3) return data.new_isr;
+  return to_vector(data.new_isr_with_epochs, [](const auto& broker) { return broker.broker_id; });
 }
 
 bool is_valid_isr(const PartitionRegistration& partition, const ReplicaIds& isr) {
@@ -38,13 +25,12 @@ bool is_valid_isr(const PartitionRegistration& partition, const ReplicaIds& isr)
          std::ranges::all_of(isr, [&](std::int32_t id) { return id >= 0 && partition.is_replica(id); });
 }
 
-bool all_eligible(const ClusterImage& cluster, const NewIsr& isr) {
-  for (std::size_t i = 0; i < isr.ids.size(); ++i) {
-    const BrokerRegistration* broker = cluster.broker(isr.ids[i]);
-    if (broker == nullptr || !broker->is_active()) return false;
-    if (isr.epochs[i] != -1 && isr.epochs[i] != broker->epoch) return false;
-  }
-  return true;
+// A broker epoch of -1 is not checked.
+bool all_eligible(const ControlView& view, const PartitionData& data, const ReplicaIds& isr) {
+  return std::ranges::all_of(isr, [&view](std::int32_t id) { return view.is_active(id); }) &&
+         std::ranges::none_of(data.new_isr_with_epochs, [&view](const auto& broker) {
+           return broker.broker_epoch != -1 && view.check_broker_epoch(broker.broker_id, broker.broker_epoch).failed();
+         });
 }
 
 // A leader may not know that a follower's directory has failed since its last fetch. A replica that is assigned to LOST
@@ -59,7 +45,7 @@ bool adds_offline_replica(const ClusterImage& cluster, const PartitionRegistrati
 }
 
 ErrorCode check(const ControlView& view, std::int32_t broker, const PartitionRegistration* partition,
-                const PartitionData& data, const NewIsr& isr) {
+                const PartitionData& data, const ReplicaIds& isr) {
   if (partition == nullptr) return ErrorCode::kUnknownTopicOrPartition;
   // A broker that knows more than this controller has heard of a newer one.
   if (data.leader_epoch > partition->leader_epoch || data.partition_epoch > partition->partition_epoch) {
@@ -68,14 +54,14 @@ ErrorCode check(const ControlView& view, std::int32_t broker, const PartitionReg
   if (data.leader_epoch < partition->leader_epoch) return ErrorCode::kFencedLeaderEpoch;
   if (broker != partition->leader) return ErrorCode::kInvalidRequest;
   if (data.partition_epoch < partition->partition_epoch) return ErrorCode::kInvalidUpdateVersion;
-  if (!is_valid_isr(*partition, isr.ids)) return ErrorCode::kInvalidRequest;
+  if (!is_valid_isr(*partition, isr)) return ErrorCode::kInvalidRequest;
   if (data.leader_recovery_state != 0 && data.leader_recovery_state != 1) return ErrorCode::kInvalidRequest;
   const bool recovering = data.leader_recovery_state == static_cast<std::int8_t>(LeaderRecoveryState::kRecovering);
-  if (recovering && isr.ids.size() > 1) return ErrorCode::kInvalidRequest;
+  if (recovering && isr.size() > 1) return ErrorCode::kInvalidRequest;
   if (recovering && partition->leader_recovery_state == LeaderRecoveryState::kRecovered)
     return ErrorCode::kInvalidRequest;
-  if (adds_offline_replica(view.image.cluster(), *partition, isr.ids)) return ErrorCode::kIneligibleReplica;
-  return all_eligible(view.image.cluster(), isr) ? ErrorCode::kNone : ErrorCode::kIneligibleReplica;
+  if (adds_offline_replica(view.image.cluster(), *partition, isr)) return ErrorCode::kIneligibleReplica;
+  return all_eligible(view, data, isr) ? ErrorCode::kNone : ErrorCode::kIneligibleReplica;
 }
 
 }  // namespace
@@ -98,18 +84,16 @@ Decided<protocol::AlterPartitionResponse> PartitionControl::alter_partition(
         continue;
       }
       const PartitionRegistration* partition = topic->find(data.partition_index);
-      const NewIsr isr = new_isr(data, request_version);
+      const ReplicaIds isr = new_isr(data, request_version);
       const ErrorCode error = check(view, request.broker_id, partition, data, isr);
       if (error != ErrorCode::kNone) {
         result.error_code = number(error);
         continue;
       }
-      PartitionChange builder = change(view, *topic, data.partition_index, *partition);
-      if (configs_.unclean_leader_election(view.image, topic->name)) builder.election(Election::kUnclean);
-      builder.isr(isr.ids).recovery_state(static_cast<LeaderRecoveryState>(data.leader_recovery_state));
+      PartitionTarget target{.isr = isr, .recovery_state = LeaderRecoveryState{data.leader_recovery_state}};
+      if (configs_.unclean_leader_election(view.image, topic->name)) target.election = Election::kUnclean;
       PartitionRegistration after = *partition;
-      if (const auto record = builder.build()) {
-        decision.records.add(*record, view.version().partition_change_record());
+      if (auto record = change(view, {topic, data.partition_index, partition}, std::move(target), decision.records)) {
         if (auto merged = merge_partition(after, *record)) after = std::move(*merged);
         // The change ended a reassignment and the leader with it: it must read the metadata before it asks again.
         if (record->leader != kNoLeaderChange && record->leader != request.broker_id) {
@@ -130,7 +114,7 @@ Decided<protocol::AlterPartitionResponse> PartitionControl::alter_partition(
 Decided<protocol::AssignReplicasToDirsResponse> PartitionControl::assign_replicas_to_dirs(
     const ControlView& view, const protocol::AssignReplicasToDirsRequest& request) const {
   if (!view.version().has_directory_assignment()) {
-    return std::unexpected(ApiError(ErrorCode::kUnsupportedVersion, "Directory assignment is not supported yet."));
+    return reject(ErrorCode::kUnsupportedVersion, "Directory assignment is not supported yet.");
   }
   if (ApiError error = view.check_broker_epoch(request.broker_id, request.broker_epoch); error.failed()) {
     return std::unexpected(std::move(error));
@@ -158,9 +142,8 @@ Decided<protocol::AssignReplicasToDirsResponse> PartitionControl::assign_replica
         } else if (!partition->is_replica(broker)) {
           result.error_code = number(ErrorCode::kNotLeaderOrFollower);
         } else {
-          PartitionChange builder = change(view, *topic, asked.partition_index, *partition);
-          builder.directory(broker, asked_directory.id);
-          add_change(view, builder, decision.records);
+          change(view, {topic, asked.partition_index, partition}, {.directories = {{broker, asked_directory.id}}},
+                 decision.records);
           if (is_offline) offline.insert({topic->id, asked.partition_index});
         }
       }
@@ -168,7 +151,7 @@ Decided<protocol::AssignReplicasToDirsResponse> PartitionControl::assign_replica
   }
   for (const TopicIdPartition& at : offline) {
     const TopicImage* topic = view.image.topics().find(at.topic);
-    update_one(view, {.remove = broker}, *topic, at.partition, *topic->find(at.partition), decision.records);
+    update(view, {topic, at.partition, topic->find(at.partition)}, {.leaving = {broker}}, decision.records);
   }
   return decision;
 }

@@ -1,8 +1,8 @@
 // DeleteTopics: topics are named or given by id, each at most once.
 #include <map>
-#include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <controller/partitions/topic_control.h>
 #include <metadata/error_responses.h>
 #include <protocol/messages/remove_topic_record.h>
@@ -12,20 +12,10 @@ namespace {
 
 using protocol::ErrorCode;
 
-// What was asked for, sorted out.
+// How often the request has each name and each id.
 struct Wanted {
-  std::set<std::string> names;
-  std::set<Uuid> ids;
-  std::set<std::string> names_twice;
-  std::set<Uuid> ids_twice;
-
-  template <typename T>
-  static void add(T value, std::set<T>& once, std::set<T>& twice) {
-    if (twice.contains(value) || !once.insert(value).second) {
-      once.erase(value);
-      twice.insert(std::move(value));
-    }
-  }
+  std::map<std::string, int> names;
+  std::map<Uuid, int> ids;
 };
 
 void answer(protocol::DeleteTopicsResponse& response, std::optional<std::string> name, const Uuid& id,
@@ -38,15 +28,15 @@ void answer(protocol::DeleteTopicsResponse& response, std::optional<std::string>
 
 Wanted sort_out(const protocol::DeleteTopicsRequest& request, protocol::DeleteTopicsResponse& response) {
   Wanted wanted;
-  for (const Text& name : request.topic_names) Wanted::add(name.str(), wanted.names, wanted.names_twice);
+  for (const Text& name : request.topic_names) ++wanted.names[name.str()];
   for (const auto& topic : request.topics) {
     if (!topic.name && topic.topic_id.is_zero()) {
       answer(response, std::nullopt, kZeroUuid,
              {ErrorCode::kInvalidRequest, "Neither topic name nor id were specified."});
     } else if (!topic.name) {
-      Wanted::add(topic.topic_id, wanted.ids, wanted.ids_twice);
+      ++wanted.ids[topic.topic_id];
     } else if (topic.topic_id.is_zero()) {
-      Wanted::add(topic.name->str(), wanted.names, wanted.names_twice);
+      ++wanted.names[topic.name->str()];
     } else {
       answer(response, topic.name->str(), topic.topic_id,
              {ErrorCode::kInvalidRequest, "You may not specify both topic name and topic id."});
@@ -62,14 +52,15 @@ Decided<protocol::DeleteTopicsResponse> TopicControl::delete_topics(
   Decision<protocol::DeleteTopicsResponse> decision;
   protocol::DeleteTopicsResponse& response = decision.response;
   Wanted wanted = sort_out(request, response);
-  for (const std::string& name : wanted.names_twice) {
-    answer(response, name, kZeroUuid, {ErrorCode::kInvalidRequest, "Duplicate topic name."});
+  for (const auto& [name, count] : wanted.names) {
+    if (count > 1) answer(response, name, kZeroUuid, {ErrorCode::kInvalidRequest, "Duplicate topic name."});
   }
-  for (const Uuid& id : wanted.ids_twice) {
-    answer(response, std::nullopt, id, {ErrorCode::kInvalidRequest, "Duplicate topic id."});
+  for (const auto& [id, count] : wanted.ids) {
+    if (count > 1) answer(response, std::nullopt, id, {ErrorCode::kInvalidRequest, "Duplicate topic id."});
   }
   std::map<Uuid, std::string> doomed;
-  for (const Uuid& id : wanted.ids) {
+  for (const auto& [id, count] : wanted.ids) {
+    if (count > 1) continue;
     const TopicImage* topic = view.image.topics().find(TopicId{id});
     if (topic == nullptr) {
       answer(response, std::nullopt, id, ErrorCode::kUnknownTopicId);
@@ -77,11 +68,12 @@ Decided<protocol::DeleteTopicsResponse> TopicControl::delete_topics(
       doomed.emplace(id, topic->name);
     }
   }
-  for (const std::string& name : wanted.names) {
+  for (const auto& [name, count] : wanted.names) {
+    if (count > 1) continue;
     const TopicImage* topic = view.image.topics().find(name);
     if (topic == nullptr) {
       answer(response, name, kZeroUuid, ErrorCode::kUnknownTopicOrPartition);
-    } else if (wanted.ids_twice.contains(topic->id.uuid) || !doomed.emplace(topic->id.uuid, name).second) {
+    } else if (find_or(wanted.ids, topic->id.uuid) > 1 || !doomed.emplace(topic->id.uuid, name).second) {
       doomed.erase(topic->id.uuid);
       answer(response, name, topic->id.uuid,
              {ErrorCode::kInvalidRequest, "The provided topic name maps to an ID that was already supplied."});
@@ -89,14 +81,9 @@ Decided<protocol::DeleteTopicsResponse> TopicControl::delete_topics(
   }
   for (const auto& [id, name] : doomed) {
     const std::size_t partitions = view.image.topics().find(TopicId{id})->partitions.size();
-    if (ApiError over = view.take_partitions(partitions); over.failed()) {
-      answer(response, name, id, over);
-      continue;
-    }
-    protocol::RemoveTopicRecord record;
-    record.topic_id = id;
-    decision.records.add(record, 0);
-    answer(response, name, id, {});
+    const ApiError error = view.take_partitions(partitions);
+    if (!error.failed()) decision.records.add(protocol::RemoveTopicRecord{.topic_id = id}, 0);
+    answer(response, name, id, error);
   }
   return finish_decision(std::move(decision));
 }

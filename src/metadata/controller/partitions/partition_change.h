@@ -4,16 +4,13 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <span>
 #include <vector>
 
-#include <base/ids.h>
-#include <metadata/features.h>
-#include <metadata/image.h>
-#include <metadata/partition_registration.h>
+#include <controller/core/control_view.h>
+#include <controller/partitions/unclean_recovery.h>
 #include <protocol/messages/partition_change_record.h>
 
 namespace dohle::metadata {
@@ -29,6 +26,10 @@ using ReplicaIds = std::vector<std::int32_t>;
 [[nodiscard]] inline bool has_replica_id(std::span<const std::int32_t> ids, std::int32_t id) {
   return std::ranges::find(ids, id) != ids.end();
 }
+[[nodiscard]] inline ReplicaIds without(ReplicaIds ids, const ReplicaIds& removed) {
+  std::erase_if(ids, [&removed](std::int32_t id) { return has_replica_id(removed, id); });
+  return ids;
+}
 [[nodiscard]] inline bool is_in_isr_or_elr(const PartitionRegistration& partition, std::int32_t broker) {
   return partition.is_in_sync(broker) || has_replica_id(partition.elr, broker);
 }
@@ -39,66 +40,32 @@ using ReplicaIds = std::vector<std::int32_t>;
 [[nodiscard]] bool has_lost_directory(const PartitionRegistration& partition, std::int32_t broker,
                                       const BrokerRegistration* previous, std::span<const Uuid> directories);
 
+// What is wanted of a partition. Fields without a value stay as they are.
+struct PartitionTarget {
+  std::optional<ReplicaIds> isr;
+  std::optional<ReplicaIds> replicas;
+  std::optional<ReplicaIds> removing;
+  std::optional<ReplicaIds> adding;
+  Election election = Election::kOnline;
+  std::optional<LeaderRecoveryState> recovery_state;
+  std::map<std::int32_t, Uuid> directories;  // of the replicas that have moved
+  ReplicaIds leaving;                        // leave the ISR and may not lead, although they are not fenced yet
+  std::optional<std::int32_t> unfencing;     // may lead, although it is still fenced
+  // Lost what it had not synced: may not be in the ELR.
+  std::optional<std::int32_t> unclean_shutdown;
+  // Lost its whole log: is not the last known leader either, and leaves the ISR even as its last member.
+  std::optional<std::int32_t> lost_directory;
+  // The leader that unclean recovery chose. It is elected unless a member of the ISR or ELR can lead.
+  std::optional<RecoveryChoice> recovered;
+};
+
 class PartitionChange {
  public:
-  struct Setting {
-    const PartitionRegistration& partition;
-    TopicId topic;
-    std::int32_t id = 0;
-    MetadataVersion version;
-    std::int32_t min_isr = 1;
-    bool elr_enabled = false;
-    std::function<bool(std::int32_t)> may_lead;           // alive, and its directory online
-    std::function<Uuid(std::int32_t)> default_directory;  // for replicas that are new
-  };
-  explicit PartitionChange(Setting setting);
-
-  PartitionChange& isr(ReplicaIds isr) {
-    isr_ = std::move(isr);
-    return *this;
-  }
-  PartitionChange& replicas(ReplicaIds replicas) {
-    replicas_ = std::move(replicas);
-    return *this;
-  }
-  PartitionChange& removing(ReplicaIds removing) {
-    removing_ = std::move(removing);
-    return *this;
-  }
-  PartitionChange& adding(ReplicaIds adding) {
-    adding_ = std::move(adding);
-    return *this;
-  }
-  PartitionChange& election(Election election) {
-    election_ = election;
-    return *this;
-  }
-  PartitionChange& recovery_state(LeaderRecoveryState state) {
-    recovery_state_ = state;
-    return *this;
-  }
-  PartitionChange& directory(std::int32_t broker, const Uuid& directory) {
-    directories_[broker] = directory;
-    return *this;
-  }
-  // Lost what it had not synced: may be in neither the ISR nor the ELR.
-  PartitionChange& unclean_shutdown(std::int32_t broker) {
-    unclean_shutdown_ = broker;
-    return *this;
-  }
-  // Lost its whole log: is not the last known leader either, and leaves the ISR even as its last member.
-  PartitionChange& lost_directory(std::int32_t broker) {
-    lost_directory_ = broker;
-    return unclean_shutdown(broker);
-  }
-  // Elects `leader`, which unclean recovery chose, unless a member of the ISR or ELR can lead.
-  PartitionChange& recovered(std::int32_t leader, bool lossless) {
-    recovered_ = Elected{leader, !lossless};
-    return *this;
-  }
+  PartitionChange(const ControlView& view, const PartitionRegistration& before, std::int32_t min_isr,
+                  PartitionTarget target);
 
   // The record, or nothing when nothing changes. Once.
-  [[nodiscard]] std::optional<protocol::PartitionChangeRecord> build();
+  [[nodiscard]] std::optional<protocol::PartitionChangeRecord> build(const TopicIdPartition& id);
 
  private:
   struct Elected {
@@ -108,6 +75,7 @@ class PartitionChange {
   void complete_reassignment();
   void plan_elr();
   [[nodiscard]] Elected elect() const;
+  [[nodiscard]] bool may_lead(std::int32_t replica) const;
   [[nodiscard]] bool is_valid_leader(std::int32_t replica) const;
   [[nodiscard]] bool may_elect_last_known_leader() const;
   void run_election(protocol::PartitionChangeRecord& record);
@@ -116,17 +84,16 @@ class PartitionChange {
   void put_last_known_leader(protocol::PartitionChangeRecord& record) const;
   void put_assignment(protocol::PartitionChangeRecord& record) const;
 
-  Setting setting_;
+  const ControlView& view_;
+  const PartitionRegistration& before_;
+  std::int32_t min_isr_;
+  bool elr_enabled_;
+  PartitionTarget target_;
   ReplicaIds isr_;
   ReplicaIds replicas_;
   ReplicaIds removing_;
   ReplicaIds adding_;
   ReplicaIds elr_;
-  std::map<std::int32_t, Uuid> directories_;
-  std::optional<std::int32_t> unclean_shutdown_;
-  std::optional<std::int32_t> lost_directory_;
-  std::optional<Elected> recovered_;
-  Election election_ = Election::kOnline;
   LeaderRecoveryState recovery_state_;
 };
 

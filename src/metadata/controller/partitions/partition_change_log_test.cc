@@ -35,7 +35,7 @@ class PartitionChangeLogTest : public ControlFixture {
   }
   void stop_broker(std::int32_t id) {
     RecordList records;
-    partitions.broker_stops_leading(view(), id, records);
+    partitions.brokers_stop_leading(view(), {id}, records);
     apply(records);
   }
 

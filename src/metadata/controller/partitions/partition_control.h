@@ -10,19 +10,10 @@
 
 #include <controller/configs/configuration_control.h>
 #include <controller/core/control_view.h>
+#include <controller/core/controller_messages.h>
 #include <controller/core/record_list.h>
 #include <controller/partitions/partition_change.h>
 #include <controller/partitions/unclean_recovery.h>
-#include <protocol/messages/alter_partition_reassignments_request.h>
-#include <protocol/messages/alter_partition_reassignments_response.h>
-#include <protocol/messages/alter_partition_request.h>
-#include <protocol/messages/alter_partition_response.h>
-#include <protocol/messages/assign_replicas_to_dirs_request.h>
-#include <protocol/messages/assign_replicas_to_dirs_response.h>
-#include <protocol/messages/elect_leaders_request.h>
-#include <protocol/messages/elect_leaders_response.h>
-#include <protocol/messages/list_partition_reassignments_request.h>
-#include <protocol/messages/list_partition_reassignments_response.h>
 
 namespace dohle::metadata {
 
@@ -34,7 +25,6 @@ class PartitionControl {
   explicit PartitionControl(const ConfigurationControl& configs) : configs_(configs) {}
 
   // How a broker leaves or comes back; each appends one change per partition concerned.
-  void broker_stops_leading(const ControlView& view, std::int32_t broker, RecordList& out) const;  // fenced or stopping
   void broker_may_lead(const ControlView& view, std::int32_t broker, RecordList& out) const;  // about to be unfenced
   void broker_is_gone(const ControlView& view, std::int32_t broker, RecordList& out) const;   // unregistered
   // Brokers that are fenced together leave each ISR in one step, so none of them counts as its last member.
@@ -71,31 +61,22 @@ class PartitionControl {
                                                         std::size_t replication_factor);
 
  private:
-  // A change of one partition as things stand; callers may override who may lead.
-  [[nodiscard]] PartitionChange change(const ControlView& view, const TopicImage& topic, std::int32_t id,
-                                       const PartitionRegistration& partition,
-                                       std::function<bool(std::int32_t)> is_acceptable = {}) const;
-  struct Update {
-    std::int32_t remove = kNoLeader;             // leaves the ISR, may not lead
-    std::int32_t add = kNoLeader;                // may lead although it is still fenced
-    std::int32_t lost_data = kNoLeader;          // leaves ISR and ELR
-    bool lost_directory = false;                 // of `lost_data`
-    std::span<const std::int32_t> remove_all{};  // each of them like `remove`
-  };
+  // Appends the record that takes the partition to `target`, and returns it. Nothing if the partition does not change.
+  std::optional<protocol::PartitionChangeRecord> change(const ControlView& view, const IndexedPartition& at,
+                                                        PartitionTarget target, RecordList& out) const;
+  // change() for a broker that leaves or returns, with the kind of election that the topic allows.
+  void update(const ControlView& view, const IndexedPartition& at, PartitionTarget target, RecordList& out) const;
   using Filter = std::function<bool(const PartitionRegistration&)>;
   // Updates the `concerned` partitions among those that the index lists under `brokers`.
-  void update_leaders_and_isrs(const ControlView& view, const ReplicaIds& brokers, const Update& update,
+  void update_leaders_and_isrs(const ControlView& view, const ReplicaIds& brokers, const PartitionTarget& target,
                                const Filter& concerned, RecordList& out) const;
-  void update_one(const ControlView& view, const Update& update, const TopicImage& topic, std::int32_t id,
-                  const PartitionRegistration& partition, RecordList& out) const;
   [[nodiscard]] ApiError elect_one(const ControlView& view, std::string_view topic, std::int32_t id, ElectionType type,
                                    RecordList& out) const;
   [[nodiscard]] ApiError reassign_one(const ControlView& view, std::string_view topic,
                                       const protocol::AlterPartitionReassignmentsRequest::ReassignablePartition& target,
                                       bool allow_replication_factor_change, RecordList& out) const;
-  [[nodiscard]] ApiError cancel_reassignment(const ControlView& view, const TopicImage& topic, std::int32_t id,
-                                             const PartitionRegistration& partition, RecordList& out) const;
-  static void add_change(const ControlView& view, PartitionChange& change, RecordList& out);
+  [[nodiscard]] ApiError cancel_reassignment(const ControlView& view, const IndexedPartition& at,
+                                             RecordList& out) const;
 
   const ConfigurationControl& configs_;
 };

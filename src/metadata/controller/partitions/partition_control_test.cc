@@ -21,7 +21,7 @@ class PartitionControlTest : public ControlFixture {
   }
   void fence(std::int32_t broker) {
     RecordList records;
-    partitions.broker_stops_leading(view(), broker, records);
+    partitions.brokers_stop_leading(view(), {broker}, records);
     apply(records);
     set_fenced(broker, true);
   }

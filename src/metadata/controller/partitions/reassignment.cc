@@ -19,10 +19,6 @@ ReplicaIds difference(const ReplicaIds& a, const ReplicaIds& b) {
   for (const std::int32_t id : b) out.erase(id);
   return {out.begin(), out.end()};
 }
-ReplicaIds without(ReplicaIds ids, const ReplicaIds& out) {
-  std::erase_if(ids, [&](std::int32_t id) { return std::ranges::find(out, id) != out.end(); });
-  return ids;
-}
 
 // Replicas a partition will have when what goes on now has ended.
 std::size_t settled_replicas(const PartitionRegistration& partition) {
@@ -71,16 +67,17 @@ ApiError PartitionControl::check_manual_assignment(const ControlView& view, cons
   return {};
 }
 
-ApiError PartitionControl::cancel_reassignment(const ControlView& view, const TopicImage& topic, std::int32_t id,
-                                               const PartitionRegistration& partition, RecordList& out) const {
+ApiError PartitionControl::cancel_reassignment(const ControlView& view, const IndexedPartition& at,
+                                               RecordList& out) const {
+  const PartitionRegistration& partition = *at.partition;
   if (!partition.is_reassigning()) {
     return {ErrorCode::kNoReassignmentInProgress, "No partition reassignment is in progress."};
   }
-  const bool unclean_allowed = configs_.unclean_leader_election(view.image, topic.name);
+  const bool unclean_allowed = configs_.unclean_leader_election(view.image, at.topic->name);
   ReplicaIds replicas = without(partition.replicas, partition.adding_replicas);
-  ReplicaIds isr = without(partition.isr, partition.adding_replicas);
-  const bool unclean = isr.empty();
-  if (unclean) {
+  PartitionTarget target{.isr = without(partition.isr, partition.adding_replicas), .replicas = replicas};
+  target.removing = target.adding = ReplicaIds{};
+  if (target.isr->empty()) {
     // Only new replicas are in sync: to go back means to start from one that is behind.
     if (replicas.empty()) {
       return {ErrorCode::kInvalidReplicaAssignment,
@@ -90,15 +87,13 @@ ApiError PartitionControl::cancel_reassignment(const ControlView& view, const To
       return {ErrorCode::kInvalidReplicaAssignment,
               fmt::format("Unable to revert partition assignment for {}:{} because it would require an unclean leader "
                           "election.",
-                          topic.name, id)};
+                          at.topic->name, at.id)};
     }
-    isr = {replicas.front()};
+    target.isr = ReplicaIds{replicas.front()};
+    target.recovery_state = LeaderRecoveryState::kRecovering;
   }
-  PartitionChange builder = change(view, topic, id, partition);
-  if (unclean_allowed) builder.election(Election::kUnclean);
-  if (unclean) builder.recovery_state(LeaderRecoveryState::kRecovering);
-  builder.isr(std::move(isr)).replicas(std::move(replicas)).removing({}).adding({});
-  add_change(view, builder, out);
+  if (unclean_allowed) target.election = Election::kUnclean;
+  change(view, at, std::move(target), out);
   return {};
 }
 
@@ -115,7 +110,7 @@ ApiError PartitionControl::reassign_one(
     return {ErrorCode::kUnknownTopicOrPartition,
             fmt::format("Unable to find partition {}:{}.", name, target.partition_index)};
   }
-  if (!target.replicas) return cancel_reassignment(view, *topic, target.partition_index, *partition, out);
+  if (!target.replicas) return cancel_reassignment(view, {topic, target.partition_index, partition}, out);
   if (ApiError error = check_manual_assignment(view, *target.replicas, 0); error.failed()) return error;
   if (!allow_replication_factor_change && settled_replicas(*partition) != target.replicas->size()) {
     return {ErrorCode::kInvalidReplicationFactor, fmt::format("The replication factor is changed from {} to {}",
@@ -129,9 +124,8 @@ ApiError PartitionControl::reassign_one(
   const ReplicaIds adding = difference(*target.replicas, without(partition->replicas, partition->adding_replicas));
   ReplicaIds merged = *target.replicas;
   merged.insert(merged.end(), removing.begin(), removing.end());
-  PartitionChange builder = change(view, *topic, target.partition_index, *partition);
-  builder.isr(without(partition->isr, dropped)).replicas(std::move(merged)).removing(removing).adding(adding);
-  add_change(view, builder, out);
+  change(view, {topic, target.partition_index, partition},
+         {.isr = without(partition->isr, dropped), .replicas = merged, .removing = removing, .adding = adding}, out);
   return {};
 }
 

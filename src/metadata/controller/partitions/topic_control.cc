@@ -1,7 +1,7 @@
 #include <controller/partitions/topic_control.h>
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -11,7 +11,6 @@
 #include <image/partition_records.h>
 #include <metadata/error_responses.h>
 #include <placement/settings.h>
-#include <protocol/messages/remove_topic_record.h>
 #include <protocol/messages/topic_record.h>
 
 namespace dohle::metadata {
@@ -47,14 +46,16 @@ std::optional<std::string> find_colliding(const PersistentMap<std::string, Topic
   return std::nullopt;
 }
 
-template <typename Topics>
-std::set<std::string, std::less<>> duplicates_of(const Topics& topics) {
-  std::set<std::string, std::less<>> seen;
-  std::set<std::string, std::less<>> twice;
-  for (const auto& topic : topics) {
-    if (!seen.insert(topic.name.str()).second) twice.insert(topic.name.str());
+// The first topic of each name, and whether that name occurs again.
+template <typename Topic>
+std::vector<std::pair<const Topic&, bool>> distinct_topics(const std::vector<Topic>& topics) {
+  std::map<std::string_view, int> occurrences;
+  for (const Topic& topic : topics) ++occurrences[topic.name];
+  std::vector<std::pair<const Topic&, bool>> out;
+  for (const Topic& topic : topics) {
+    if (const int count = std::exchange(occurrences[topic.name], 0); count > 0) out.emplace_back(topic, count > 1);
   }
-  return twice;
+  return out;
 }
 
 ReplicaIds active_of(const ControlView& view, const ReplicaIds& replicas) {
@@ -70,9 +71,7 @@ ApiError all_inactive(std::size_t replication_factor) {
                       replication_factor)};
 }
 
-}  // namespace
-
-ApiError TopicControl::check_name(const ControlView& view, std::string_view name) const {
+ApiError check_new_topic_name(const ControlView& view, std::string_view name) {
   if (view.image.topics().find(name) != nullptr) {
     return {ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", name)};
   }
@@ -88,6 +87,30 @@ ApiError TopicControl::check_name(const ControlView& view, std::string_view name
   return {};
 }
 
+// `replication_factor` is 0 when any number will do.
+ApiError check_assignment(const ControlView& view, std::int32_t index, const ReplicaIds& replicas,
+                          std::size_t replication_factor) {
+  ApiError error = PartitionControl::check_manual_assignment(view, replicas, replication_factor);
+  if (error.failed() || !active_of(view, replicas).empty()) return error;
+  return {ErrorCode::kInvalidReplicaAssignment,
+          fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced or in "
+                      "controlled shutdown.",
+                      index)};
+}
+
+// Each placement has an active broker.
+void add_partitions(const ControlView& view, const TopicId& topic, std::int32_t first_index,
+                    const std::vector<ReplicaIds>& placements, RecordList& out) {
+  for (std::int32_t id = first_index; const ReplicaIds& replicas : placements) {
+    PartitionRegistration partition{.replicas = replicas, .isr = active_of(view, replicas)};
+    for (const std::int32_t broker : replicas) partition.directories.push_back(view.default_directory(broker));
+    partition.leader = partition.isr.front();
+    out.add(to_record(partition, topic, id++, view.version(), view.elr_enabled()), view.version().partition_record());
+  }
+}
+
+}  // namespace
+
 Decided<protocol::CreateTopicsResponse> TopicControl::create_topics(const ControlView& view,
                                                                     const protocol::CreateTopicsRequest& request,
                                                                     bool forwarded) const {
@@ -102,20 +125,15 @@ Decided<protocol::CreateTopicsResponse> TopicControl::create_topics(const Contro
     }
   }
   if (std::cmp_greater(partitions, kMaxRecordsPerBatch)) {
-    return std::unexpected(
-        ApiError(ErrorCode::kPolicyViolation, "Excessively large number of partitions per request."));
+    return reject(ErrorCode::kPolicyViolation, "Excessively large number of partitions per request.");
   }
-  const auto duplicates = duplicates_of(request.topics);
   Decision<protocol::CreateTopicsResponse> decision;
   std::vector<CreatableTopicResult> refused;
-  std::set<std::string_view> reported;
-  for (const CreatableTopic& topic : request.topics) {
+  for (const auto& [topic, duplicate] : distinct_topics(request.topics)) {
     CreatableTopicResult result;
     result.name = topic.name.str();
     ApiError error;
-    const bool duplicate = duplicates.contains(topic.name.get());
     const bool metadata = topic.name.get() == kClusterMetadataTopic;
-    if (duplicate && !reported.insert(topic.name.get()).second) continue;
     if (duplicate) {
       error = {ErrorCode::kInvalidRequest, "Duplicate topic name."};
     } else if (metadata) {
@@ -133,7 +151,7 @@ Decided<protocol::CreateTopicsResponse> TopicControl::create_topics(const Contro
 
 ApiError TopicControl::create_topic(const ControlView& view, const CreatableTopic& topic, bool forwarded,
                                     RecordList& out, CreatableTopicResult& result) const {
-  if (ApiError error = check_name(view, topic.name.get()); error.failed()) return error;
+  if (ApiError error = check_new_topic_name(view, topic.name.get()); error.failed()) return error;
   ConfigChanges changes;
   ConfigMap values;
   std::vector<std::string> nulls;
@@ -152,7 +170,7 @@ ApiError TopicControl::create_topic(const ControlView& view, const CreatableTopi
   RecordList config_records;
   if (!changes.empty()) {
     const ConfigResource resource{ConfigResourceType::kTopic, topic.name.str()};
-    ApiError error = configs_.alter_incrementally(view, resource, changes, true, forwarded, config_records);
+    ApiError error = configs_.alter(view, resource, changes, AlterMode::kCreate, forwarded, config_records);
     if (error.failed()) return error;
   }
   Placements placements;
@@ -165,7 +183,7 @@ ApiError TopicControl::create_topic(const ControlView& view, const CreatableTopi
   const TopicId id{random_.uuid()};
   result.topic_id = id.uuid;
   result.num_partitions = static_cast<std::int32_t>(placements.size());
-  result.replication_factor = static_cast<std::int16_t>(placements.front().replicas.size());
+  result.replication_factor = static_cast<std::int16_t>(placements.front().size());
   result.configs.emplace();
   for (EffectiveConfig& config : configs_.new_topic_configs(view.image, values)) {
     auto& entry = result.configs->emplace_back();
@@ -181,32 +199,8 @@ ApiError TopicControl::create_topic(const ControlView& view, const CreatableTopi
   record.topic_id = id.uuid;
   out.add(record, 0);
   out.append(std::move(config_records));
-  for (std::size_t i = 0; i < placements.size(); ++i) {
-    add_partition(view, id, static_cast<std::int32_t>(i), placements[i], out);
-  }
+  add_partitions(view, id, 0, placements, out);
   return {};
-}
-
-void TopicControl::add_partition(const ControlView& view, const TopicId& topic, std::int32_t id,
-                                 const Placement& placement, RecordList& out) const {
-  PartitionRegistration partition;
-  partition.replicas = placement.replicas;
-  for (const std::int32_t broker : placement.replicas) partition.directories.push_back(view.default_directory(broker));
-  partition.isr = placement.isr;
-  partition.leader = placement.isr.front();
-  out.add(to_record(partition, topic, id, view.version(), view.elr_enabled()), view.version().partition_record());
-}
-
-ApiError TopicControl::assign(const ControlView& view, std::int32_t index, const ReplicaIds& replicas,
-                              std::size_t replication_factor, Placement& out) {
-  ApiError error = PartitionControl::check_manual_assignment(view, replicas, replication_factor);
-  if (error.failed()) return error;
-  out = {replicas, active_of(view, replicas)};
-  if (!out.isr.empty()) return {};
-  return {ErrorCode::kInvalidReplicaAssignment,
-          fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced or in "
-                      "controlled shutdown.",
-                      index)};
 }
 
 ApiError TopicControl::place_by_hand(const ControlView& view, const CreatableTopic& topic, Placements& out) const {
@@ -218,15 +212,15 @@ ApiError TopicControl::place_by_hand(const ControlView& view, const CreatableTop
     return {ErrorCode::kInvalidRequest,
             "A manual partition assignment was specified, but numPartitions was not set to -1."};
   }
-  std::map<std::int32_t, Placement> placements;
+  std::map<std::int32_t, ReplicaIds> placements;
   std::size_t replication_factor = 0;
   for (const auto& assignment : topic.assignments) {
     const std::int32_t index = assignment.partition_index;
-    if (placements.contains(index)) {
+    if (!placements.emplace(index, assignment.broker_ids).second) {
       return {ErrorCode::kInvalidReplicaAssignment,
               fmt::format("Found multiple manual partition assignments for partition {}", index)};
     }
-    ApiError error = assign(view, index, assignment.broker_ids, replication_factor, placements[index]);
+    ApiError error = check_assignment(view, index, assignment.broker_ids, replication_factor);
     if (error.failed()) return error;
     replication_factor = assignment.broker_ids.size();
   }
@@ -261,9 +255,8 @@ ApiError TopicControl::place(const ControlView& view, std::int32_t partitions, s
                                                               replication_factor, placed.error().message)};
   }
   for (ReplicaIds& replicas : *placed) {
-    ReplicaIds isr = active_of(view, replicas);
-    if (isr.empty()) return all_inactive(replicas.size());
-    out.push_back({std::move(replicas), std::move(isr)});
+    if (active_of(view, replicas).empty()) return all_inactive(replicas.size());
+    out.push_back(std::move(replicas));
   }
   return {};
 }
@@ -296,33 +289,27 @@ ApiError TopicControl::grow_topic(const ControlView& view,
   }
   // During a reassignment the list has the old replicas and the new ones.
   const PartitionRegistration& first = *(*topic->partitions.begin()).value;
-  const auto replication_factor = static_cast<std::size_t>(std::ranges::count_if(
-      first.replicas, [&first](std::int32_t id) { return std::ranges::count(first.removing_replicas, id) == 0; }));
+  const std::size_t replication_factor = without(first.replicas, first.removing_replicas).size();
   Placements placements;
   if (wanted.assignments) {
     for (const auto& assignment : *wanted.assignments) {
       const std::int32_t index = existing + static_cast<std::int32_t>(placements.size());
-      ApiError error = assign(view, index, assignment.broker_ids, replication_factor, placements.emplace_back());
+      ApiError error = check_assignment(view, index, assignment.broker_ids, replication_factor);
       if (error.failed()) return error;
+      placements.push_back(assignment.broker_ids);
     }
   } else {
     ApiError error = place(view, additional, static_cast<std::int16_t>(replication_factor), false, placements);
     if (error.failed()) return error;
   }
-  for (std::size_t i = 0; i < placements.size(); ++i) {
-    add_partition(view, topic->id, existing + static_cast<std::int32_t>(i), placements[i], out);
-  }
+  add_partitions(view, topic->id, existing, placements, out);
   return {};
 }
 
 Decided<protocol::CreatePartitionsResponse> TopicControl::create_partitions(
     const ControlView& view, const protocol::CreatePartitionsRequest& request) const {
-  const auto duplicates = duplicates_of(request.topics);
   Decision<protocol::CreatePartitionsResponse> decision;
-  std::set<std::string_view> reported;
-  for (const auto& topic : request.topics) {
-    const bool duplicate = duplicates.contains(topic.name.get());
-    if (duplicate && !reported.insert(topic.name.get()).second) continue;
+  for (const auto& [topic, duplicate] : distinct_topics(request.topics)) {
     const ApiError error = duplicate ? ApiError(ErrorCode::kInvalidRequest, "Duplicate topic name.")
                                      : grow_topic(view, topic, decision.records);
     auto& result = decision.response.results.emplace_back();

@@ -2,21 +2,14 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include <controller/configs/configuration_control.h>
 #include <controller/core/control_view.h>
+#include <controller/core/controller_messages.h>
 #include <controller/core/record_list.h>
 #include <controller/partitions/partition_control.h>
-#include <protocol/messages/create_partitions_request.h>
-#include <protocol/messages/create_partitions_response.h>
-#include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
-#include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <runtime/random.h>
 
 namespace dohle::metadata {
@@ -41,25 +34,15 @@ class TopicControl {
  private:
   using CreatableTopic = protocol::CreateTopicsRequest::CreatableTopic;
   using CreatableTopicResult = protocol::CreateTopicsResponse::CreatableTopicResult;
-  struct Placement {
-    ReplicaIds replicas;
-    ReplicaIds isr;
-  };
-  using Placements = std::vector<Placement>;  // by partition, from the first new one on
-  [[nodiscard]] ApiError check_name(const ControlView& view, std::string_view name) const;
+  using Placements = std::vector<ReplicaIds>;  // by partition, from the first new one on
   [[nodiscard]] ApiError create_topic(const ControlView& view, const CreatableTopic& topic, bool forwarded,
                                       RecordList& out, CreatableTopicResult& result) const;
   [[nodiscard]] ApiError place_by_hand(const ControlView& view, const CreatableTopic& topic, Placements& out) const;
-  // Places partition `index` on `replicas`. `replication_factor` is 0 when any number will do.
-  [[nodiscard]] static ApiError assign(const ControlView& view, std::int32_t index, const ReplicaIds& replicas,
-                                       std::size_t replication_factor, Placement& out);
   [[nodiscard]] ApiError place(const ControlView& view, std::int32_t partitions, std::int16_t replication_factor,
                                bool creates_topic, Placements& out) const;
   [[nodiscard]] ApiError grow_topic(const ControlView& view,
                                     const protocol::CreatePartitionsRequest::CreatePartitionsTopic& wanted,
                                     RecordList& out) const;
-  void add_partition(const ControlView& view, const TopicId& topic, std::int32_t id, const Placement& placement,
-                     RecordList& out) const;
 
   const ConfigurationControl& configs_;
   Defaults defaults_;

@@ -273,8 +273,9 @@ TEST_F(UncleanRecoveryTest, LoweringMinIsrEndsCompleteness) {
   ASSERT_EQ(run(12s), 1);
   RecordList records;
   ASSERT_FALSE(configs
-                   .alter_incrementally(view(), {ConfigResourceType::kTopic, "t"},
-                                        {{"min.insync.replicas", {ConfigOperation::kSet, "1"}}}, false, false, records)
+                   .alter(view(), {ConfigResourceType::kTopic, "t"},
+                          {{"min.insync.replicas", {ConfigOperation::kSet, "1"}}}, AlterMode::kIncremental, false,
+                          records)
                    .failed());
   apply(records);
   up.erase(1);

@@ -5,28 +5,16 @@
 
 #include <fmt/format.h>
 
+#include <controller/core/controller_messages.h>
 #include <image/security_records.h>
 #include <metadata/error_responses.h>
-#include <protocol/messages/create_acls_request.h>
-#include <protocol/messages/create_acls_response.h>
-#include <protocol/messages/delete_acls_request.h>
-#include <protocol/messages/delete_acls_response.h>
 #include <protocol/messages/remove_access_control_entry_record.h>
 
 namespace dohle::metadata {
 namespace {
 
 using protocol::ErrorCode;
-
-security::Acl acl_of(const protocol::CreateAclsRequest::AclCreation& creation) {
-  return {.resource = static_cast<security::AclResource>(creation.resource_type),
-          .name = creation.resource_name.str(),
-          .pattern = static_cast<security::AclPattern>(creation.resource_pattern_type),
-          .principal = creation.principal.str(),
-          .host = creation.host.str(),
-          .operation = static_cast<security::AclOperation>(creation.operation),
-          .permission = static_cast<security::AclPermission>(creation.permission_type)};
-}
+using MatchingAcl = protocol::DeleteAclsResponse::DeleteAclsMatchingAcl;
 
 ApiError check_new_acl(const ControlView& view, const security::Acl& acl) {
   if (auto problem = acl.problem()) return {ErrorCode::kInvalidRequest, std::move(*problem)};
@@ -36,21 +24,8 @@ ApiError check_new_acl(const ControlView& view, const security::Acl& acl) {
   return {};
 }
 
-protocol::DeleteAclsResponse::DeleteAclsMatchingAcl deleted_row(const security::Acl& acl) {
-  protocol::DeleteAclsResponse::DeleteAclsMatchingAcl row;
-  row.error_message.reset();
-  row.resource_type = static_cast<std::int8_t>(acl.resource);
-  row.resource_name = acl.name;
-  row.pattern_type = static_cast<std::int8_t>(acl.pattern);
-  row.principal = acl.principal;
-  row.host = acl.host;
-  row.operation = static_cast<std::int8_t>(acl.operation);
-  row.permission_type = static_cast<std::int8_t>(acl.permission);
-  return row;
-}
-
 std::unexpected<ApiError> too_many_acls(ErrorCode code) {
-  return std::unexpected(ApiError(code, fmt::format("One request may change at most {} ACLs.", kMaxRecordsPerBatch)));
+  return reject(code, fmt::format("One request may change at most {} ACLs.", kMaxRecordsPerBatch));
 }
 
 }  // namespace
@@ -60,7 +35,7 @@ Decided<protocol::CreateAclsResponse> create_acls(const ControlView& view, const
   Decision<protocol::CreateAclsResponse> decision;
   std::set<security::Acl> created;
   for (const auto& creation : request.creations) {
-    const security::Acl acl = acl_of(creation);
+    const security::Acl acl = acl_of(creation, creation.resource_pattern_type);
     auto& result = decision.response.results.emplace_back();
     if (const ApiError error = check_new_acl(view, acl); error.failed()) {
       set_error(result, error);
@@ -85,7 +60,7 @@ Decided<protocol::DeleteAclsResponse> delete_acls(const ControlView& view, const
     }
     for (auto [id, acl] : view.image.security().acls.by_id()) {
       if (!filter.matches(*acl)) continue;
-      result.matching_acls.push_back(deleted_row(*acl));
+      result.matching_acls.push_back(with_acl(MatchingAcl{.error_message = std::nullopt}, *acl));
       deleted.insert(id);
     }
     if (deleted.size() > kMaxRecordsPerBatch) return too_many_acls(ErrorCode::kInvalidRequest);

@@ -13,7 +13,7 @@
 #include <metadata/error_responses.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_client_quotas_response.h>
-#include <security/client_address.h>
+#include <security/ip_address.h>
 
 namespace dohle::metadata {
 namespace {
@@ -52,8 +52,8 @@ ApiError check_entity(const QuotaEntity& entity) {
   if (!has_address) return {};
   if (entity.size() > 1) return invalid("An IP quota cannot be combined with a user or a client id.");
   const auto& address = entity.front().second;
-  if (address && !is_address(*address)) return invalid(fmt::format("'{}' is not a valid IP address.", *address));
-  return {};
+  if (!address || security::IpAddress::parse(*address)) return {};
+  return invalid(fmt::format("'{}' is not a valid IP address.", *address));
 }
 
 ApiError check_value(const QuotaEntity& entity, std::string_view key, double value) {

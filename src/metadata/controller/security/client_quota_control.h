@@ -3,11 +3,7 @@
 
 #include <controller/core/control_view.h>
 #include <controller/core/record_list.h>
-
-namespace dohle::protocol {
-struct AlterClientQuotasRequest;
-struct AlterClientQuotasResponse;
-}  // namespace dohle::protocol
+#include <metadata/controller_channel.h>
 
 namespace dohle::metadata {
 

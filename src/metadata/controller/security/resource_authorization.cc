@@ -8,7 +8,6 @@
 #include <vector>
 
 #include <base/topic_name.h>
-#include <controller/core/controller_messages.h>
 #include <metadata/error_responses.h>
 #include <metadata/security_requests.h>
 #include <placement/settings.h>
@@ -30,11 +29,6 @@ void erase_denied(std::vector<Item>& items, const KeyOf& key_of, const Deny& den
 }
 
 constexpr auto kTopicName = [](const auto& topic) { return topic.name.str(); };
-
-template <typename Result>
-void append_results(std::vector<Result>& to, const std::vector<Result>& more) {
-  to.insert(to.end(), more.begin(), more.end());
-}
 
 bool controls_balancer(std::string_view setting) {
   return setting.starts_with("balancer.") && setting != placement::kRecentMovesSetting;
@@ -81,41 +75,6 @@ Request::Response remove_denied_configs(Request& request, const Access& access, 
   return denied;
 }
 
-// Whether a topic exists, and the name that belongs to an id, are revealed only with DESCRIBE.
-class TopicDeletionCheck {
- public:
-  TopicDeletionCheck(const Access& access, const MetadataImage& image, protocol::DeleteTopicsResponse& denied)
-      : access_(access), image_(image), denied_(denied) {}
-
-  bool denies_name(std::string_view name) {
-    const bool may_describe = access_.allows_topic(AclOperation::kDescribe, name);
-    if (may_describe && image_.topics().find(name) == nullptr) return false;
-    if (may_describe && access_.allows_topic(AclOperation::kDelete, name)) return false;
-    deny(Text(name), {});
-    return true;
-  }
-
-  bool denies_id(const Uuid& id) {
-    const TopicImage* topic = image_.topics().find(TopicId{id});
-    if (topic == nullptr || access_.allows_topic(AclOperation::kDelete, topic->name)) return false;
-    const bool may_describe = access_.allows_topic(AclOperation::kDescribe, topic->name, Audit::kSilent);
-    deny(may_describe ? std::optional(Text(topic->name)) : std::nullopt, id);
-    return true;
-  }
-
- private:
-  void deny(std::optional<Text> name, const Uuid& id) {
-    auto& result = denied_.responses.emplace_back();
-    result.name = std::move(name);
-    result.topic_id = id;
-    set_error(result, ErrorCode::kTopicAuthorizationFailed);
-  }
-
-  const Access& access_;
-  const MetadataImage& image_;
-  protocol::DeleteTopicsResponse& denied_;
-};
-
 }  // namespace
 
 protocol::AlterConfigsResponse remove_denied(protocol::AlterConfigsRequest& request, const Access& access,
@@ -161,33 +120,38 @@ protocol::DeleteTopicsResponse remove_denied(protocol::DeleteTopicsRequest& requ
                                              const MetadataImage& image) {
   protocol::DeleteTopicsResponse denied;
   if (access.allows_cluster(AclOperation::kDelete, Audit::kSilent)) return denied;
-  TopicDeletionCheck check(access, image, denied);
-  erase_denied(
-      request.topic_names, [](const Text& name) { return name.str(); },
-      [&](const Text& name) { return check.denies_name(name); });
+  const auto deny = [&denied](std::optional<Text> name, const Uuid& id) {
+    denied.responses.push_back({.name = std::move(name), .topic_id = id});
+    set_error(denied.responses.back(), ErrorCode::kTopicAuthorizationFailed);
+    return true;
+  };
+  // Whether a topic exists, and the name that belongs to an id, are revealed only with DESCRIBE.
+  const auto denies_name = [&](std::string_view name) {
+    const bool may_describe = access.allows_topic(AclOperation::kDescribe, name);
+    if (may_describe && image.topics().find(name) == nullptr) return false;
+    if (may_describe && access.allows_topic(AclOperation::kDelete, name)) return false;
+    return deny(Text(name), {});
+  };
+  const auto denies_id = [&](const Uuid& id) {
+    const TopicImage* topic = image.topics().find(TopicId{id});
+    if (topic == nullptr || access.allows_topic(AclOperation::kDelete, topic->name)) return false;
+    const bool may_describe = access.allows_topic(AclOperation::kDescribe, topic->name, Audit::kSilent);
+    return deny(may_describe ? std::optional(Text(topic->name)) : std::nullopt, id);
+  };
+  erase_denied(request.topic_names, [](const Text& name) { return name.str(); }, denies_name);
   const auto key_of = [](const auto& topic) {
     return std::pair(topic.name ? std::optional(topic.name->str()) : std::nullopt, topic.topic_id);
   };
   erase_denied(request.topics, key_of, [&](const auto& topic) {
-    if (!topic.name) return check.denies_id(topic.topic_id);
-    return topic.topic_id.is_zero() && check.denies_name(*topic.name);  // a name with an id is invalid
+    if (!topic.name) return denies_id(topic.topic_id);
+    return topic.topic_id.is_zero() && denies_name(*topic.name);  // a name with an id is invalid
   });
   return denied;
 }
 
-void add_denied(protocol::AlterConfigsResponse& response, const protocol::AlterConfigsResponse& denied,
-                const Access& /*access*/) {
-  append_results(response.responses, denied.responses);
-}
-
-void add_denied(protocol::IncrementalAlterConfigsResponse& response,
-                const protocol::IncrementalAlterConfigsResponse& denied, const Access& /*access*/) {
-  append_results(response.responses, denied.responses);
-}
-
 void add_denied(protocol::CreatePartitionsResponse& response, const protocol::CreatePartitionsResponse& denied,
                 const Access& /*access*/) {
-  append_results(response.results, denied.results);
+  response.results.insert(response.results.end(), denied.results.begin(), denied.results.end());
 }
 
 // The settings of a new topic are returned only with DESCRIBE_CONFIGS (KIP-525).
@@ -201,12 +165,7 @@ void add_denied(protocol::CreateTopicsResponse& response, const protocol::Create
     topic.replication_factor = -1;
     topic.configs.emplace();
   }
-  append_results(response.topics, denied.topics);
-}
-
-void add_denied(protocol::DeleteTopicsResponse& response, const protocol::DeleteTopicsResponse& denied,
-                const Access& /*access*/) {
-  append_results(response.responses, denied.responses);
+  response.topics.insert(response.topics.end(), denied.topics.begin(), denied.topics.end());
 }
 
 }  // namespace dohle::metadata

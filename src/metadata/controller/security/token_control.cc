@@ -6,14 +6,9 @@
 #include <fmt/format.h>
 #include <openssl/crypto.h>
 
+#include <controller/core/controller_messages.h>
 #include <image/security_records.h>
-#include <protocol/messages/create_delegation_token_request.h>
-#include <protocol/messages/create_delegation_token_response.h>
-#include <protocol/messages/expire_delegation_token_request.h>
-#include <protocol/messages/expire_delegation_token_response.h>
 #include <protocol/messages/remove_delegation_token_record.h>
-#include <protocol/messages/renew_delegation_token_request.h>
-#include <protocol/messages/renew_delegation_token_response.h>
 #include <security/sasl_server.h>
 
 namespace dohle::metadata {

@@ -50,7 +50,6 @@ class BrokerLifecycle final : public MetadataListener {
   // `metadata` is that of `shard`. All must outlive the lifecycle.
   BrokerLifecycle(BrokerLifecycleConfig config, runtime::Shard& shard, ControllerChannel& channel,
                   ShardMetadata& metadata);
-  ~BrokerLifecycle() override;
   BrokerLifecycle(const BrokerLifecycle&) = delete;
   BrokerLifecycle& operator=(const BrokerLifecycle&) = delete;
 

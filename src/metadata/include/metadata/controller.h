@@ -59,7 +59,7 @@ struct ControllerStatistics {
   std::uint64_t errors = 0;    // failed activations, and generated records that could not be replayed
 };
 
-class MutationAllowance;
+class RecordList;
 struct CallFrame;
 struct ReplicaLogQuery;
 
@@ -120,19 +120,21 @@ class Controller final : public LeadershipListener {
   DOHLE_CONTROLLER_MESSAGES(DOHLE_X)
 #undef DOHLE_X
 
-  // What a client's request may do to the topics; strict from that version of the message on.
-  [[nodiscard]] MutationAllowance allowance(const Term& term, const ControllerRequestContext& context,
-                                            std::int16_t strict_from);
+  // respond() within the client's mutation quota, which is strict from that version of the message on.
+  template <typename Request, typename Decide>
+  runtime::Task<typename Request::Response> mutate_topics(const Request& request, ControllerRequestContext context,
+                                                          std::int16_t strict_from, Decide decide);
+  template <typename Request>
+  runtime::Task<typename Request::Response> alter_configs(const Request& request, bool forwarded);
   runtime::Task<protocol::BrokerHeartbeatResponse> exchange_call(std::int32_t broker, CallFrame frame);
   void on_ended_report(std::int32_t reporter, std::int32_t broker, std::int64_t epoch);
   void claim(LeaderEpoch epoch);
   void renounce();
   void note_processed(runtime::MonotonicTime start);
   [[nodiscard]] ApiError write_activation_records();
-  [[nodiscard]] std::expected<Offset, ApiError> append(std::vector<EncodedRecord> records, bool atomic);
+  [[nodiscard]] std::expected<Offset, ApiError> append(RecordList list, bool atomic = false);
   [[nodiscard]] ApiError append_batch(std::vector<EncodedRecord> batch);
   void note_brokers(const MetadataChanges& changes, const MetadataImage& before, Offset offset);
-  [[nodiscard]] runtime::Task<ApiError> settle(std::shared_ptr<Term> term, Offset offset);
   // Decide (Term& -> Decided<T>), append, tell `appended` (Term&, const T&, end offset), wait.
   struct NothingMore {
     template <typename T>
@@ -143,9 +145,8 @@ class Controller final : public LeadershipListener {
   // write() for a decision that yields the response; a failure becomes the request's error_response().
   template <typename Request, typename Decide>
   runtime::Task<typename Request::Response> respond(const Request& request, Decide decide);
-  void start_periodic(runtime::Duration interval, void (Controller::*task)());
-  runtime::Task<void> run_periodic(runtime::Gate::Pass pass, std::shared_ptr<Term> term, runtime::Duration interval,
-                                   void (Controller::*task)());
+  // Runs `task` until the term ends; never if `interval` is zero.
+  runtime::Task<void> run_periodic(runtime::Duration interval, void (Controller::*task)());
   void write_no_op();
   void fence_stale_brokers();
   void elect_preferred_leaders();

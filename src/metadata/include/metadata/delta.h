@@ -28,7 +28,7 @@ class MetadataDelta {
   // unknown topic, a stale broker epoch ...); the delta must not be used any more then. NoOp and transaction markers
   // change nothing here: see MetadataReplayer.
   [[nodiscard]] Result<> replay(Bytes framed_record);
-  // The image with everything replayed so far; the delta goes on from there.
+  // The image with everything replayed so far; the delta goes on from there. Copy a delta only right after this.
   [[nodiscard]] ImageRef apply(const Provenance& provenance);
   // Everything replayed since construction, against base().
   [[nodiscard]] const MetadataChanges& changes() const { return changes_; }
@@ -36,13 +36,9 @@ class MetadataDelta {
 
  private:
   struct Replay;  // one overload per record type
-  friend struct Replay;
   ClusterImage& cluster();
   TopicImage* touch_topic(const TopicId& id);
-  [[nodiscard]] const TopicImage* topic_named(std::string_view name) const;
-  void create_topic(TopicRef topic);
-  bool remove_topic(const TopicId& id);
-  void put_partition(TopicImage& topic, std::int32_t id, PartitionRef partition);
+  void put_partition(TopicImage& topic, std::int32_t id, PartitionRegistration partition);
   void clear_elr(TopicImage& topic);
 
   ImageRef base_;
@@ -59,7 +55,6 @@ class MetadataDelta {
 // between Begin and End shows at once, what was aborted never.
 class MetadataReplayer {
  public:
-  MetadataReplayer();
   // The last image that was given out.
   [[nodiscard]] const ImageRef& image() const { return image_; }
   // Offset of the BeginTransaction record of a transaction that is still open.
@@ -75,13 +70,12 @@ class MetadataReplayer {
   [[nodiscard]] MetadataUpdate finish_snapshot(const Provenance& provenance);
 
  private:
-  Result<> replay_marker(std::int16_t type, Offset offset, const Provenance& end);
+  Result<> replay_marker(std::int64_t type, Offset offset, const Provenance& end);
   MetadataUpdate give_out(ImageRef next, MetadataChanges changes);
 
-  ImageRef image_;
-  std::unique_ptr<MetadataDelta> delta_;
-  ImageRef before_transaction_;
-  MetadataChanges changes_before_transaction_;
+  ImageRef image_ = MetadataImage::empty();
+  MetadataDelta delta_{image_};
+  std::optional<MetadataDelta> before_transaction_;  // restored by an abort
   std::optional<Offset> transaction_start_;
 };
 

@@ -31,7 +31,10 @@ DOHLE_X(AlterClientQuotas)
 DOHLE_X(AlterPartitionReassignments)
 DOHLE_X(AlterUserScramCredentials)
 DOHLE_X(CreateAcls)
+DOHLE_X(CreatePartitions)
+DOHLE_X(CreateTopics)
 DOHLE_X(DeleteAcls)
+DOHLE_X(DeleteTopics)
 DOHLE_X(ElectLeaders)
 #undef DOHLE_X
 

@@ -61,9 +61,6 @@ inline constexpr MetadataVersion kMinMetadataVersion{7};          // 3.3-IV3
 inline constexpr MetadataVersion kProductionMetadataVersion{33};  // 4.4-IV2
 inline constexpr MetadataVersion kNewestMetadataVersion{34};      // 4.5-IV0, unstable
 
-// "3.3-IV3, 3.4-IV0, ...", both ends included.
-[[nodiscard]] std::string metadata_versions_text(MetadataVersion first, MetadataVersion last);
-
 struct FeatureDependency {
   std::string_view feature;
   std::int16_t level;

@@ -220,7 +220,6 @@ class MetadataImage {
   [[nodiscard]] const ConfigsImage& configs() const { return configs_; }
   [[nodiscard]] const ProducerIdsImage& producer_ids() const { return producer_ids_; }
   [[nodiscard]] const SecurityImage& security() const { return security_; }
-  [[nodiscard]] bool is_empty() const;
 
   [[nodiscard]] static const std::shared_ptr<const MetadataImage>& empty();
   MetadataImage();

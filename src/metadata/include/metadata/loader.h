@@ -43,7 +43,6 @@ class MetadataLoader final : public raft::Listener {
   // one of the raft node. All must outlive the loader.
   MetadataLoader(runtime::Shard& shard, raft::RaftNode& raft, runtime::IoThread& io, Publisher& publisher,
                  SnapshotPolicy policy, std::function<void(Error)> fault);
-  ~MetadataLoader() override;
   MetadataLoader(const MetadataLoader&) = delete;
   MetadataLoader& operator=(const MetadataLoader&) = delete;
 
@@ -70,7 +69,6 @@ class MetadataLoader final : public raft::Listener {
   Result<> load_bootstrap(raft::SnapshotReader& snapshot);
   Result<> load_snapshot(raft::SnapshotReader& snapshot);
   void report(Error error);
-  [[nodiscard]] bool is_snapshot_postponed() const;
   void maybe_snapshot();
   void begin_snapshot();
   runtime::Task<void> write_snapshot(runtime::Gate::Pass pass, ImageRef image);

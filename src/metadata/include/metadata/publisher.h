@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -79,7 +80,7 @@ class Publisher {
     runtime::Executor* executor;
     ShardMetadata* metadata;
   };
-  // Publishes may come from the raft shard only, the executor current at construction.
+  // Publishes may come from the raft shard only, the executor current at construction. `targets` is not empty.
   explicit Publisher(std::vector<Target> targets);
   ~Publisher();
   Publisher(const Publisher&) = delete;
@@ -89,10 +90,8 @@ class Publisher {
   void publish(MetadataUpdate update);
   // The last image handed in.
   [[nodiscard]] const ImageRef& image() const { return image_; }
-  // Completes when every shard has accepted an image that contains `offset`. On the publisher's shard.
-  [[nodiscard]] runtime::Task<void> wait_published(Offset offset);
-  // The same, but no longer than `limit`.
-  [[nodiscard]] runtime::Task<void> wait_published(Offset offset, runtime::Duration limit);
+  // Completes when every shard has accepted an image with `offset`, or after `limit`. On the publisher's shard.
+  [[nodiscard]] runtime::Task<void> wait_published(Offset offset, std::optional<runtime::Duration> limit = {});
   // Lets all waiters go: shards may have stopped already.
   void close();
 

@@ -3,24 +3,23 @@
 
 #include <string_view>
 
-namespace dohle::protocol {
-struct SaslAuthenticateRequest;
-struct SaslAuthenticateResponse;
-struct SaslHandshakeRequest;
-struct SaslHandshakeResponse;
-}  // namespace dohle::protocol
+#include <protocol/error_code.h>
+#include <protocol/messages/sasl_authenticate_request.h>
+#include <protocol/messages/sasl_authenticate_response.h>
+#include <protocol/messages/sasl_handshake_request.h>
+#include <protocol/messages/sasl_handshake_response.h>
 
 namespace dohle::metadata {
 
-// X(message name)
-#define DOHLE_REFUSED_MESSAGES(X) \
-  X(SaslHandshake)                \
-  X(SaslAuthenticate)
+[[nodiscard]] inline protocol::SaslHandshakeResponse refuse(const protocol::SaslHandshakeRequest& /*request*/,
+                                                            std::string_view /*principal*/) {
+  return {.error_code = number(protocol::ErrorCode::kIllegalSaslState)};
+}
 
-// `principal`: who asks, as "User:name".
-#define DOHLE_X(name) \
-  [[nodiscard]] protocol::name##Response refuse(const protocol::name##Request& request, std::string_view principal);
-DOHLE_REFUSED_MESSAGES(DOHLE_X)
-#undef DOHLE_X
+[[nodiscard]] inline protocol::SaslAuthenticateResponse refuse(const protocol::SaslAuthenticateRequest& /*request*/,
+                                                               std::string_view /*principal*/) {
+  return {.error_code = number(protocol::ErrorCode::kIllegalSaslState),
+          .error_message = "This connection needs no authentication."};
+}
 
 }  // namespace dohle::metadata
