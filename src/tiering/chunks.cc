@@ -1,7 +1,6 @@
 #include <tiering/chunks.h>
 
 #include <algorithm>
-#include <utility>
 
 #include <fmt/format.h>
 #include <zstd.h>

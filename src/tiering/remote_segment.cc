@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <limits>
-#include <utility>
 
+#include <base/collections.h>
 #include <base/murmur2.h>
 #include <base/reader.h>
 #include <base/topic_name.h>
@@ -46,7 +46,7 @@ SegmentEvent event_of(const Record& record) {
   return event;
 }
 
-Result<SegmentEvent> decode_started(Reader& reader) {
+Result<std::optional<SegmentEvent>> decode_started(Reader& reader) {
   DOHLE_ASSIGN(const auto record, SegmentRecord::decode(reader, 0));
   SegmentEvent event = event_of(record);
   RemoteSegment& segment = event.segment;
@@ -55,19 +55,16 @@ Result<SegmentEvent> decode_started(Reader& reader) {
   segment.max_timestamp = record.max_timestamp_ms;
   segment.size = static_cast<std::uint32_t>(record.segment_size_in_bytes);
   segment.is_txn_index_empty = record.txn_index_empty;
-  std::vector<EpochEntry> epochs;
-  epochs.reserve(record.segment_leader_epochs.size());
-  for (const auto& entry : record.segment_leader_epochs) {
-    epochs.push_back({LeaderEpoch(entry.leader_epoch), Offset(entry.offset)});
-  }
-  segment.set_epochs(std::move(epochs));
+  segment.set_epochs(to_vector(record.segment_leader_epochs, [](const auto& entry) {
+    return EpochEntry{LeaderEpoch(entry.leader_epoch), Offset(entry.offset)};
+  }));
   if (segment.state != SegmentState::kCopyStarted || !segment.is_valid() || !is_valid_topic_name(event.topic)) {
     return fail(Errc::kMalformed, "the record does not describe a valid new segment");
   }
   return event;
 }
 
-Result<SegmentEvent> decode_update(Reader& reader) {
+Result<std::optional<SegmentEvent>> decode_update(Reader& reader) {
   DOHLE_ASSIGN(const auto record, UpdateRecord::decode(reader, 0));
   SegmentEvent event = event_of(record);
   if (event.segment.state < SegmentState::kCopyFinished || event.segment.state > SegmentState::kDeleteFinished) {
@@ -127,8 +124,7 @@ Result<std::optional<SegmentEvent>> decode_event(Bytes value) {
   const std::uint32_t version = reader.read_uvarint();
   if (!reader.ok() || frame != 1 || version != 0) return fail(Errc::kMalformed, "the record has an unknown version");
   if (type != SegmentRecord::kType && type != UpdateRecord::kType) return std::nullopt;
-  DOHLE_ASSIGN(auto event, type == SegmentRecord::kType ? decode_started(reader) : decode_update(reader));
-  return event;
+  return type == SegmentRecord::kType ? decode_started(reader) : decode_update(reader);
 }
 
 // The key is Java's Objects.hash() of the topic id's halves and the partition.

@@ -93,8 +93,7 @@ std::int32_t MetadataTopic::source_of(const TopicIdPartition& id) const {
 }
 
 bool MetadataTopic::leads(std::int32_t source) const {
-  const auto* const topic = here_.image()->topics().find(tiering::kMetadataTopic);
-  const auto* const partition = topic == nullptr ? nullptr : topic->find(source);
+  const auto* const partition = here_.image()->topics().find(tiering::kMetadataTopic, source);
   return partition != nullptr && partition->leader == here_.broker().id().value();
 }
 

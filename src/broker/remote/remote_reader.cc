@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/mark.h>
 #include <fmt/format.h>
 #include <storage/tiered_log.h>
@@ -63,17 +64,6 @@ Result<RemoteReader::Located> RemoteReader::locate(Attempt& attempt, Offset offs
   return Located{{partition.id(), partition.topic(), *range->segment}, offset, range->end};
 }
 
-// Empty only when the walker is done.
-Task<Result<SegmentDownloads::Window>> RemoteReader::next_batches(const Located& at, SegmentDownloads::Indexes indexes,
-                                                                  tiering::BatchWalker& walker, std::uint64_t bytes,
-                                                                  std::optional<std::uint64_t> spare_bytes) {
-  while (!walker.is_done()) {
-    DOHLE_CO_ASSIGN(auto window, co_await downloads_.read(at.ref, indexes, walker, bytes, spare_bytes));
-    if (!window.batches.empty()) co_return window;
-  }
-  co_return SegmentDownloads::Window();
-}
-
 Task<Result<RemoteReader::Records>> RemoteReader::read_records(Attempt& attempt, replication::ReadRequest request,
                                                                std::uint64_t spare_bytes) {
   replication::Partition& partition = *attempt.partition;
@@ -94,7 +84,10 @@ Task<Result<RemoteReader::Records>> RemoteReader::read_records(Attempt& attempt,
     if (bookmark) walker.resume_at(bookmark->position);
     records.indexes = SegmentDownloads::without_lookup_tables(records.indexes);
     const std::uint64_t bytes = request.max_bytes + (bookmark ? records::kPrefixBytes : kIndexSlackBytes);
-    DOHLE_CO_ASSIGN(records.window, co_await next_batches(at, records.indexes, walker, bytes, spare_bytes));
+    while (!walker.is_done() && records.window.batches.empty()) {
+      DOHLE_CO_ASSIGN(auto window, co_await downloads_.read(at.ref, records.indexes, walker, bytes, spare_bytes));
+      if (!window.batches.empty()) records.window = std::move(window);
+    }
     if (request.isolation == replication::Isolation::kReadCommitted) {
       DOHLE_CO_TRY(co_await add_aborted(attempt, from, records));
     }

@@ -14,6 +14,7 @@
 #include <tuple>
 #include <vector>
 
+#include <base/collections.h>
 #include <replication/remote_tier.h>
 
 #include "remote/remote_context.h"
@@ -27,16 +28,13 @@ class RemoteReader final : public replication::RemoteTier {
 
   // Once a second: drops the reads that nobody wants any more, and retries those that wait for memory or a quota.
   void tick();
-  // Frees the cached bytes that nobody has used since the last call.
-  void evict_idle() { downloads_.evict_idle(); }
   [[nodiscard]] SegmentDownloads& downloads() { return downloads_; }
+  [[nodiscard]] const SegmentDownloads& downloads() const { return downloads_; }
   // After the context's gate has emptied.
   void close();
   [[nodiscard]] std::size_t pending_reads() const;
   // How long the partition's oldest unfinished read has been running.
   [[nodiscard]] runtime::Duration longest_wait(const TopicIdPartition& partition) const;
-  [[nodiscard]] std::uint64_t cached_bytes() const { return downloads_.cached_bytes(); }
-  [[nodiscard]] const Slots& download_slots() const { return downloads_.slots(); }
 
   // replication::RemoteTier
   [[nodiscard]] runtime::Task<Result<replication::PartitionRead>> read(PartitionRef partition,
@@ -94,11 +92,6 @@ class RemoteReader final : public replication::RemoteTier {
   template <typename T>
   [[nodiscard]] runtime::Task<Result<T>> run_attempts(PartitionRef partition,
                                                       std::function<runtime::Task<Result<T>>(Attempt&)> run);
-  [[nodiscard]] runtime::Task<Result<SegmentDownloads::Window>> next_batches(const Located& at,
-                                                                             SegmentDownloads::Indexes indexes,
-                                                                             tiering::BatchWalker& walker,
-                                                                             std::uint64_t bytes,
-                                                                             std::optional<std::uint64_t> spare_bytes);
 
   // remote_reader.cc
   [[nodiscard]] runtime::MonotonicTime now() const { return context_.here.shard().clock().now(); }

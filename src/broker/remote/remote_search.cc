@@ -1,6 +1,5 @@
 // RemoteReader: offsets by timestamp, and the start of a new follower.
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <set>
 #include <string_view>
@@ -9,7 +8,6 @@
 
 #include <fmt/format.h>
 #include <records/reader.h>
-#include <storage/tiered_log.h>
 
 #include "remote/remote_reader.h"
 
@@ -24,7 +22,7 @@ Task<Result<RemoteReader::Found>> RemoteReader::search_segment(const Located& at
   tiering::BatchWalker walker(at.ref.segment, *indexes, std::max(at.from, indexes->search_start(timestamp)), at.end);
   Found found;
   while (!walker.is_done() && !(found && goal == Goal::kFirst)) {
-    DOHLE_CO_ASSIGN(const auto window, co_await next_batches(at, indexes, walker, kStepBytes, std::nullopt));
+    DOHLE_CO_ASSIGN(const auto window, co_await downloads_.read(at.ref, indexes, walker, kStepBytes, std::nullopt));
     records::BatchCursor cursor(window.batches.bytes());
     while (const auto batch = cursor.next().value_or(std::nullopt)) {
       const auto is_better = [&](std::int64_t each) {

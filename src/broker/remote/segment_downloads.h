@@ -64,6 +64,7 @@ class SegmentDownloads {
   [[nodiscard]] runtime::Task<Result<>> check_objects(const SegmentRef& ref);
 
   void evict(const Uuid& segment);
+  // Frees the cached bytes that nobody has used since the last call.
   void evict_idle();
   [[nodiscard]] std::uint64_t cached_bytes() const { return indexes_.bytes() + chunks_.bytes(); }
   [[nodiscard]] const Slots& slots() const { return slots_; }

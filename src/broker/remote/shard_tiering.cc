@@ -86,7 +86,7 @@ Task<void> ShardTiering::run() {
     watch_for_disabling();
     if (now() - evicted_at >= kIdleCacheLifetime) {
       evicted_at = now();
-      reader_.evict_idle();
+      reader_.downloads().evict_idle();
     }
     if (now() < next_review_) continue;
     next_review_ = now() + interval_;

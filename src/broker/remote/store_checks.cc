@@ -76,9 +76,7 @@ Task<Result<StoreEvidence>> find_on_shard(RemoteContext* context, UploadedBy upl
     // After a failure, the cached metadata is used.
     if (syncs && !sample.is_full()) static_cast<void>(co_await context->metadata.sync(source));
     for (const auto& [id, remote] : context->metadata.cache(source).partitions) {
-      const auto* const topic = context->here.image()->topics().find(id.topic);
-      const auto* const state = topic == nullptr ? nullptr : topic->find(id.partition);
-      if (state != nullptr) sample.add(id, remote, BrokerId(state->leader));
+      if (const auto* state = context->here.image()->topics().find(id)) sample.add(id, remote, BrokerId(state->leader));
     }
   }
   co_return co_await find_any_object(context, sampled_segments(sample));

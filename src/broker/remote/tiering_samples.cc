@@ -177,9 +177,9 @@ void ShardTiering::add_samples(Samples& out) const {
   const auto shards = static_cast<double>(context_.tiered.shards.size());
   out.raise(Metric::kRemoteMetadataUnavailable, {}, static_cast<double>(unavailable_sources_.size()));
   out.add(Metric::kRemotePendingReads, static_cast<double>(reader_.pending_reads()));
-  out.add(Metric::kRemoteCacheBytes, static_cast<double>(reader_.cached_bytes()));
-  out.add(Metric::kRemoteReaderQueue, static_cast<double>(reader_.download_slots().waiting()));
-  out.add(Metric::kRemoteReaderIdle, reader_.download_slots().free_share() / shards);
+  out.add(Metric::kRemoteCacheBytes, static_cast<double>(reader_.downloads().cached_bytes()));
+  out.add(Metric::kRemoteReaderQueue, static_cast<double>(reader_.downloads().slots().waiting()));
+  out.add(Metric::kRemoteReaderIdle, reader_.downloads().slots().free_share() / shards);
   out.add(Metric::kRemoteCopierIdle, upload_slots_.free_share() / shards);
 }
 

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <vector>
 
 #include <storage/log_config.h>
 #include <storage/tiered_log.h>

@@ -1,11 +1,9 @@
 // Reading a remote segment: its indexes, and its batches. Nothing that the store returned is trusted. Any thread.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
 #include <vector>
 
