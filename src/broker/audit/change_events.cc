@@ -142,7 +142,9 @@ class Results {
   void add(Key key, std::int16_t code) {
     if (const auto [at, is_new] = codes_.emplace(std::move(key), code); !is_new && code == 0) at->second = 0;
   }
-  [[nodiscard]] std::int16_t of(const Key& key) const { return overall_ != 0 ? overall_ : find_or(codes_, key, kNoResult); }
+  [[nodiscard]] std::int16_t of(const Key& key) const {
+    return overall_ != 0 ? overall_ : find_or(codes_, key, kNoResult);
+  }
 
  private:
   std::int16_t overall_;
@@ -198,7 +200,8 @@ PartitionResults partition_results(const Events& events, const auto& topics, std
 }
 
 // Records each partition of `request` with its result and one detail.
-void record_partitions(const Events& events, const auto& request, const PartitionResults& results, const char* detail, auto value_of, std::optional<std::string_view> group = {}) {
+void record_partitions(const Events& events, const auto& request, const PartitionResults& results, const char* detail,
+                       auto value_of, std::optional<std::string_view> group = {}) {
   PartitionEvents out;
   for (const auto& topic : request.topics) {
     const std::string name = topic_name(events, topic);
@@ -425,7 +428,8 @@ void describe(const Events& events, const protocol::ElectLeadersRequest& request
 void describe(const Events& events, const protocol::AlterPartitionReassignmentsRequest& request,
               const protocol::AlterPartitionReassignmentsResponse& response) {
   const auto replicas = [](const auto& row) { return row.replicas ? Json::array_of(*row.replicas) : Json(); };
-  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "replicas", replicas);
+  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "replicas",
+                    replicas);
 }
 
 void describe(const Events& events, const protocol::AlterReplicaLogDirsRequest& request,
@@ -460,13 +464,15 @@ void describe(Events events, const protocol::OffsetCommitRequest& request,
               const protocol::OffsetCommitResponse& response) {
   events.category = AuditCategory::kOffset;
   const auto offset = [](const auto& row) { return row.committed_offset; };
-  record_partitions(events, request, partition_results(events, response.topics), "offset", offset, request.group_id.get());
+  record_partitions(events, request, partition_results(events, response.topics), "offset", offset,
+                    request.group_id.get());
 }
 
 void describe(const Events& events, const protocol::AlterShareGroupOffsetsRequest& request,
               const protocol::AlterShareGroupOffsetsResponse& response) {
   const auto offset = [](const auto& row) { return row.start_offset; };
-  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "offset", offset, request.group_id.get());
+  record_partitions(events, request, partition_results(events, response.responses, response.error_code), "offset",
+                    offset, request.group_id.get());
 }
 
 void describe(const Events& events, const protocol::DeleteShareGroupOffsetsRequest& request,

@@ -69,8 +69,7 @@ ErrorCode ToSubscribe::check(const Access& access, const protocol::ConsumerGroup
                              std::int16_t version) {
   const ErrorCode error = OnGroup<AclOperation::kRead>::check(access, request, version);
   if (error != ErrorCode::kNone || !request.subscribed_topic_names) return error;
-  return error_unless(may_describe_all(access, *request.subscribed_topic_names),
-                      ErrorCode::kTopicAuthorizationFailed);
+  return error_unless(may_describe_all(access, *request.subscribed_topic_names), ErrorCode::kTopicAuthorizationFailed);
 }
 
 protocol::AddPartitionsToTxnResponse denied_response(const protocol::AddPartitionsToTxnRequest& request,

@@ -16,7 +16,8 @@ Answer<protocol::ShareAcknowledgeResponse> handle_share_acknowledge(RequestConte
   protocol::ShareAcknowledgeResponse out;
   out.error_code = number(check_share_member(ctx, access, request.group_id, request.member_id));
   if (out.error_code != 0) co_return out;
-  if (names_too_many_partitions(request.topics)) co_return reject_request(request, protocol::ErrorCode::kInvalidRequest);
+  if (names_too_many_partitions(request.topics))
+    co_return reject_request(request, protocol::ErrorCode::kInvalidRequest);
   const ShareMember member{request.group_id->str(), request.member_id->str()};
   ShardShares& shares = all_shares.at(ctx.here.index());
   out.error_code = number(co_await shares.acknowledge_in_session(member, request.share_session_epoch));

@@ -43,7 +43,8 @@ std::string try_to_create(RequestContext& ctx, const Access& access, coordinator
   if (!denied.empty()) return "Unauthorized to CREATE on topics " + denied;
   const std::chrono::milliseconds heartbeat_interval(result.response.heartbeat_interval_ms);
   const std::string failures =
-      creator.create_for_streams(std::move(result.missing_topics), on_behalf_of_client(ctx, ctx.version()), ctx.here.shard().clock(), 2 * heartbeat_interval);
+      creator.create_for_streams(std::move(result.missing_topics), on_behalf_of_client(ctx, ctx.version()),
+                                 ctx.here.shard().clock(), 2 * heartbeat_interval);
   return failures.empty() ? "" : "Creation failed: " + failures;
 }
 
@@ -63,7 +64,8 @@ Answer<protocol::StreamsGroupHeartbeatResponse> handle_streams_group_heartbeat(
     RequestContext& ctx, const protocol::StreamsGroupHeartbeatRequest& request, const Access& access,
     ShardGroups& groups, AutoTopicCreator& creator) {
   using protocol::ErrorCode;
-  const auto error = check_group_request(serves_streams_protocol(ctx, groups), access, AclOperation::kRead, request.group_id);
+  const auto error =
+      check_group_request(serves_streams_protocol(ctx, groups), access, AclOperation::kRead, request.group_id);
   if (error != ErrorCode::kNone) co_return reject_request(request, error);
   if (request.topology) {
     const auto topics = topics_of(request.topology->subtopologies);

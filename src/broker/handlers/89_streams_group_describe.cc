@@ -20,7 +20,7 @@ Answer<protocol::StreamsGroupDescribeResponse> handle_streams_group_describe(
       group.topology_description_status = kDescriptionNotStored;
     }
     const bool is_visible = !group.topology || !group.topology->subtopologies ||
-        may_describe_all(access, topics_of(*group.topology->subtopologies));
+                            may_describe_all(access, topics_of(*group.topology->subtopologies));
     add_described_group(response.groups, std::move(group), is_visible, request, access,
                         "The group uses topics that the client may not describe.");
   }

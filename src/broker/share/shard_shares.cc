@@ -22,7 +22,8 @@ ShardShares::ShardShares(BrokerShard& here, const runtime::PerShard<ShardShares>
     : here_(here),
       all_(all),
       state_(state),
-      sessions_(static_cast<std::size_t>(here.broker().config().from_file().values().get_int("group.share.max.share.sessions"))),
+      sessions_(static_cast<std::size_t>(
+          here.broker().config().from_file().values().get_int("group.share.max.share.sessions"))),
       dead_letters_(here, authorizer, slow_appends, validations) {}
 
 ShardShares& ShardShares::session_owner() const { return all_.at(0); }

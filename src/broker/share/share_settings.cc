@@ -36,7 +36,8 @@ ShareSettings share_settings(const config::Values& server, const metadata::Metad
     return stored_value<std::string>(Table::kGroup, group, name).value_or("");
   };
   ShareSettings out;
-  out.limits.lock_duration = std::chrono::milliseconds(bounded("share.record.lock.duration.ms", "group.share.record.lock.duration.ms"));
+  out.limits.lock_duration =
+      std::chrono::milliseconds(bounded("share.record.lock.duration.ms", "group.share.record.lock.duration.ms"));
   out.limits.delivery_count = bounded("share.delivery.count.limit", "group.share.delivery.count.limit");
   out.limits.record_locks = bounded("share.partition.max.record.locks", "group.share.partition.max.record.locks");
   out.offset_reset = parse_offset_reset(text("share.auto.offset.reset"));

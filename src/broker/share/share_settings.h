@@ -33,6 +33,7 @@ struct ShareSettings {
 [[nodiscard]] ShareSettings share_settings(const config::Values& server, const metadata::MetadataImage& image,
                                            std::string_view group_id);
 // Why the current settings do not allow dead letters in `topic`; empty if they do.
-[[nodiscard]] std::string dead_letter_topic_problem(const config::Values& server, const metadata::MetadataImage& image, std::int32_t broker_id, std::string_view topic);
+[[nodiscard]] std::string dead_letter_topic_problem(const config::Values& server, const metadata::MetadataImage& image,
+                                                    std::int32_t broker_id, std::string_view topic);
 
 }  // namespace dohle::broker

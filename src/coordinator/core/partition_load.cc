@@ -1,6 +1,5 @@
 // Loading: the log from its start to its end, through the same replay as live turns, a slice of the shard's time at
 // once.
-#include <coroutine>
 
 #include <base/log.h>
 #include <base/mark.h>
@@ -117,11 +116,7 @@ Slice PartitionRuntime::encode(const Batch& batch) const {
     options.transactional = true;
   }
   records::BatchBuilder builder(options);
-  for (const auto& record : batch.records) {
-    std::optional<Bytes> value;
-    if (record.value) value = Bytes(*record.value);
-    builder.append(now_ms, Bytes(record.key), value);
-  }
+  for (const auto& record : batch.records) builder.append(now_ms, Bytes(record.key), record.value);
   return builder.build();
 }
 

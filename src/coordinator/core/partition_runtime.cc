@@ -24,6 +24,28 @@ std::size_t encoded_bytes(const CoordinatorRecord& record) {
 
 using protocol::ErrorCode;
 
+ErrorCode operation_error(ErrorCode error) {
+  switch (error) {
+    case ErrorCode::kNetworkException:
+      return ErrorCode::kCoordinatorLoadInProgress;
+    case ErrorCode::kUnknownTopicOrPartition:
+    case ErrorCode::kNotEnoughReplicas:
+    case ErrorCode::kRequestTimedOut:
+      return ErrorCode::kCoordinatorNotAvailable;
+    case ErrorCode::kNotLeaderOrFollower:
+    case ErrorCode::kFencedLeaderEpoch:
+    case ErrorCode::kUnknownLeaderEpoch:
+    case ErrorCode::kKafkaStorageError:
+      return ErrorCode::kNotCoordinator;
+    case ErrorCode::kMessageTooLarge:
+    case ErrorCode::kRecordListTooLarge:
+    case ErrorCode::kInvalidFetchSize:
+      return ErrorCode::kUnknownServerError;
+    default:
+      return error;
+  }
+}
+
 PartitionRuntime::PartitionRuntime(std::int32_t partition, LeaderEpoch epoch, std::unique_ptr<StateMachine> machine,
                                    PartitionWriter& writer, runtime::SettledClock& clock, RuntimeConfig config)
     : partition_(partition),
@@ -54,16 +76,8 @@ void PartitionRuntime::close() {
 }
 
 std::optional<ErrorCode> PartitionRuntime::not_active() const {
-  switch (state_) {
-    case State::kActive:
-      return std::nullopt;
-    case State::kLoading:
-      return ErrorCode::kCoordinatorLoadInProgress;
-    case State::kFailed:
-    case State::kClosed:
-      break;
-  }
-  return ErrorCode::kNotCoordinator;
+  if (state_ == State::kActive) return std::nullopt;
+  return state_ == State::kLoading ? ErrorCode::kCoordinatorLoadInProgress : ErrorCode::kNotCoordinator;
 }
 
 Turn PartitionRuntime::begin_turn() { return Turn(clock_.stamp_ms(), clock_.wall_ms(), *timers_, undo_); }
@@ -73,10 +87,7 @@ void PartitionRuntime::become_active() {
   state_ = State::kActive;
   if (next_offset_ > Offset(0)) {
     // What was loaded counts as written; answers wait until its tail is committed too.
-    Batch& loaded = pending_.emplace_back();
-    loaded.id = next_batch_id_++;
-    loaded.sealed = true;
-    loaded.last = next_offset_.prev();
+    pending_.push_back({.id = next_batch_id_++, .last = next_offset_.prev(), .sealed = true});
     start_commit_loop();
   }
   run_background([this](Turn& turn) { machine_->on_loaded(turn); });
@@ -136,9 +147,7 @@ Decision<void> PartitionRuntime::queue_records(const Turn& turn) {
   // A turn stays in one batch: when it does not fit into the open one, a new one begins.
   if (turn.atomic() && !pending_.empty() && pending_.back().bytes + total > limit) pending_.back().sealed = true;
   std::vector<UndoLog::Mark> marks(turn.records().size(), turn.undo_mark());
-  if (turn.replays()) {
-    if (auto replayed = replay_records(turn, kNoProducerId, marks); !replayed) return replayed;
-  }
+  if (turn.replays()) DOHLE_TRY(replay_records(turn, kNoProducerId, marks));
   for (std::size_t i = 0; i < turn.records().size(); ++i) {
     queue_record(turn.records()[i], encoded_bytes(turn.records()[i]), marks[i]);
   }
@@ -152,8 +161,7 @@ Decision<void> PartitionRuntime::replay_records(const Turn& turn, ProducerId tra
   for (std::size_t i = 0; i < turn.records().size(); ++i) {
     const auto& record = turn.records()[i];
     if (i > 0) marks[i] = undo_.mark();
-    ReplayedRecord replayed{.offset = offset, .producer_id = transaction, .key = record.key};
-    if (record.value) replayed.value = Bytes(*record.value);
+    const ReplayedRecord replayed{offset, transaction, record.key, record.value};
     if (auto done = machine_->replay(replayed, undo_); !done) {
       log::error("coordinator", "partition {}: a new record cannot be replayed: {}", partition_, done.error().message);
       return std::unexpected(ErrorCode::kUnknownServerError);
@@ -167,10 +175,7 @@ void PartitionRuntime::queue_record(const CoordinatorRecord& record, std::size_t
   const std::size_t limit = max_batch_bytes() - kBatchHeaderBytes;
   if (pending_.empty() || pending_.back().sealed || pending_.back().bytes + bytes > limit) {
     if (!pending_.empty()) pending_.back().sealed = true;
-    Batch& batch = pending_.emplace_back();
-    batch.id = next_batch_id_++;
-    batch.base = next_offset_;
-    batch.undo_mark = mark;
+    pending_.push_back({.id = next_batch_id_++, .base = next_offset_, .undo_mark = mark});
   }
   Batch& batch = pending_.back();
   batch.records.push_back(record);
@@ -182,17 +187,15 @@ void PartitionRuntime::queue_record(const CoordinatorRecord& record, std::size_t
 void PartitionRuntime::schedule_append() {
   if (append_scheduled_ || appending_) return;
   append_scheduled_ = true;
-  if (config_.append_linger_ms > 0) {
-    linger_timer_ = executor_.start_timer(std::chrono::milliseconds(config_.append_linger_ms), [this] {
-      append_scheduled_ = false;
-      runtime::spawn(append_loop());
-    });
-    return;
-  }
-  executor_.post([this, pass = gate_.enter()] {
+  const auto append = [this] {
     append_scheduled_ = false;
     runtime::spawn(append_loop());
-  });
+  };
+  if (config_.append_linger_ms > 0) {
+    linger_timer_ = executor_.start_timer(std::chrono::milliseconds(config_.append_linger_ms), append);
+  } else {
+    executor_.post([append, pass = gate_.enter()] { append(); });
+  }
 }
 
 runtime::Task<void> PartitionRuntime::append_loop() {
@@ -276,9 +279,7 @@ void PartitionRuntime::commit_timed_out(std::uint64_t batch_id) {
   if (at == pending_.end()) return;
   DOHLE_MARK("coordinator.commit_timed_out");
   // The records stand (they may still be committed); only those who wait for them are told.
-  Batch waiting;
-  waiting.outcomes = std::exchange(at->outcomes, {});
-  waiting.waiters = std::exchange(at->waiters, {});
+  Batch waiting{.outcomes = std::exchange(at->outcomes, {}), .waiters = std::exchange(at->waiters, {})};
   at->timer = runtime::kNoTimer;
   finish(std::move(waiting), ErrorCode::kRequestTimedOut);
 }

@@ -65,13 +65,20 @@ Decision<runtime::Future<>> PartitionRuntime::queue_transactional(const Turn& tu
 }
 
 runtime::Task<ErrorCode> PartitionRuntime::end_transaction(TransactionEnd end) {
+  return write_transactional({.end = end}, [](Turn&) { return true; });
+}
+
+runtime::Task<ErrorCode> PartitionRuntime::write_transactional(Transactional transactional,
+                                                               std::function<bool(Turn&)> decide) {
   auto pass = gate_.enter();
   runtime::Promise<ErrorCode> promise;
   auto future = promise.future();
   {
     const auto in_row = co_await transactions_.lock();
     if (auto error = not_active()) co_return *error;
-    auto queued = queue_transactional(begin_turn(), {.write = std::nullopt, .end = end});
+    Turn turn = begin_turn();
+    if (!decide(turn)) co_return ErrorCode::kNone;
+    auto queued = queue_transactional(turn, transactional);
     if (!queued) co_return queued.error();
     attach(pending_.back(), nullptr, [promise](ErrorCode error) mutable { promise.set(error); });
     co_await *queued;

@@ -10,27 +10,18 @@ void TimerTable::schedule(const std::string& key, std::int64_t delay_ms, TimerAc
   Entry& entry = entries_[key];
   entry.action = std::move(action);
   const auto delay = std::chrono::milliseconds(std::max<std::int64_t>(delay_ms, 0));
-  entry.id = executor_.start_timer(delay, [this, key] { fired(key); });
+  entry.id = executor_.start_timer(delay, [this, key] {
+    if (const auto fired = entries_.extract(key)) fire_(fired.mapped().action);
+  });
 }
 
 void TimerTable::cancel(const std::string& key) {
-  auto at = entries_.find(key);
-  if (at == entries_.end()) return;
-  executor_.cancel_timer(at->second.id);
-  entries_.erase(at);
+  if (const auto entry = entries_.extract(key)) executor_.cancel_timer(entry.mapped().id);
 }
 
 void TimerTable::cancel_all() {
   for (auto& [key, entry] : entries_) executor_.cancel_timer(entry.id);
   entries_.clear();
-}
-
-void TimerTable::fired(const std::string& key) {
-  auto at = entries_.find(key);
-  if (at == entries_.end()) return;
-  TimerAction action = std::move(at->second.action);
-  entries_.erase(at);
-  fire_(action);
 }
 
 }  // namespace dohle::coordinator

@@ -28,7 +28,6 @@ class TimerTable : public Timers {
     runtime::TimerId id = runtime::kNoTimer;
     TimerAction action;
   };
-  void fired(const std::string& key);
 
   runtime::Executor& executor_;
   std::move_only_function<void(const TimerAction&)> fire_;

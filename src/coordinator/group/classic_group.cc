@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include <base/check.h>
+#include <base/collections.h>
 #include <base/mark.h>
 #include <base/reader.h>
 
 #include "group/record_codec.h"
-#include "group/request_text.h"
 
 namespace dohle::coordinator {
 namespace {
@@ -30,37 +30,24 @@ bool read_topics(Bytes metadata, std::set<std::string, std::less<>>& topics) {
   return reader.ok();
 }
 
+// A group is never in the state kDead, which only describes missing groups.
 bool has_edge(GroupState from, GroupState to) {
-  switch (to) {
-    case GroupState::kEmpty:
-    case GroupState::kCompletingRebalance:
-      return from == GroupState::kPreparingRebalance;
-    case GroupState::kPreparingRebalance:
-      return from == GroupState::kStable || from == GroupState::kCompletingRebalance || from == GroupState::kEmpty;
-    case GroupState::kStable:
-      return from == GroupState::kCompletingRebalance;
-    case GroupState::kDead:
-      return true;
-  }
-  return false;
+  if (to == GroupState::kPreparingRebalance) return from != to;
+  return from == (to == GroupState::kStable ? GroupState::kCompletingRebalance : GroupState::kPreparingRebalance);
 }
 
 }  // namespace
 
-std::string_view to_string(GroupState state) {
-  switch (state) {
-    case GroupState::kEmpty:
-      return "Empty";
-    case GroupState::kPreparingRebalance:
-      return "PreparingRebalance";
-    case GroupState::kCompletingRebalance:
-      return "CompletingRebalance";
-    case GroupState::kStable:
-      return "Stable";
-    case GroupState::kDead:
-      break;
+void SupportedProtocols::count(const std::vector<MemberProtocol>& protocols, int by) {
+  members_ += by;
+  std::set<std::string_view> seen;  // a member may repeat a name
+  for (const MemberProtocol& protocol : protocols) {
+    if (seen.insert(protocol.name).second) add_count(supporters_, protocol.name, by);
   }
-  return "Dead";
+}
+
+const MemberProtocol* SupportedProtocols::first_common(const std::vector<MemberProtocol>& protocols) const {
+  return find_by(protocols, [this](const MemberProtocol& each) { return find_or(supporters_, each.name); }, members_);
 }
 
 const ByteVector* ClassicMember::metadata(std::string_view protocol) const {
@@ -94,15 +81,11 @@ CommitValidation ClassicGroup::validate_commit(const Committer& committer) const
   }
   const ErrorCode error = validate_member(committer.member_id, committer.instance_id);
   if (error != ErrorCode::kNone) return std::unexpected(error);
-  if (committer.transactional) {
-    // A transaction may end during a rebalance.
-    if (committer.epoch != generation_) return std::unexpected(ErrorCode::kIllegalGeneration);
-    return PartitionCheck{};
-  }
   if (committer.epoch != generation_) {
     DOHLE_MARK("coordinator.old_generation_refused");
     return std::unexpected(ErrorCode::kIllegalGeneration);
   }
+  if (committer.transactional) return PartitionCheck{};  // a transaction may end during a rebalance
   // The member must first get this generation's assignment.
   if (is(GroupState::kCompletingRebalance)) return std::unexpected(ErrorCode::kRebalanceInProgress);
   return PartitionCheck{};
@@ -119,16 +102,8 @@ OffsetExpiry ClassicGroup::offset_expiry() const {
   return {.enabled = is(GroupState::kStable) && uses_consumer_protocol() && topics_.has_value()};
 }
 
-bool ClassicGroup::can_rebalance() const { return has_edge(state_, GroupState::kPreparingRebalance); }
-
-ClassicMember* ClassicGroup::find(std::string_view member) {
-  auto at = members_.find(member);
-  return at == members_.end() ? nullptr : &at->second;
-}
-
 const std::string* ClassicGroup::static_member(std::string_view instance_id) const {
-  auto at = static_members_.find(instance_id);
-  return at == static_members_.end() ? nullptr : &at->second;
+  return find_or_null(static_members_, instance_id);
 }
 
 ErrorCode ClassicGroup::validate_member(std::string_view member,
@@ -147,7 +122,7 @@ bool ClassicGroup::add(ClassicMember member) {
   if (members_.empty()) protocol_type_ = member.protocol_type;
   if (member.instance_id) static_members_[*member.instance_id] = member.id;
   if (!leader_) leader_ = member.id;
-  count_protocols(member, 1);
+  protocols_.count(member.protocols, 1);
   if (member.awaiting_join) ++awaiting_join_;
   pending_join_.erase(member.id);
   std::string id = member.id;
@@ -157,7 +132,7 @@ bool ClassicGroup::add(ClassicMember member) {
 
 void ClassicGroup::remove(std::string_view member) {
   if (auto at = members_.find(member); at != members_.end()) {
-    count_protocols(at->second, -1);
+    protocols_.count(at->second.protocols, -1);
     if (at->second.awaiting_join) --awaiting_join_;
     if (at->second.instance_id) static_members_.erase(*at->second.instance_id);
     const bool led = is_leader(member);
@@ -175,13 +150,7 @@ ClassicMember& ClassicGroup::replace_static(const std::string& instance_id, cons
   auto node = members_.extract(old_id);
   DOHLE_CHECK(!node.empty());
   ClassicMember& member = node.mapped();
-  protocol::JoinGroupResponse fenced_join;
-  fenced_join.member_id = Text(old_id);
-  fenced_join.error_code = number(ErrorCode::kFencedInstanceId);
-  complete_join(member, std::move(fenced_join));
-  protocol::SyncGroupResponse fenced_sync;
-  fenced_sync.error_code = number(ErrorCode::kFencedInstanceId);
-  complete_sync(member, std::move(fenced_sync));
+  fail_parked(member, old_id, ErrorCode::kFencedInstanceId);
 
   member.id = new_id;
   member.is_new = false;
@@ -194,9 +163,9 @@ ClassicMember& ClassicGroup::replace_static(const std::string& instance_id, cons
 
 void ClassicGroup::update(ClassicMember& member, std::vector<MemberProtocol> protocols,
                           std::int32_t rebalance_timeout_ms, std::int32_t session_timeout_ms, JoinReply reply) {
-  count_protocols(member, -1);
+  protocols_.count(member.protocols, -1);
   member.protocols = std::move(protocols);
-  count_protocols(member, 1);
+  protocols_.count(member.protocols, 1);
   member.rebalance_timeout_ms = rebalance_timeout_ms;
   member.session_timeout_ms = session_timeout_ms;
   if (reply && !member.awaiting_join) ++awaiting_join_;
@@ -204,35 +173,16 @@ void ClassicGroup::update(ClassicMember& member, std::vector<MemberProtocol> pro
   member.awaiting_join = std::move(reply);
 }
 
-void ClassicGroup::count_protocols(const ClassicMember& member, int by) {
-  // A name counts once per member: peers may repeat themselves.
-  for (auto protocol_at = member.protocols.begin(); protocol_at != member.protocols.end(); ++protocol_at) {
-    const auto& protocol = *protocol_at;
-    if (std::ranges::find(member.protocols.begin(), protocol_at, protocol.name, &MemberProtocol::name) != protocol_at) {
-      continue;
-    }
-    auto& count = supported_protocols_[protocol.name];
-    count += static_cast<std::size_t>(by);
-    if (count == 0) supported_protocols_.erase(protocol.name);
-  }
-}
-
 bool ClassicGroup::supports(std::string_view protocol_type, const std::vector<MemberProtocol>& protocols) const {
   if (is(GroupState::kEmpty)) return !protocol_type.empty() && !protocols.empty();
-  return protocol_type_ == protocol_type && std::ranges::any_of(protocols, [this](const MemberProtocol& protocol) {
-           auto at = supported_protocols_.find(protocol.name);
-           return (at == supported_protocols_.end() ? 0 : at->second) == members_.size();
-         });
+  return protocol_type_ == protocol_type && protocols_.first_common(protocols) != nullptr;
 }
 
 std::string ClassicGroup::select_protocol() const {
   std::map<std::string_view, int> votes;
   for (const auto& [id, member] : members_) {
-    auto vote = std::ranges::find_if(member.protocols, [this](const MemberProtocol& protocol) {
-      auto at = supported_protocols_.find(protocol.name);
-      return at != supported_protocols_.end() && at->second == members_.size();
-    });
-    DOHLE_CHECK(vote != member.protocols.end());
+    const MemberProtocol* vote = protocols_.first_common(member.protocols);
+    DOHLE_CHECK(vote != nullptr);
     ++votes[vote->name];
   }
   DOHLE_CHECK(!votes.empty());
@@ -240,7 +190,7 @@ std::string ClassicGroup::select_protocol() const {
 }
 
 void ClassicGroup::choose_protocol() {
-  protocol_name_ = select_protocol();
+  protocol_name_ = members_.empty() ? std::nullopt : std::optional(select_protocol());
   compute_subscribed_topics();
 }
 
@@ -271,15 +221,8 @@ void ClassicGroup::transition_to(GroupState state, std::int64_t now_ms) {
 
 void ClassicGroup::begin_next_generation(std::int64_t now_ms) {
   ++generation_;
-  if (members_.empty()) {
-    protocol_name_.reset();
-    compute_subscribed_topics();
-    transition_to(GroupState::kEmpty, now_ms);
-  } else {
-    protocol_name_ = select_protocol();
-    compute_subscribed_topics();
-    transition_to(GroupState::kCompletingRebalance, now_ms);
-  }
+  choose_protocol();
+  transition_to(members_.empty() ? GroupState::kEmpty : GroupState::kCompletingRebalance, now_ms);
   pending_sync_.clear();
 }
 
@@ -295,18 +238,31 @@ bool ClassicGroup::complete_sync(ClassicMember& member, protocol::SyncGroupRespo
   return true;
 }
 
+void ClassicGroup::fail_parked(ClassicMember& member, std::string_view member_id, ErrorCode error) {
+  complete_join(member, join_error(member_id, error));
+  complete_sync(member, sync_error(error));
+}
+
+void ClassicGroup::fail_all_parked(ErrorCode error) {
+  for (auto& [id, member] : members_) fail_parked(member, id, error);
+}
+
+protocol::SyncGroupResponse ClassicGroup::sync_response(const ClassicMember& member) const {
+  return {.protocol_type = protocol_type_, .protocol_name = protocol_name_, .assignment = member.assignment};
+}
+
 protocol::JoinGroupResponse ClassicGroup::join_response(const std::string& member, bool with_members) const {
   protocol::JoinGroupResponse response;
   response.generation_id = generation_;
-  response.protocol_type = optional_text(protocol_type_);
-  response.protocol_name = optional_text(protocol_name_);
+  response.protocol_type = protocol_type_;
+  response.protocol_name = protocol_name_;
   response.leader = Text(leader_.value_or(""));
   response.member_id = Text(member);
   if (!with_members) return response;
   for (const auto& [id, each] : members_) {
     auto& out = response.members.emplace_back();
     out.member_id = Text(id);
-    out.group_instance_id = optional_text(each.instance_id);
+    out.group_instance_id = each.instance_id;
     const ByteVector* metadata = protocol_name_ ? each.metadata(*protocol_name_) : nullptr;
     DOHLE_CHECK(metadata != nullptr);
     out.metadata = Blob(*metadata);
@@ -322,12 +278,9 @@ void ClassicGroup::compute_subscribed_topics() {
   topics_.reset();
   if (!uses_consumer_protocol()) return;
   std::set<std::string, std::less<>> topics;
-  if (!members_.empty()) {
-    if (!protocol_name_) return;
-    for (const auto& [id, member] : members_) {
-      const ByteVector* metadata = member.metadata(*protocol_name_);
-      if (metadata == nullptr || !read_topics(*metadata, topics)) return;
-    }
+  for (const auto& [id, member] : members_) {
+    const ByteVector* metadata = protocol_name_ ? member.metadata(*protocol_name_) : nullptr;
+    if (metadata == nullptr || !read_topics(*metadata, topics)) return;
   }
   topics_ = std::move(topics);
 }

@@ -2,6 +2,7 @@
 // classic_groups.h. Model: Kafka's ClassicGroup.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -11,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include <base/collections.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/join_group_request.h>
 #include <protocol/messages/join_group_response.h>
@@ -29,7 +31,19 @@ inline constexpr std::string_view kConsumerProtocolType = "consumer";
 
 enum class GroupState : std::uint8_t { kEmpty, kPreparingRebalance, kCompletingRebalance, kStable, kDead };
 // As DescribeGroups and ListGroups say it: "PreparingRebalance".
-[[nodiscard]] std::string_view to_string(GroupState state);
+inline constexpr std::array<std::string_view, 5> kClassicStateNames{"Empty", "PreparingRebalance",
+                                                                    "CompletingRebalance", "Stable", "Dead"};
+[[nodiscard]] inline std::string_view to_string(GroupState state) { return kClassicStateNames[std::size_t(state)]; }
+
+[[nodiscard]] inline protocol::JoinGroupResponse join_error(std::string_view member_id, protocol::ErrorCode error) {
+  return {.error_code = number(error), .member_id = member_id};
+}
+
+[[nodiscard]] inline protocol::SyncGroupResponse sync_error(protocol::ErrorCode error) {
+  return {.error_code = number(error)};
+}
+
+[[nodiscard]] inline ByteVector bytes_of(const Blob& blob) { return {blob.get().begin(), blob.get().end()}; }
 
 // An assignor a member supports, with what it wants to tell the leader (opaque to us).
 struct MemberProtocol {
@@ -40,13 +54,22 @@ struct MemberProtocol {
 
 // From the rows of a JoinGroup request or of a record.
 [[nodiscard]] std::vector<MemberProtocol> protocols_of(const auto& rows) {
-  std::vector<MemberProtocol> out;
-  for (const auto& row : rows) {
-    const Bytes metadata = row.metadata.get();
-    out.push_back({row.name.str(), ByteVector(metadata.begin(), metadata.end())});
-  }
-  return out;
+  return to_vector(rows, [](const auto& row) { return MemberProtocol{row.name.str(), bytes_of(row.metadata)}; });
 }
+
+// The protocols of a group's classic members.
+class SupportedProtocols {
+ public:
+  // Adds a member with `by` 1, and removes it with -1.
+  void count(const std::vector<MemberProtocol>& protocols, int by);
+  [[nodiscard]] std::size_t members() const { return static_cast<std::size_t>(members_); }
+  // The first of `protocols` that all members support, or null.
+  [[nodiscard]] const MemberProtocol* first_common(const std::vector<MemberProtocol>& protocols) const;
+
+ private:
+  NameCounts supporters_;
+  int members_ = 0;
+};
 
 struct ClassicMember {
   std::string id;
@@ -102,11 +125,11 @@ class ClassicGroup final : public Group {
   // When the state was entered, wall clock; unknown for groups from very old records.
   [[nodiscard]] std::optional<std::int64_t> state_since_ms() const { return state_since_ms_; }
   [[nodiscard]] bool uses_consumer_protocol() const { return protocol_type_ == kConsumerProtocolType; }
-  [[nodiscard]] bool can_rebalance() const;
+  [[nodiscard]] bool can_rebalance() const { return !is(GroupState::kPreparingRebalance); }
 
   [[nodiscard]] const Members& members() const { return members_; }
   [[nodiscard]] Members& members() { return members_; }
-  [[nodiscard]] ClassicMember* find(std::string_view member);
+  [[nodiscard]] ClassicMember* find(std::string_view member) { return find_or_null(members_, member); }
   [[nodiscard]] bool has(std::string_view member) const { return members_.contains(member); }
   // The id of the member with this instance id, or null.
   [[nodiscard]] const std::string* static_member(std::string_view instance_id) const;
@@ -154,6 +177,10 @@ class ClassicGroup final : public Group {
   void complete_join(ClassicMember& member, protocol::JoinGroupResponse response);
   // True when there was a parked SyncGroup.
   bool complete_sync(ClassicMember& member, protocol::SyncGroupResponse response);
+  // Fails the member's parked requests. The JoinGroup response names `member_id`.
+  void fail_parked(ClassicMember& member, std::string_view member_id, protocol::ErrorCode error);
+  void fail_all_parked(protocol::ErrorCode error);
+  [[nodiscard]] protocol::SyncGroupResponse sync_response(const ClassicMember& member) const;
   // What a member is told when its join succeeds; the member list goes to the leader alone.
   [[nodiscard]] protocol::JoinGroupResponse join_response(const std::string& member, bool with_members) const;
 
@@ -162,8 +189,6 @@ class ClassicGroup final : public Group {
   void compute_subscribed_topics();
 
  private:
-  void count_protocols(const ClassicMember& member, int by);
-
   GroupState state_ = GroupState::kEmpty;
   GroupState previous_state_ = GroupState::kDead;
   std::int32_t generation_ = 0;
@@ -175,7 +200,7 @@ class ClassicGroup final : public Group {
   std::map<std::string, std::string, std::less<>> static_members_;  // instance id -> member id
   std::set<std::string, std::less<>> pending_join_;
   std::set<std::string, std::less<>> pending_sync_;
-  std::map<std::string, std::size_t, std::less<>> supported_protocols_;  // by how many members
+  SupportedProtocols protocols_;
   std::size_t awaiting_join_ = 0;
   bool new_member_added_ = false;
   std::optional<std::set<std::string, std::less<>>> topics_;

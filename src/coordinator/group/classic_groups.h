@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,19 +24,6 @@
 
 namespace dohle::coordinator {
 
-[[nodiscard]] inline protocol::JoinGroupResponse join_error(std::string_view member_id, protocol::ErrorCode error) {
-  protocol::JoinGroupResponse response;
-  response.member_id = Text(member_id);
-  response.error_code = number(error);
-  return response;
-}
-
-[[nodiscard]] inline protocol::SyncGroupResponse sync_error(protocol::ErrorCode error) {
-  protocol::SyncGroupResponse response;
-  response.error_code = number(error);
-  return response;
-}
-
 class ClassicGroups {
  public:
   ClassicGroups(GroupMap& groups, const GroupConfig& config, runtime::Random& random)
@@ -47,7 +33,7 @@ class ClassicGroups {
   void join(Turn& turn, const RequestContext& context, const protocol::JoinGroupRequest& request, JoinReply reply);
   void sync(Turn& turn, const protocol::SyncGroupRequest& request, SyncReply reply);
   [[nodiscard]] protocol::ErrorCode heartbeat(Turn& turn, const protocol::HeartbeatRequest& request);
-  // `request.members` is filled in every version (see normalized()); each gets an answer of its own.
+  // `request.members` is filled in every version; each gets an answer of its own.
   void leave(Turn& turn, const protocol::LeaveGroupRequest& request, protocol::LeaveGroupResponse& response);
 
   // A group that was of the consumer protocol until this turn. With a reason its members are to rebalance.
@@ -65,35 +51,25 @@ class ClassicGroups {
   // join.cc
   void join_new_member(Turn& turn, Join join);
   void join_existing_member(Turn& turn, Join join);
-  void rejoin_stable_or_completing(Turn& turn, Join join, ClassicMember& member);
   void add_member(Turn& turn, Join join, const std::string& member_id);
   void update_member(Turn& turn, Join join, ClassicMember& member, std::string_view reason);
   void replace_static_member(Turn& turn, Join join, const std::string& old_id, const std::string& new_id);
-  void persist_static_replacement(Turn& turn, ClassicGroup& group, const ClassicMember& replaced,
-                                  const std::string& old_leader, std::int16_t api_version,
-                                  std::vector<MemberProtocol> old_protocols, std::pair<int, int> old_timeouts,
-                                  const std::string& old_id);
   [[nodiscard]] bool accepts(ClassicGroup& group, std::string_view member_id) const;
-  [[nodiscard]] std::string new_member_id(std::string_view prefix);
 
   // rebalance.cc
   void rebalance_or_complete_join(Turn& turn, ClassicGroup& group, std::string_view reason);
   void prepare_rebalance(Turn& turn, ClassicGroup& group, std::string_view reason);
   void complete_join_phase_if_ready(Turn& turn, ClassicGroup& group);
   void complete_join_phase(Turn& turn, ClassicGroup& group);
-  void extend_or_complete_initial_rebalance(Turn& turn, const std::string& group_id, std::int32_t delay_ms,
-                                            std::int32_t remaining_ms);
+  void delay_initial_rebalance(Turn& turn, const ClassicGroup& group, std::int32_t delay_ms, std::int32_t remaining_ms);
   void expire_session(Turn& turn, const std::string& group_id, const std::string& member_id);
   void expire_pending_sync(Turn& turn, const std::string& group_id, std::int32_t generation);
-  void remove_failed_member(Turn& turn, ClassicGroup& group, ClassicMember& member);
   void schedule_session(Turn& turn, ClassicGroup& group, const std::string& member_id, std::int64_t timeout_ms);
   void schedule_join_completion(Turn& turn, ClassicGroup& group);
-  void fail_assignments(Turn& turn, ClassicGroup& group, protocol::ErrorCode error);
+  // Responds to the parked SyncGroup requests. An error also clears the assignments.
   void propagate_assignments(Turn& turn, ClassicGroup& group, protocol::ErrorCode error);
 
   // sync.cc
-  [[nodiscard]] protocol::ErrorCode validate_sync(const ClassicGroup& group,
-                                                  const protocol::SyncGroupRequest& request) const;
   void member_has_synced(Turn& turn, ClassicGroup& group, const std::string& member_id);
   void persist_assignments(Turn& turn, ClassicGroup& group, const protocol::SyncGroupRequest& request);
   [[nodiscard]] protocol::ErrorCode leave_one(Turn& turn, ClassicGroup& group, std::string_view member_id,
@@ -104,9 +80,5 @@ class ClassicGroups {
   const GroupConfig& config_;
   runtime::Random& random_;
 };
-
-// Versions before 3 name one member in the request itself.
-[[nodiscard]] protocol::LeaveGroupRequest normalized(const protocol::LeaveGroupRequest& request,
-                                                     std::int16_t api_version);
 
 }  // namespace dohle::coordinator

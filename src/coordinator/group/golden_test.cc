@@ -170,14 +170,8 @@ TEST_F(GoldenGroups, AreWrittenAsKafkaWritesThem) {
       if (type == 2) {
         const auto group_id = as_text(record.key->subspan(4));
         DOHLE_ASSIGN(const auto group, decode_group(group_id, *record.value));
-        if (!group->protocol_type()) {
-          ours = empty_group_record(*group);
-        } else if (group->members().size() > 1) {
-          return {};  // the order of members is Java's hash order there
-        } else {
-          ours =
-              group_record(*group, [](const ClassicMember& member) -> const ByteVector& { return member.assignment; });
-        }
+        if (group->members().size() > 1) return {};  // the order of members is Java's hash order there
+        ours = group_record(*group);
       } else {
         DOHLE_ASSIGN(const auto offset, decode_offset(record.offset, *record.value));
         Reader key(record.key->subspan(2));

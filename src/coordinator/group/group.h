@@ -1,9 +1,11 @@
 // Group: what offsets, expiry, ListGroups and DeleteGroups need from a group of any type. Model: Kafka's Group.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,22 +19,20 @@
 namespace dohle::coordinator {
 
 using Records = std::vector<CoordinatorRecord>;
+using NameCounts = std::map<std::string, std::int32_t, std::less<>>;
+
+// Erases a count that reaches zero.
+inline void add_count(NameCounts& counts, const std::string& name, std::int32_t by) {
+  counts[name] += by;
+  if (counts[name] == 0) counts.erase(name);
+}
 
 enum class GroupType : std::uint8_t { kClassic, kConsumer, kShare, kStreams };
 
 // As ListGroups reports it.
 [[nodiscard]] constexpr std::string_view to_string(GroupType type) {
-  switch (type) {
-    case GroupType::kClassic:
-      return "classic";
-    case GroupType::kConsumer:
-      return "consumer";
-    case GroupType::kShare:
-      return "share";
-    case GroupType::kStreams:
-      break;
-  }
-  return "streams";
+  constexpr std::array<std::string_view, 4> kTypeNames{"classic", "consumer", "share", "streams"};
+  return kTypeNames[std::to_underlying(type)];
 }
 
 // The sender of an OffsetCommit or TxnOffsetCommit request.

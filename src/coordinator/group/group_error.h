@@ -21,4 +21,8 @@ using GroupResult = std::expected<T, GroupError>;
   return std::unexpected(GroupError{code, std::move(message)});
 }
 
+[[nodiscard]] inline std::unexpected<GroupError> invalid_request(std::string message) {
+  return refuse(protocol::ErrorCode::kInvalidRequest, std::move(message));
+}
+
 }  // namespace dohle::coordinator

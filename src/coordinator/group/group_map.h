@@ -79,7 +79,4 @@ class GroupMap {
   Groups groups_;
 };
 
-// Answers everybody parked in `group` with `error`.
-void answer_parked(ClassicGroup& group, protocol::ErrorCode error);
-
 }  // namespace dohle::coordinator

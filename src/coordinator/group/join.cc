@@ -1,6 +1,7 @@
 // JoinGroup: new members, known ones, static ones.
 #include <base/check.h>
 #include <base/log.h>
+#include <coordinator/core/partition_runtime.h>
 
 #include "group/classic_groups.h"
 #include "group/record_codec.h"
@@ -17,7 +18,6 @@ struct ClassicGroups::Join {
   JoinReply reply;
   std::vector<MemberProtocol> protocols;
 
-  [[nodiscard]] std::string_view member_id() const { return request.member_id; }
   [[nodiscard]] std::optional<std::string> instance_id() const { return optional_string(request.group_instance_id); }
   // Version 0 has no rebalance time-out of its own.
   [[nodiscard]] std::int32_t rebalance_timeout_ms() const {
@@ -37,18 +37,9 @@ std::string uuid_text(Uuid uuid) {
 
 }  // namespace
 
-std::string ClassicGroups::new_member_id(std::string_view prefix) {
-  return std::string(prefix) + "-" + uuid_text(random_.uuid());
-}
-
 void ClassicGroups::join(Turn& turn, const RequestContext& context, const protocol::JoinGroupRequest& request,
                          JoinReply reply) {
   const std::string_view group_id = request.group_id;
-  if (const Group* other = groups_.find_any(group_id);
-      other != nullptr && other->type() != GroupType::kClassic && !other->may_become_classic()) {
-    reply(join_error("", ErrorCode::kInconsistentGroupProtocol));
-    return;
-  }
   ClassicGroup* group = groups_.find(group_id);
   if (group == nullptr) {
     // Only one who does not claim to be a member yet may found a group.
@@ -57,7 +48,7 @@ void ClassicGroups::join(Turn& turn, const RequestContext& context, const protoc
       return;
     }
     group = &groups_.put(std::make_unique<ClassicGroup>(std::string(group_id), turn.wall_ms()), turn.undo());
-    turn.add(empty_group_record(*group));
+    turn.add(group_record(*group));
     turn.already_applied();
   }
   if (!accepts(*group, request.member_id)) {
@@ -81,16 +72,10 @@ void ClassicGroups::join(Turn& turn, const RequestContext& context, const protoc
 bool ClassicGroups::accepts(ClassicGroup& group, std::string_view member_id) const {
   const auto max_size = static_cast<std::size_t>(config_.max_size);
   const ClassicMember* member = group.find(member_id);
-  switch (group.state()) {
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-      return true;
-    case GroupState::kPreparingRebalance:
-      // Counting those who wait, not members: after the limit was lowered, the last to rejoin stay out.
-      return (member != nullptr && member->awaiting_join) || group.awaiting_join() < max_size;
-    case GroupState::kCompletingRebalance:
-    case GroupState::kStable:
-      break;
+  if (group.is(GroupState::kEmpty)) return true;
+  if (group.is(GroupState::kPreparingRebalance)) {
+    // Counting those who wait, not members: after the limit was lowered, the last to rejoin stay out.
+    return (member != nullptr && member->awaiting_join) || group.awaiting_join() < max_size;
   }
   return member != nullptr || group.members().size() < max_size;
 }
@@ -98,7 +83,7 @@ bool ClassicGroups::accepts(ClassicGroup& group, std::string_view member_id) con
 void ClassicGroups::join_new_member(Turn& turn, Join join) {
   ClassicGroup& group = join.group;
   const auto instance_id = join.instance_id();
-  const std::string member_id = new_member_id(instance_id ? *instance_id : join.context.client_id);
+  const std::string member_id = instance_id.value_or(join.context.client_id) + "-" + uuid_text(random_.uuid());
   if (instance_id) {
     const std::string* existing = group.static_member(*instance_id);
     if (existing == nullptr) {
@@ -123,8 +108,8 @@ void ClassicGroups::join_new_member(Turn& turn, Join join) {
 
 void ClassicGroups::join_existing_member(Turn& turn, Join join) {
   ClassicGroup& group = join.group;
-  const std::string member_id(join.member_id());
-  const auto instance_id = optional_view(join.request.group_instance_id);
+  const std::string member_id = join.request.member_id.str();
+  const std::optional<std::string_view> instance_id = join.request.group_instance_id;
   if (group.is_pending(member_id)) {
     if (instance_id) {
       // Ids are handed out to dynamic members only.
@@ -139,25 +124,10 @@ void ClassicGroups::join_existing_member(Turn& turn, Join join) {
     return;
   }
   ClassicMember& member = *group.find(member_id);
-  switch (group.state()) {
-    case GroupState::kPreparingRebalance:
-      update_member(turn, std::move(join), member, "rejoins");
-      return;
-    case GroupState::kCompletingRebalance:
-    case GroupState::kStable:
-      rejoin_stable_or_completing(turn, std::move(join), member);
-      return;
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-      break;
-  }
-  join.reply(join_error(member_id, ErrorCode::kUnknownMemberId));
-}
-
-void ClassicGroups::rejoin_stable_or_completing(Turn& turn, Join join, ClassicMember& member) {
-  ClassicGroup& group = join.group;
   const bool leads = group.is_leader(member.id);
-  if (member.protocols != join.protocols) {
+  if (group.is(GroupState::kPreparingRebalance)) {
+    update_member(turn, std::move(join), member, "rejoins");
+  } else if (member.protocols != join.protocols) {
     update_member(turn, std::move(join), member, "changed its metadata");
   } else if (group.is(GroupState::kStable) && leads) {
     // The leader may have seen what changes the assignment without changing its metadata: new partitions, for one.
@@ -203,44 +173,26 @@ void ClassicGroups::update_member(Turn& turn, Join join, ClassicMember& member, 
 void ClassicGroups::replace_static_member(Turn& turn, Join join, const std::string& old_id, const std::string& new_id) {
   ClassicGroup& group = join.group;
   const std::string old_leader = group.leader().value_or("");
-  ClassicMember& member = group.replace_static(*join.instance_id(), old_id, new_id);
-  schedule_session(turn, group, new_id, member.session_timeout_ms);
-  auto old_protocols = member.protocols;
-  const std::pair<int, int> old_timeouts{member.rebalance_timeout_ms, member.session_timeout_ms};
-  group.update(member, std::move(join.protocols), join.rebalance_timeout_ms(), join.request.session_timeout_ms,
+  ClassicMember& replaced = group.replace_static(*join.instance_id(), old_id, new_id);
+  schedule_session(turn, group, new_id, replaced.session_timeout_ms);
+  auto old_protocols = replaced.protocols;
+  const std::pair<int, int> old_timeouts{replaced.rebalance_timeout_ms, replaced.session_timeout_ms};
+  group.update(replaced, std::move(join.protocols), join.rebalance_timeout_ms(), join.request.session_timeout_ms,
                std::move(join.reply));
-  switch (group.state()) {
-    case GroupState::kStable:
-      if (group.protocol_name() == group.select_protocol()) {
-        // Nothing changes for the others: no rebalance, only the new id is written down.
-        persist_static_replacement(turn, group, member, old_leader, join.context.api_version, std::move(old_protocols),
-                                   old_timeouts, old_id);
-      } else {
-        rebalance_or_complete_join(turn, group, fmt::format("static member {} changes the protocol", new_id));
-      }
-      return;
-    case GroupState::kCompletingRebalance:
-      // The leader may be computing an assignment for the old id.
-      prepare_rebalance(turn, group, fmt::format("static member {} rejoined as {}", old_id, new_id));
-      return;
-    case GroupState::kPreparingRebalance:
-      complete_join_phase_if_ready(turn, group);
-      return;
-    case GroupState::kEmpty:
-    case GroupState::kDead:
-      break;
+  if (group.is(GroupState::kPreparingRebalance)) return complete_join_phase_if_ready(turn, group);
+  if (group.is(GroupState::kCompletingRebalance)) {
+    // The leader may be computing an assignment for the old id.
+    return prepare_rebalance(turn, group, fmt::format("static member {} rejoined as {}", old_id, new_id));
   }
-  DOHLE_CHECK(false);  // such a group has no members
-}
+  if (group.protocol_name() != group.select_protocol()) {
+    return prepare_rebalance(turn, group, fmt::format("static member {} changes the protocol", new_id));
+  }
 
-void ClassicGroups::persist_static_replacement(Turn& turn, ClassicGroup& group, const ClassicMember& replaced,
-                                               const std::string& old_leader, std::int16_t api_version,
-                                               std::vector<MemberProtocol> old_protocols,
-                                               std::pair<int, int> old_timeouts, const std::string& old_id) {
-  turn.add(group_record(group, [](const ClassicMember& member) -> const ByteVector& { return member.assignment; }));
+  // Nothing changes for the others: no rebalance, only the new id is written down.
+  turn.add(group_record(group));
   turn.already_applied();
-  turn.on_outcome([this, group_id = group.id(), instance_id = *replaced.instance_id, new_id = replaced.id, old_id,
-                   old_leader, api_version, old_protocols = std::move(old_protocols),
+  turn.on_outcome([this, group_id = group.id(), instance_id = *replaced.instance_id, new_id, old_id,
+                   old_leader, api_version = join.context.api_version, old_protocols = std::move(old_protocols),
                    old_timeouts](Turn& later, ErrorCode error) mutable {
     ClassicGroup* found = groups_.find(group_id);
     ClassicMember* member = found == nullptr ? nullptr : found->find(new_id);
@@ -251,7 +203,7 @@ void ClassicGroups::persist_static_replacement(Turn& turn, ClassicGroup& group, 
       auto failed = found->join_response(new_id, false);
       failed.member_id = Text("");
       failed.leader = Text(old_leader);
-      failed.error_code = number(append_error_of_group(error));
+      failed.error_code = number(operation_error(error));
       found->complete_join(*member, std::move(failed));
       found->update(*member, std::move(old_protocols), old_timeouts.first, old_timeouts.second, nullptr);
       found->replace_static(instance_id, new_id, old_id);

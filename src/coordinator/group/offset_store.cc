@@ -1,27 +1,22 @@
 #include "group/offset_store.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
+
+#include <base/collections.h>
 
 namespace dohle::coordinator {
 namespace {
 
 const CommittedOffset* find_in(const OffsetStore::ByGroup& offsets, std::string_view group, std::string_view topic,
                                std::int32_t partition) {
-  const auto by_topic = offsets.find(group);
-  if (by_topic == offsets.end()) return nullptr;
-  const auto by_partition = by_topic->second.find(topic);
-  if (by_partition == by_topic->second.end()) return nullptr;
-  const auto at = by_partition->second.find(partition);
-  return at == by_partition->second.end() ? nullptr : &at->second;
+  const auto* by_topic = find_or_null(offsets, group);
+  const auto* by_partition = by_topic == nullptr ? nullptr : find_or_null(*by_topic, topic);
+  return by_partition == nullptr ? nullptr : find_or_null(*by_partition, partition);
 }
 
 }  // namespace
-
-const OffsetStore::ByTopic* OffsetStore::find(std::string_view group) const {
-  const auto at = offsets_.find(group);
-  return at == offsets_.end() ? nullptr : &at->second;
-}
 
 const CommittedOffset* OffsetStore::find(std::string_view group, std::string_view topic, std::int32_t partition) const {
   return find_in(offsets_, group, topic, partition);
@@ -74,17 +69,11 @@ void OffsetStore::put_pending(ProducerId producer, std::string_view group, std::
 }
 
 bool OffsetStore::has_pending(std::string_view group, std::string_view topic, std::int32_t partition) const {
-  for (const auto& [producer, offsets] : pending_) {
-    if (find_in(offsets, group, topic, partition) != nullptr) return true;
-  }
-  return false;
+  return std::ranges::any_of(pending_, [&](const auto& each) { return find_in(each.second, group, topic, partition); });
 }
 
 bool OffsetStore::has_pending(std::string_view group) const {
-  for (const auto& [producer, offsets] : pending_) {
-    if (offsets.contains(group)) return true;
-  }
-  return false;
+  return std::ranges::any_of(pending_, [&](const auto& each) { return each.second.contains(group); });
 }
 
 void OffsetStore::end_transaction(ProducerId producer, bool committed, UndoLog& undo) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include <base/collections.h>
 #include <base/ids.h>
 #include <coordinator/core/undo_log.h>
 
@@ -20,7 +21,7 @@ class OffsetStore {
   using ByGroup = std::map<std::string, ByTopic, std::less<>>;
 
   // Null when nothing is committed. No level of the map is ever empty.
-  [[nodiscard]] const ByTopic* find(std::string_view group) const;
+  [[nodiscard]] const ByTopic* find(std::string_view group) const { return find_or_null(offsets_, group); }
   [[nodiscard]] const CommittedOffset* find(std::string_view group, std::string_view topic,
                                             std::int32_t partition) const;
   [[nodiscard]] const ByGroup& all() const { return offsets_; }

@@ -2,12 +2,11 @@
 // sessions of members.
 #include <algorithm>
 
-#include <base/check.h>
 #include <base/log.h>
 #include <base/mark.h>
 
-#include "core/retried_timer.h"
 #include "group/classic_groups.h"
+#include "group/member_timers.h"
 #include "group/record_codec.h"
 
 namespace dohle::coordinator {
@@ -16,28 +15,25 @@ using protocol::ErrorCode;
 
 namespace {
 
-// A zero byte, which can be in neither, keeps "a-b"+"c" apart from "a"+"b-c".
-std::string session_key(std::string_view group, std::string_view member) {
-  return std::string("session").append(1, '\0').append(group).append(1, '\0').append(member);
-}
-std::string join_key(std::string_view group) { return std::string("join").append(1, '\0').append(group); }
-std::string sync_key(std::string_view group) { return std::string("sync").append(1, '\0').append(group); }
+std::string session_key(std::string_view group, std::string_view id) { return member_timer_key("session", group, id); }
+std::string join_key(std::string_view group) { return member_timer_key("join", group, ""); }
+std::string sync_key(std::string_view group) { return member_timer_key("sync", group, ""); }
 
 }  // namespace
 
 void ClassicGroups::on_loaded(Turn& turn) {
-  std::vector<ClassicGroup*> too_large;
   for (ClassicGroup* group : groups_.all_of<ClassicGroup>()) {
     for (const auto& [member_id, member] : group->members()) {
       schedule_session(turn, *group, member_id, member.session_timeout_ms);
     }
-    if (group->members().size() > static_cast<std::size_t>(config_.max_size)) too_large.push_back(group);
+    if (group->members().size() > static_cast<std::size_t>(config_.max_size)) {
+      prepare_rebalance(turn, *group, "loaded with more members than allowed");
+    }
   }
-  for (ClassicGroup* group : too_large) prepare_rebalance(turn, *group, "loaded with more members than allowed");
 }
 
 void ClassicGroups::on_unloaded() {
-  for (ClassicGroup* group : groups_.all_of<ClassicGroup>()) answer_parked(*group, ErrorCode::kNotCoordinator);
+  for (ClassicGroup* group : groups_.all_of<ClassicGroup>()) group->fail_all_parked(ErrorCode::kNotCoordinator);
 }
 
 void ClassicGroups::adopt(Turn& turn, std::unique_ptr<ClassicGroup> group,
@@ -78,19 +74,12 @@ void ClassicGroups::expire_session(Turn& turn, const std::string& group_id, cons
   if (member == nullptr || member->has_satisfied_heartbeat()) return;
   log::info("coordinator", "group {}: removed member {}: no heartbeat within its session timeout", group_id,
             member_id);
-  remove_failed_member(turn, *group, *member);
-}
-
-void ClassicGroups::remove_failed_member(Turn& turn, ClassicGroup& group, ClassicMember& member) {
-  const std::string member_id = member.id;
-  protocol::JoinGroupResponse unknown;
-  unknown.error_code = number(ErrorCode::kUnknownMemberId);
-  group.complete_join(member, std::move(unknown));
-  group.remove(member_id);
-  if (group.is(GroupState::kStable) || group.is(GroupState::kCompletingRebalance)) {
-    rebalance_or_complete_join(turn, group, "member " + member_id + " failed");
-  } else if (group.is(GroupState::kPreparingRebalance) && group.has_all_joined()) {
-    complete_join_phase(turn, group);
+  group->complete_join(*member, join_error("", ErrorCode::kUnknownMemberId));
+  group->remove(member_id);
+  if (group->can_rebalance()) {
+    prepare_rebalance(turn, *group, "member " + member_id + " failed");
+  } else if (group->has_all_joined()) {
+    complete_join_phase(turn, *group);
   }
 }
 
@@ -103,7 +92,7 @@ void ClassicGroups::rebalance_or_complete_join(Turn& turn, ClassicGroup& group, 
 }
 
 void ClassicGroups::prepare_rebalance(Turn& turn, ClassicGroup& group, std::string_view reason) {
-  if (group.is(GroupState::kCompletingRebalance)) fail_assignments(turn, group, ErrorCode::kRebalanceInProgress);
+  if (group.is(GroupState::kCompletingRebalance)) propagate_assignments(turn, group, ErrorCode::kRebalanceInProgress);
   group.pending_sync().clear();
   turn.timers().cancel(sync_key(group.id()));
 
@@ -111,11 +100,7 @@ void ClassicGroups::prepare_rebalance(Turn& turn, ClassicGroup& group, std::stri
   if (initial) {
     // A group that forms gets time for its members to arrive, or each of them would cause a rebalance.
     const std::int32_t delay_ms = config_.initial_rebalance_delay_ms;
-    const std::int32_t remaining_ms = std::max(group.rebalance_timeout_ms() - delay_ms, 0);
-    turn.timers().schedule(join_key(group.id()), delay_ms,
-                           [this, id = group.id(), delay_ms, remaining_ms](Turn& later) {
-                             extend_or_complete_initial_rebalance(later, id, delay_ms, remaining_ms);
-                           });
+    delay_initial_rebalance(turn, group, delay_ms, std::max(group.rebalance_timeout_ms() - delay_ms, 0));
   }
   log::info("coordinator", "group {}: rebalance of generation {} in state {}: {}", group.id(), group.generation(),
             to_string(group.state()), reason);
@@ -136,21 +121,17 @@ void ClassicGroups::schedule_join_completion(Turn& turn, ClassicGroup& group) {
   });
 }
 
-void ClassicGroups::extend_or_complete_initial_rebalance(Turn& turn, const std::string& group_id, std::int32_t delay_ms,
-                                                         std::int32_t remaining_ms) {
-  ClassicGroup* group = groups_.find(group_id);
-  if (group == nullptr || !group->is(GroupState::kPreparingRebalance)) return;
-  if (!group->new_member_added() || remaining_ms == 0) {
-    complete_join_phase(turn, *group);
-    return;
-  }
-  group->set_new_member_added(false);
-  const std::int32_t next_delay_ms = std::min(config_.initial_rebalance_delay_ms, remaining_ms);
-  const std::int32_t next_remaining_ms = std::max(remaining_ms - delay_ms, 0);
-  turn.timers().schedule(join_key(group_id), next_delay_ms,
-                         [this, group_id, next_delay_ms, next_remaining_ms](Turn& later) {
-                           extend_or_complete_initial_rebalance(later, group_id, next_delay_ms, next_remaining_ms);
-                         });
+// Repeats while members keep arriving, for at most `remaining_ms` more.
+void ClassicGroups::delay_initial_rebalance(Turn& turn, const ClassicGroup& group, std::int32_t delay_ms,
+                                            std::int32_t remaining_ms) {
+  turn.timers().schedule(join_key(group.id()), delay_ms, [this, id = group.id(), delay_ms, remaining_ms](Turn& later) {
+    ClassicGroup* found = groups_.find(id);
+    if (found == nullptr || !found->is(GroupState::kPreparingRebalance)) return;
+    if (!found->new_member_added() || remaining_ms == 0) return complete_join_phase(later, *found);
+    found->set_new_member_added(false);
+    delay_initial_rebalance(later, *found, std::min(config_.initial_rebalance_delay_ms, remaining_ms),
+                            std::max(remaining_ms - delay_ms, 0));
+  });
 }
 
 void ClassicGroups::complete_join_phase_if_ready(Turn& turn, ClassicGroup& group) {
@@ -177,7 +158,7 @@ void ClassicGroups::complete_join_phase(Turn& turn, ClassicGroup& group) {
   group.begin_next_generation(turn.wall_ms());
   if (group.is(GroupState::kEmpty)) {
     log::info("coordinator", "group {}: empty in generation {}", group.id(), group.generation());
-    turn.add(group_record(group, [](const ClassicMember& member) -> const ByteVector& { return member.assignment; }));
+    turn.add(group_record(group));
     turn.already_applied();
     return;
   }
@@ -209,21 +190,10 @@ void ClassicGroups::expire_pending_sync(Turn& turn, const std::string& group_id,
   prepare_rebalance(turn, *group, fmt::format("{} members did not send SyncGroup in time", silent.size()));
 }
 
-void ClassicGroups::fail_assignments(Turn& turn, ClassicGroup& group, ErrorCode error) {
-  DOHLE_CHECK(group.is(GroupState::kCompletingRebalance));
-  for (auto& [id, member] : group.members()) member.assignment.clear();
-  propagate_assignments(turn, group, error);
-}
-
 void ClassicGroups::propagate_assignments(Turn& turn, ClassicGroup& group, ErrorCode error) {
   for (auto& [id, member] : group.members()) {
-    protocol::SyncGroupResponse response;
-    response.error_code = number(error);
-    response.assignment = Blob(member.assignment);
-    if (error == ErrorCode::kNone) {
-      if (group.protocol_type()) response.protocol_type = Text(*group.protocol_type());
-      if (group.protocol_name()) response.protocol_name = Text(*group.protocol_name());
-    }
+    if (error != ErrorCode::kNone) member.assignment.clear();
+    auto response = error == ErrorCode::kNone ? group.sync_response(member) : sync_error(error);
     // A parked member needed no heartbeat; from its answer on it does again.
     if (group.complete_sync(member, std::move(response))) schedule_session(turn, group, id, member.session_timeout_ms);
   }
@@ -236,14 +206,7 @@ void ClassicGroups::member_has_synced(Turn& turn, ClassicGroup& group, const std
 
 void ClassicGroups::remove_leaving(Turn& turn, ClassicGroup& group, const std::string& member_id) {
   turn.timers().cancel(session_key(group.id(), member_id));
-  if (ClassicMember* member = group.find(member_id)) {
-    protocol::JoinGroupResponse join;
-    join.error_code = number(ErrorCode::kUnknownMemberId);
-    group.complete_join(*member, std::move(join));
-    protocol::SyncGroupResponse sync;
-    sync.error_code = number(ErrorCode::kUnknownMemberId);
-    group.complete_sync(*member, std::move(sync));
-  }
+  if (ClassicMember* member = group.find(member_id)) group.fail_parked(*member, "", ErrorCode::kUnknownMemberId);
   group.remove(member_id);
 }
 

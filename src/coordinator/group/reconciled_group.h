@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/mark.h>
 #include <coordinator/core/undo_log.h>
 #include <fmt/format.h>
@@ -48,11 +49,10 @@ class ReconciledGroup : public Group {
 
   [[nodiscard]] bool is_empty() const final { return members_.empty(); }
   [[nodiscard]] const Members& members() const { return members_; }
+  // Whether the member uses the classic protocol.
+  [[nodiscard]] virtual bool is_classic(const Member& /*member*/) const { return false; }
   // Null if there is none.
-  [[nodiscard]] Ref find(std::string_view member_id) const {
-    const auto at = members_.find(member_id);
-    return at == members_.end() ? nullptr : at->second;
-  }
+  [[nodiscard]] Ref find(std::string_view member_id) const { return find_or(members_, member_id); }
   [[nodiscard]] Ref find_static(std::string_view instance_id) const {
     const auto at = static_members_.find(instance_id);
     return at == static_members_.end() ? nullptr : find(at->second);
@@ -91,10 +91,7 @@ class ReconciledGroup : public Group {
 
   [[nodiscard]] const Targets& targets() const { return targets_; }
   // Never null; empty if the member has none.
-  [[nodiscard]] TargetRef target(std::string_view member_id) const {
-    const auto at = targets_.find(member_id);
-    return at == targets_.end() ? empty_target() : at->second;
-  }
+  [[nodiscard]] TargetRef target(std::string_view member) const { return find_or(targets_, member, empty_target()); }
 
   [[nodiscard]] CommitValidation validate_commit(const Committer& committer) const override {
     using protocol::ErrorCode;
@@ -130,7 +127,8 @@ class ReconciledGroup : public Group {
   void set_assignment_epoch(std::int32_t epoch, std::int64_t at_ms, UndoLog& undo) {
     undo.assign(assignment_, {epoch, at_ms});
   }
-  void put_member(Ref member, UndoLog& undo) {
+  void put_member(Member value, UndoLog& undo) {
+    Ref member = std::make_shared<const Member>(std::move(value));
     Ref before = find(member->id);
     exchange(before, member);
     undo.push([this, before = std::move(before), after = std::move(member)] { exchange(after, before); });
@@ -174,8 +172,6 @@ class ReconciledGroup : public Group {
                                                                 std::int32_t /*partition*/) const {
     return std::nullopt;
   }
-  // Whether the member uses the classic protocol.
-  [[nodiscard]] virtual bool is_classic(const Member& /*member*/) const { return false; }
 
   [[nodiscard]] protocol::ErrorCode stale_epoch_error(const Member& member) const {
     return is_classic(member) ? protocol::ErrorCode::kIllegalGeneration : protocol::ErrorCode::kStaleMemberEpoch;

@@ -1,7 +1,6 @@
 #include "group/record_codec.h"
 
 #include <base/check.h>
-#include <coordinator/core/operation_error.h>
 #include <protocol/messages/group_metadata_key.h>
 #include <protocol/messages/group_metadata_value.h>
 #include <protocol/messages/offset_commit_key.h>
@@ -17,23 +16,8 @@ constexpr std::int16_t kGroupVersion = 3;
 constexpr std::int16_t kOffsetVersion = 4;
 constexpr std::int16_t kExpiringOffsetVersion = 1;
 
-ByteVector group_key(std::string_view group_id) {
-  protocol::GroupMetadataKey key;
-  key.group = Text::view(group_id);
-  return encode_key(key);
-}
-
-ByteVector offset_key(std::string_view group_id, std::string_view topic, std::int32_t partition) {
-  protocol::OffsetCommitKey key;
-  key.group = Text::view(group_id);
-  key.topic = Text::view(topic);
-  key.partition = partition;
-  return encode_key(key);
-}
-
-ByteVector own(const Blob& blob) {
-  const Bytes bytes = blob.get();
-  return {bytes.begin(), bytes.end()};
+protocol::OffsetCommitKey offset_key(std::string_view group_id, std::string_view topic, std::int32_t partition) {
+  return {.group = Text::view(group_id), .topic = Text::view(topic), .partition = partition};
 }
 
 }  // namespace
@@ -42,8 +26,8 @@ CoordinatorRecord group_record(const ClassicGroup& group, const AssignmentOf& as
   protocol::GroupMetadataValue value;
   if (group.protocol_type()) value.protocol_type = Text::view(*group.protocol_type());
   value.generation = group.generation();
-  value.protocol = optional_text(group.protocol_name());
-  value.leader = optional_text(group.leader());
+  value.protocol = group.protocol_name();
+  value.leader = group.leader();
   value.current_state_timestamp = group.state_since_ms().value_or(-1);
   for (const auto& [id, member] : group.members()) {
     DOHLE_CHECK(group.protocol_name());
@@ -51,7 +35,7 @@ CoordinatorRecord group_record(const ClassicGroup& group, const AssignmentOf& as
     DOHLE_CHECK(subscription != nullptr);
     auto& out = value.members.emplace_back();
     out.member_id = Text::view(id);
-    out.group_instance_id = optional_text(member.instance_id);
+    out.group_instance_id = member.instance_id;
     out.client_id = Text::view(member.client_id);
     out.client_host = Text::view(member.client_host);
     out.rebalance_timeout = member.rebalance_timeout_ms;
@@ -59,18 +43,10 @@ CoordinatorRecord group_record(const ClassicGroup& group, const AssignmentOf& as
     out.subscription = Blob::view(*subscription);
     out.assignment = Blob::view(assignment(member));
   }
-  return {group_key(group.id()), encode_value(value, kGroupVersion)};
+  return make_record(protocol::GroupMetadataKey{group.id()}, value, kGroupVersion);
 }
 
-CoordinatorRecord empty_group_record(const ClassicGroup& group) {
-  protocol::GroupMetadataValue value;
-  value.protocol.reset();
-  value.leader.reset();
-  value.current_state_timestamp = group.state_since_ms().value_or(-1);
-  return {group_key(group.id()), encode_value(value, kGroupVersion)};
-}
-
-CoordinatorRecord group_tombstone(std::string_view group_id) { return {group_key(group_id), std::nullopt}; }
+CoordinatorRecord group_tombstone(std::string_view group_id) { return tombstone(protocol::GroupMetadataKey{group_id}); }
 
 CoordinatorRecord offset_record(std::string_view group_id, std::string_view topic, std::int32_t partition,
                                 const CommittedOffset& committed) {
@@ -82,11 +58,11 @@ CoordinatorRecord offset_record(std::string_view group_id, std::string_view topi
   value.expire_timestamp = committed.expire_timestamp_ms.value_or(-1);
   value.topic_id = committed.topic_id;
   const std::int16_t version = committed.expire_timestamp_ms ? kExpiringOffsetVersion : kOffsetVersion;
-  return {offset_key(group_id, topic, partition), encode_value(value, version)};
+  return make_record(offset_key(group_id, topic, partition), value, version);
 }
 
 CoordinatorRecord offset_tombstone(std::string_view group_id, std::string_view topic, std::int32_t partition) {
-  return {offset_key(group_id, topic, partition), std::nullopt};
+  return tombstone(offset_key(group_id, topic, partition));
 }
 
 Result<std::unique_ptr<ClassicGroup>> decode_group(std::string_view group_id, Bytes bytes) {
@@ -108,8 +84,8 @@ Result<std::unique_ptr<ClassicGroup>> decode_group(std::string_view group_id, By
         .rebalance_timeout_ms = in.rebalance_timeout == -1 ? in.session_timeout : in.rebalance_timeout,
         .session_timeout_ms = in.session_timeout,
         .protocol_type = type,
-        .protocols = {{value.protocol->str(), own(in.subscription)}},
-        .assignment = own(in.assignment),
+        .protocols = {{value.protocol->str(), bytes_of(in.subscription)}},
+        .assignment = bytes_of(in.assignment),
     };
     if (!group->add(std::move(member))) {
       return fail(Errc::kCorrupt, "group " + std::string(group_id) + " names a member twice");
@@ -126,15 +102,9 @@ Result<CommittedOffset> decode_offset(Offset record_offset, Bytes bytes) {
                             .leader_epoch = value.leader_epoch,
                             .metadata = value.metadata.str(),
                             .commit_timestamp_ms = value.commit_timestamp,
-                            .expire_timestamp_ms = std::nullopt,
                             .topic_id = value.topic_id};
   if (value.expire_timestamp != -1) committed.expire_timestamp_ms = value.expire_timestamp;
   return committed;
-}
-
-protocol::ErrorCode append_error_of_group(protocol::ErrorCode error) {
-  // Nobody verifies transactions here: the one case in which operations say something else.
-  return error == protocol::ErrorCode::kNetworkException ? error : operation_error(error);
 }
 
 }  // namespace dohle::coordinator

@@ -12,7 +12,6 @@
 #include <base/result.h>
 #include <base/uuid.h>
 #include <coordinator/core/turn.h>
-#include <protocol/error_code.h>
 
 #include "group/classic_group.h"
 
@@ -33,9 +32,8 @@ struct CommittedOffset {
 using AssignmentOf = std::function<const ByteVector&(const ClassicMember&)>;
 
 // GroupMetadataValue v3. The group has a protocol, or no members.
-[[nodiscard]] CoordinatorRecord group_record(const ClassicGroup& group, const AssignmentOf& assignment);
-// For a group nobody has joined yet.
-[[nodiscard]] CoordinatorRecord empty_group_record(const ClassicGroup& group);
+[[nodiscard]] CoordinatorRecord group_record(const ClassicGroup& group,
+                                             const AssignmentOf& assignment = &ClassicMember::assignment);
 [[nodiscard]] CoordinatorRecord group_tombstone(std::string_view group_id);
 // OffsetCommitValue v4, or v1 when it has an expiry of its own.
 [[nodiscard]] CoordinatorRecord offset_record(std::string_view group_id, std::string_view topic, std::int32_t partition,
@@ -46,8 +44,5 @@ using AssignmentOf = std::function<const ByteVector&(const ClassicMember&)>;
 // `value` begins with its version.
 [[nodiscard]] Result<std::unique_ptr<ClassicGroup>> decode_group(std::string_view group_id, Bytes value);
 [[nodiscard]] Result<CommittedOffset> decode_offset(Offset record_offset, Bytes value);
-
-// How JoinGroup and SyncGroup report that a group's record could not be written.
-[[nodiscard]] protocol::ErrorCode append_error_of_group(protocol::ErrorCode error);
 
 }  // namespace dohle::coordinator

@@ -10,19 +10,9 @@
 
 namespace dohle::coordinator {
 
-[[nodiscard]] inline std::optional<std::string_view> optional_view(const std::optional<Text>& text) {
-  if (!text) return std::nullopt;
-  return text->get();
-}
-
 [[nodiscard]] inline std::optional<std::string> optional_string(const std::optional<Text>& text) {
   if (!text) return std::nullopt;
   return text->str();
-}
-
-[[nodiscard]] inline std::optional<Text> optional_text(const std::optional<std::string>& text) {
-  if (!text) return std::nullopt;
-  return Text(*text);
 }
 
 // Whether Java's String.trim leaves nothing.

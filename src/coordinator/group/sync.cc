@@ -1,7 +1,9 @@
 // SyncGroup, Heartbeat, LeaveGroup.
 #include <map>
 
+#include <base/collections.h>
 #include <base/log.h>
+#include <coordinator/core/partition_runtime.h>
 
 #include "group/classic_groups.h"
 #include "group/record_codec.h"
@@ -17,61 +19,46 @@ bool contradicts(const std::optional<Text>& claimed, const std::optional<std::st
   return claimed && actual && claimed->get() != *actual;
 }
 
+// For SyncGroup and Heartbeat. `group` may be null.
+ErrorCode validate_generation(const ClassicGroup* group, const auto& request) {
+  if (group == nullptr) return ErrorCode::kUnknownMemberId;
+  const ErrorCode error = group->validate_member(request.member_id, request.group_instance_id);
+  if (error != ErrorCode::kNone) return error;
+  return request.generation_id == group->generation() ? ErrorCode::kNone : ErrorCode::kIllegalGeneration;
+}
+
+ErrorCode validate_sync(const ClassicGroup* group, const protocol::SyncGroupRequest& request) {
+  if (const ErrorCode error = validate_generation(group, request); error != ErrorCode::kNone) return error;
+  if (contradicts(request.protocol_type, group->protocol_type()) ||
+      contradicts(request.protocol_name, group->protocol_name())) {
+    return ErrorCode::kInconsistentGroupProtocol;
+  }
+  return group->is(GroupState::kPreparingRebalance) ? ErrorCode::kRebalanceInProgress : ErrorCode::kNone;
+}
+
 }  // namespace
 
 void ClassicGroups::sync(Turn& turn, const protocol::SyncGroupRequest& request, SyncReply reply) {
   ClassicGroup* group = groups_.find(request.group_id);
-  if (group == nullptr || group->is(GroupState::kEmpty)) {
-    reply(sync_error(ErrorCode::kUnknownMemberId));
-    return;
-  }
-  if (const ErrorCode error = validate_sync(*group, request); error != ErrorCode::kNone) {
+  if (const ErrorCode error = validate_sync(group, request); error != ErrorCode::kNone) {
     reply(sync_error(error));
     return;
   }
   const std::string member_id = request.member_id.str();
   ClassicMember& member = *group->find(member_id);
-  if (group->is(GroupState::kPreparingRebalance)) {
-    reply(sync_error(ErrorCode::kRebalanceInProgress));
-    return;
-  }
   member_has_synced(turn, *group, member_id);
-  if (group->is(GroupState::kStable)) {
-    protocol::SyncGroupResponse response;
-    if (group->protocol_type()) response.protocol_type = Text(*group->protocol_type());
-    if (group->protocol_name()) response.protocol_name = Text(*group->protocol_name());
-    response.assignment = Blob(member.assignment);
-    reply(std::move(response));
-    return;
-  }
+  if (group->is(GroupState::kStable)) return reply(group->sync_response(member));
   // A client that syncs again has given up on its earlier request.
   group->complete_sync(member, sync_error(ErrorCode::kRebalanceInProgress));
   member.awaiting_sync = std::move(reply);
   if (group->is_leader(member_id)) persist_assignments(turn, *group, request);
 }
 
-ErrorCode ClassicGroups::validate_sync(const ClassicGroup& group, const protocol::SyncGroupRequest& request) const {
-  if (const auto error = group.validate_member(request.member_id, optional_view(request.group_instance_id));
-      error != ErrorCode::kNone) {
-    return error;
-  }
-  if (request.generation_id != group.generation()) return ErrorCode::kIllegalGeneration;
-  if (contradicts(request.protocol_type, group.protocol_type()) ||
-      contradicts(request.protocol_name, group.protocol_name())) {
-    return ErrorCode::kInconsistentGroupProtocol;
-  }
-  return ErrorCode::kNone;
-}
-
 void ClassicGroups::persist_assignments(Turn& turn, ClassicGroup& group, const protocol::SyncGroupRequest& request) {
-  using Assignments = std::map<std::string, ByteVector, std::less<>>;
-  Assignments assignments;
+  std::map<std::string, ByteVector, std::less<>> assignments;
   for (const auto& [id, member] : group.members()) assignments[id];  // who is left out gets an empty assignment
   for (const auto& given : request.assignments) {
-    const Bytes bytes = given.assignment.get();
-    if (auto at = assignments.find(given.member_id.get()); at != assignments.end()) {
-      at->second.assign(bytes.begin(), bytes.end());
-    }
+    if (auto* assignment = find_or_null(assignments, given.member_id.get())) *assignment = bytes_of(given.assignment);
   }
   log::info("coordinator", "group {}: leader {} assigned generation {}", group.id(), request.member_id.get(),
             group.generation());
@@ -84,15 +71,12 @@ void ClassicGroups::persist_assignments(Turn& turn, ClassicGroup& group, const p
     // The group may have moved on meanwhile.
     if (found == nullptr || !found->is(GroupState::kCompletingRebalance) || found->generation() != generation) return;
     if (error != ErrorCode::kNone) {
-      fail_assignments(later, *found, append_error_of_group(error));
+      propagate_assignments(later, *found, operation_error(error));
       rebalance_or_complete_join(later, *found,
                                  fmt::format("its assignment could not be stored: {}", protocol::name(error)));
       return;
     }
-    for (auto& [id, member] : found->members()) {
-      auto at = assignments.find(id);
-      member.assignment = at == assignments.end() ? ByteVector() : std::move(at->second);
-    }
+    for (auto& [id, member] : found->members()) member.assignment = std::move(assignments[id]);
     propagate_assignments(later, *found, ErrorCode::kNone);
     found->transition_to(GroupState::kStable, later.wall_ms());
   });
@@ -100,22 +84,9 @@ void ClassicGroups::persist_assignments(Turn& turn, ClassicGroup& group, const p
 
 ErrorCode ClassicGroups::heartbeat(Turn& turn, const protocol::HeartbeatRequest& request) {
   ClassicGroup* group = groups_.find(request.group_id);
-  if (group == nullptr) return ErrorCode::kUnknownMemberId;
-  if (const auto error = group->validate_member(request.member_id, optional_view(request.group_instance_id));
-      error != ErrorCode::kNone) {
-    return error;
-  }
-  if (request.generation_id != group->generation()) return ErrorCode::kIllegalGeneration;
+  if (const ErrorCode error = validate_generation(group, request); error != ErrorCode::kNone) return error;
   touch(turn, *group, *group->find(request.member_id));
   return group->is(GroupState::kPreparingRebalance) ? ErrorCode::kRebalanceInProgress : ErrorCode::kNone;
-}
-
-protocol::LeaveGroupRequest normalized(const protocol::LeaveGroupRequest& request, std::int16_t api_version) {
-  if (api_version >= 3) return request;
-  protocol::LeaveGroupRequest out;
-  out.group_id = request.group_id;
-  out.members.emplace_back().member_id = request.member_id;
-  return out;
 }
 
 void ClassicGroups::leave(Turn& turn, const protocol::LeaveGroupRequest& request,
@@ -123,22 +94,13 @@ void ClassicGroups::leave(Turn& turn, const protocol::LeaveGroupRequest& request
   ClassicGroup* group = groups_.find(request.group_id);
   bool any_left = false;
   for (const auto& member : request.members) {
-    auto& out = response.members.emplace_back();
-    out.member_id = Text(member.member_id.get());
-    out.group_instance_id.reset();
-    if (member.group_instance_id) out.group_instance_id = Text(member.group_instance_id->get());
     const ErrorCode error = group == nullptr
                                 ? ErrorCode::kUnknownMemberId
-                                : leave_one(turn, *group, member.member_id, optional_view(member.group_instance_id));
-    out.error_code = number(error);
+                                : leave_one(turn, *group, member.member_id, member.group_instance_id);
+    response.members.push_back({member.member_id.str(), optional_string(member.group_instance_id), number(error)});
     any_left |= error == ErrorCode::kNone;
   }
-  if (!any_left) return;
-  if (group->is(GroupState::kStable) || group->is(GroupState::kCompletingRebalance)) {
-    rebalance_or_complete_join(turn, *group, "members left");
-  } else if (group->is(GroupState::kPreparingRebalance)) {
-    complete_join_phase_if_ready(turn, *group);
-  }
+  if (any_left && !group->is_empty()) rebalance_or_complete_join(turn, *group, "members left");
 }
 
 ErrorCode ClassicGroups::leave_one(Turn& turn, ClassicGroup& group, std::string_view member_id,

@@ -16,11 +16,8 @@ using runtime::Task;
 ShareMachine& share_machine_of(PartitionRuntime& partition) { return static_cast<ShareMachine&>(partition.machine()); }
 
 // If this fails, the machine tries again when it has loaded, or with its next round of cold snapshots.
-Task<void> remove_deleted_share_topics(std::shared_ptr<PartitionRuntime> partition, runtime::Gate::Pass /*pass*/) {
-  co_await partition->run([&](Turn& turn) -> Decision<runtime::Unit> {
-    share_machine_of(*partition).remove_deleted_topics(turn);
-    return runtime::Unit{};
-  });
+Task<void> remove_deleted_share_topics(PartitionTable<PartitionRuntime>::Pin led) {
+  co_await led.run([&](Turn& turn) { share_machine_of(*led.partition).remove_deleted_topics(turn); });
 }
 
 }  // namespace
@@ -47,7 +44,7 @@ void ShareCoordinator::resigned(std::int32_t partition) {
 void ShareCoordinator::topics_deleted(std::span<const Uuid> topic_ids) {
   for (const auto& [number, partition] : partitions_.all()) {
     share_machine_of(*partition).topics_deleted(topic_ids);
-    runtime::spawn(remove_deleted_share_topics(partition, partitions_.enter()));
+    runtime::spawn(remove_deleted_share_topics(partitions_.pin(number)));
   }
 }
 

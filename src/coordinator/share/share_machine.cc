@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include <base/collections.h>
+
 namespace dohle::coordinator {
 namespace {
 
@@ -12,13 +14,6 @@ using protocol::ErrorCode;
 // Wraps around like Java's int, so that no stored value overflows.
 std::int32_t incremented(std::int32_t value) {
   return static_cast<std::int32_t>(static_cast<std::uint32_t>(value) + 1);
-}
-
-template <typename Request>
-StateResult<Request> state_success(const SharePartitionKey& key) {
-  StateResult<Request> result;
-  result.partition = key.partition;
-  return result;
 }
 
 ShareState with_update(ShareState state, const ShareState& update) {
@@ -32,41 +27,32 @@ ShareState with_update(ShareState state, const ShareState& update) {
 
 }  // namespace
 
-const ShareMachine::Entry* ShareMachine::find_entry(const SharePartitionKey& key) const {
-  const auto at = entries_.find(key);
-  return at == entries_.end() ? nullptr : &at->second;
-}
-
-const ShareState* ShareMachine::find(const SharePartitionKey& key) const {
-  const Entry* entry = find_entry(key);
-  return entry == nullptr ? nullptr : &entry->state;
-}
-
 // In Kafka's order, which decides the error of a request with several faults.
-std::optional<ShareMachine::Rejection> ShareMachine::check(const SharePartitionKey& key, const Entry* entry,
-                                                           Checks checks) const {
-  const auto invalid = [](std::string_view message) { return Rejection{ErrorCode::kInvalidRequest, message}; };
+template <typename Request>
+std::optional<StateResult<Request>> ShareMachine::check(const SharePartitionKey& key, const Entry* entry,
+                                                        Checks checks) const {
+  const auto invalid = [&](std::string_view message) {
+    return state_error<Request>(key.partition, ErrorCode::kInvalidRequest, message);
+  };
   if (key.partition < 0) return invalid("The partition is negative.");
   if (checks.leader_epoch.value_or(0) < 0) return invalid("The leader epoch is negative.");
   if (checks.state_epoch.value_or(0) < 0) return invalid("The state epoch is negative.");
   if (entry == nullptr && checks.must_be_initialized) return invalid("The share partition is not initialized.");
   if (entry != nullptr && checks.leader_epoch && *checks.leader_epoch < entry->max_leader_epoch) {
-    return Rejection{ErrorCode::kFencedLeaderEpoch, {}};
+    return state_error<Request>(key.partition, ErrorCode::kFencedLeaderEpoch);
   }
   if (entry != nullptr && checks.state_epoch && *checks.state_epoch < entry->max_state_epoch) {
-    return Rejection{ErrorCode::kFencedStateEpoch, {}};
+    return state_error<Request>(key.partition, ErrorCode::kFencedStateEpoch);
   }
   const auto topic = metadata_.find_topic(key.topic_id);
-  if (!topic || key.partition >= topic->partitions) return Rejection{ErrorCode::kUnknownTopicOrPartition, {}};
-  return std::nullopt;
+  if (topic && key.partition < topic->partitions) return std::nullopt;
+  return state_error<Request>(key.partition, ErrorCode::kUnknownTopicOrPartition);
 }
 
 StateResult<ShareMachine::Initialize> ShareMachine::decide(Turn& turn, const SharePartitionKey& key,
                                                            const StateInput<Initialize>& input) const {
-  const Entry* entry = find_entry(key);
-  if (const auto rejection = check(key, entry, {.state_epoch = input.state_epoch})) {
-    return state_error<Initialize>(key.partition, rejection->error, rejection->message);
-  }
+  const Entry* entry = find_or_null(entries_, key);
+  if (auto rejection = check<Initialize>(key, entry, {.state_epoch = input.state_epoch})) return *rejection;
   ShareState state;
   state.snapshot_epoch = entry == nullptr ? 0 : incremented(entry->state.snapshot_epoch);
   state.state_epoch = input.state_epoch;
@@ -75,15 +61,14 @@ StateResult<ShareMachine::Initialize> ShareMachine::decide(Turn& turn, const Sha
   state.create_timestamp_ms = turn.wall_ms();
   state.write_timestamp_ms = turn.wall_ms();
   turn.add(share_snapshot_record(key, state));
-  return state_success<Initialize>(key);
+  return {.partition = key.partition};
 }
 
 StateResult<ShareMachine::Read> ShareMachine::decide(Turn& turn, const SharePartitionKey& key,
                                                      const StateInput<Read>& input) const {
-  const Entry* entry = find_entry(key);
-  if (const auto rejection = check(key, entry, {.leader_epoch = input.leader_epoch, .must_be_initialized = true})) {
-    return state_error<Read>(key.partition, rejection->error, rejection->message);
-  }
+  const Entry* entry = find_or_null(entries_, key);
+  const Checks checks{.leader_epoch = input.leader_epoch, .must_be_initialized = true};
+  if (auto rejection = check<Read>(key, entry, checks)) return *rejection;
   const ShareState& state = entry->state;
   if (input.leader_epoch != entry->max_leader_epoch) {
     // Once this is committed, no earlier leader can change what the new one has read.
@@ -93,7 +78,7 @@ StateResult<ShareMachine::Read> ShareMachine::decide(Turn& turn, const SharePart
     update.delivery_complete_count = state.delivery_complete_count;
     turn.add(record_for(turn, key, *entry, std::move(update)));
   }
-  auto result = state_success<Read>(key);
+  StateResult<Read> result{.partition = key.partition};
   result.state_epoch = state.state_epoch;
   result.start_offset = state.start_offset;
   append_state_batches(result.state_batches, state.batches);
@@ -102,12 +87,10 @@ StateResult<ShareMachine::Read> ShareMachine::decide(Turn& turn, const SharePart
 
 StateResult<ShareMachine::Write> ShareMachine::decide(Turn& turn, const SharePartitionKey& key,
                                                       const StateInput<Write>& input) const {
-  const Entry* entry = find_entry(key);
+  const Entry* entry = find_or_null(entries_, key);
   const Checks checks{
       .leader_epoch = input.leader_epoch, .state_epoch = input.state_epoch, .must_be_initialized = true};
-  if (const auto rejection = check(key, entry, checks)) {
-    return state_error<Write>(key.partition, rejection->error, rejection->message);
-  }
+  if (auto rejection = check<Write>(key, entry, checks)) return *rejection;
   const ShareState& state = entry->state;
   ShareState update;
   update.leader_epoch = state.leader_epoch;
@@ -117,28 +100,24 @@ StateResult<ShareMachine::Write> ShareMachine::decide(Turn& turn, const SharePar
                std::pair(state.start_offset, state.delivery_complete_count));
   append_state_batches(update.batches, input.state_batches);
   turn.add(record_for(turn, key, *entry, std::move(update)));
-  return state_success<Write>(key);
+  return {.partition = key.partition};
 }
 
 StateResult<ShareMachine::Delete> ShareMachine::decide(Turn& turn, const SharePartitionKey& key,
                                                        const StateInput<Delete>& /*input*/) const {
-  const Entry* entry = find_entry(key);
-  if (const auto rejection = check(key, entry, {})) {
-    return state_error<Delete>(key.partition, rejection->error, rejection->message);
-  }
+  const Entry* entry = find_or_null(entries_, key);
+  if (auto rejection = check<Delete>(key, entry, {})) return *rejection;
   if (entry != nullptr) turn.add(share_tombstone_record(key));
-  return state_success<Delete>(key);
+  return {.partition = key.partition};
 }
 
 StateResult<ShareMachine::ReadSummary> ShareMachine::decide(Turn& /*turn*/, const SharePartitionKey& key,
                                                             const StateInput<ReadSummary>& /*input*/) const {
-  const Entry* entry = find_entry(key);
-  if (const auto rejection = check(key, entry, {})) {
-    return state_error<ReadSummary>(key.partition, rejection->error, rejection->message);
-  }
+  const Entry* entry = find_or_null(entries_, key);
+  if (auto rejection = check<ReadSummary>(key, entry, {})) return *rejection;
   const ShareState uninitialized;
   const ShareState& state = entry == nullptr ? uninitialized : entry->state;
-  auto result = state_success<ReadSummary>(key);
+  StateResult<ReadSummary> result{.partition = key.partition};
   result.state_epoch = state.state_epoch;
   result.leader_epoch = state.leader_epoch;
   result.start_offset = state.start_offset;
@@ -200,7 +179,7 @@ Result<> ShareMachine::replay(const ReplayedRecord& record, UndoLog& undo) {
   if (decoded->type == ShareRecord::Type::kTombstone) {
     undo.assign(last_tombstone_, record.offset);
   } else {
-    next = replayed(find_entry(decoded->key), decoded->type, std::move(decoded->state), record.offset);
+    next = replayed(find_or_null(entries_, decoded->key), decoded->type, std::move(decoded->state), record.offset);
   }
   undo.put(entries_, std::move(decoded->key), std::move(next));
   return {};
@@ -241,30 +220,20 @@ void ShareMachine::snapshot_cold_partitions(Turn& turn) const {
   }
 }
 
-void ShareMachine::schedule_cold_snapshots(Turn& turn) {
-  turn.timers().schedule("cold snapshots", config_.cold_snapshot_interval_ms, [this](Turn& fired) {
-    schedule_cold_snapshots(fired);
+void ShareMachine::on_loaded(Turn& turn) {
+  schedule_periodic(turn, "cold snapshots", config_.cold_snapshot_interval_ms, [this](Turn& fired) {
     if (deleted_topics_.empty()) {
       snapshot_cold_partitions(fired);
     } else {
       remove_deleted_topics(fired);  // the first attempt failed
     }
   });
-}
-
-void ShareMachine::schedule_pruning(Turn& turn) {
-  turn.timers().schedule("pruning", config_.prune_interval_ms, [this](Turn& fired) {
-    schedule_pruning(fired);
+  schedule_periodic(turn, "pruning", config_.prune_interval_ms, [this](Turn& fired) {
     // The snapshots that make older records redundant may not be committed yet.
     fired.on_outcome([this, offset = first_needed_offset()](Turn& /*turn*/, ErrorCode error) {
       if (error == ErrorCode::kNone && offset > Offset(0)) prune_(offset);
     });
   });
-}
-
-void ShareMachine::on_loaded(Turn& turn) {
-  schedule_cold_snapshots(turn);
-  schedule_pruning(turn);
   remove_deleted_topics(turn);
 }
 

@@ -10,7 +10,6 @@
 #include <optional>
 #include <set>
 #include <span>
-#include <string_view>
 #include <vector>
 
 #include <coordinator/core/state_machine.h>
@@ -50,8 +49,6 @@ class ShareMachine final : public StateMachine {
   void topics_deleted(std::span<const Uuid> topic_ids) { deleted_topics_.insert(topic_ids.begin(), topic_ids.end()); }
   void remove_deleted_topics(Turn& turn);
 
-  // Null if the share partition is not initialized. Valid until the next replay.
-  [[nodiscard]] const ShareState* find(const SharePartitionKey& key) const;
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
   [[nodiscard]] std::vector<ShareProgress> progress() const;
   // Replaying the log from this offset restores the state of all share partitions.
@@ -59,9 +56,7 @@ class ShareMachine final : public StateMachine {
 
   // StateMachine
   [[nodiscard]] Result<> replay(const ReplayedRecord& record, UndoLog& undo) override;
-  void replay_transaction_end(ProducerId /*producer_id*/, bool /*committed*/, UndoLog& /*undo*/) override {}
   void on_loaded(Turn& turn) override;
-  void on_unloaded() override {}
 
  private:
   struct Entry {
@@ -72,10 +67,6 @@ class ShareMachine final : public StateMachine {
     std::int32_t updates = 0;  // since the last snapshot that was due to their number
     Offset first_needed{0};    // of the last snapshot
   };
-  struct Rejection {
-    protocol::ErrorCode error;
-    std::string_view message;
-  };
   // The preconditions of a request.
   struct Checks {
     std::optional<std::int32_t> leader_epoch;
@@ -83,15 +74,15 @@ class ShareMachine final : public StateMachine {
     bool must_be_initialized = false;
   };
 
-  [[nodiscard]] const Entry* find_entry(const SharePartitionKey& key) const;
-  [[nodiscard]] std::optional<Rejection> check(const SharePartitionKey& key, const Entry* entry, Checks checks) const;
+  // The result of a request that fails them.
+  template <typename Request>
+  [[nodiscard]] std::optional<StateResult<Request>> check(const SharePartitionKey& key, const Entry* entry,
+                                                          Checks checks) const;
   // The record for `update`: a ShareUpdate, or a ShareSnapshot that includes it when one is due.
   [[nodiscard]] CoordinatorRecord record_for(const Turn& turn, const SharePartitionKey& key, const Entry& entry,
                                              ShareState update) const;
   [[nodiscard]] Entry replayed(const Entry* previous, ShareRecord::Type type, ShareState state, Offset offset) const;
   void snapshot_cold_partitions(Turn& turn) const;
-  void schedule_cold_snapshots(Turn& turn);
-  void schedule_pruning(Turn& turn);
 
   const ShareCoordinatorConfig config_;
   const MetadataView& metadata_;

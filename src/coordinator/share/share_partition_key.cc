@@ -1,9 +1,9 @@
 #include <coordinator/share/share_partition_key.h>
 
-#include <algorithm>
-
 #include <base/ascii.h>
 #include <coordinator/group/java_string.h>
+
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 namespace {
@@ -28,8 +28,7 @@ std::optional<SharePartitionKey> SharePartitionKey::parse(std::string_view text)
   while (text.ends_with(':')) text.remove_suffix(1);  // Kafka ignores empty fields at the end
   const auto partition_text = take_last_field(text);
   const auto topic_text = take_last_field(text);
-  const bool is_blank = std::ranges::all_of(text, [](unsigned char c) { return c <= ' '; });
-  if (!partition_text || !topic_text || is_blank) return std::nullopt;
+  if (!partition_text || !topic_text || is_blank(text)) return std::nullopt;
   const auto topic_id = Uuid::parse(*topic_text);
   const auto partition = parse_partition_number(*partition_text);
   if (!topic_id || !partition) return std::nullopt;

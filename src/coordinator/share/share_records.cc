@@ -18,16 +18,12 @@ using protocol::ShareUpdateKey;
 using protocol::ShareUpdateValue;
 
 template <typename Key>
-std::vector<std::uint8_t> encode_share_key(const SharePartitionKey& key) {
-  Key out;
-  out.group_id = Text::view(key.group_id);
-  out.topic_id = key.topic_id;
-  out.partition = key.partition;
-  return encode_key(out);
+Key share_key(const SharePartitionKey& key) {
+  return {.group_id = Text::view(key.group_id), .topic_id = key.topic_id, .partition = key.partition};
 }
 
 template <typename Value>
-std::vector<std::uint8_t> encode_share_state(const ShareState& state) {
+Value share_value(const ShareState& state) {
   Value value;
   value.snapshot_epoch = state.snapshot_epoch;
   value.leader_epoch = state.leader_epoch;
@@ -39,7 +35,7 @@ std::vector<std::uint8_t> encode_share_state(const ShareState& state) {
     value.create_timestamp = state.create_timestamp_ms;
     value.write_timestamp = state.write_timestamp_ms;
   }
-  return encode_value(value, 0);
+  return value;
 }
 
 template <typename Key, typename Value>
@@ -71,15 +67,15 @@ Result<std::optional<ShareRecord>> decode_typed_record(Reader& key_reader, std::
 }  // namespace
 
 CoordinatorRecord share_snapshot_record(const SharePartitionKey& key, const ShareState& state) {
-  return {.key = encode_share_key<ShareSnapshotKey>(key), .value = encode_share_state<ShareSnapshotValue>(state)};
+  return make_record(share_key<ShareSnapshotKey>(key), share_value<ShareSnapshotValue>(state));
 }
 
 CoordinatorRecord share_update_record(const SharePartitionKey& key, const ShareState& update) {
-  return {.key = encode_share_key<ShareUpdateKey>(key), .value = encode_share_state<ShareUpdateValue>(update)};
+  return make_record(share_key<ShareUpdateKey>(key), share_value<ShareUpdateValue>(update));
 }
 
 CoordinatorRecord share_tombstone_record(const SharePartitionKey& key) {
-  return {.key = encode_share_key<ShareSnapshotKey>(key), .value = std::nullopt};
+  return tombstone(share_key<ShareSnapshotKey>(key));
 }
 
 Result<std::optional<ShareRecord>> decode_share_record(Bytes key, std::optional<Bytes> value) {

@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
-#include <coordinator/core/operation_error.h>
 
 #include "transaction/transaction_partition.h"
 
@@ -13,6 +13,16 @@ namespace dohle::coordinator {
 
 using protocol::ErrorCode;
 using runtime::Task;
+
+namespace {
+
+// For InitProducerId and EndTxn.
+template <typename Response>
+Response response_of(const ProducerIdentity& done) {
+  return {.error_code = number(done.error), .producer_id = done.producer_id.value(), .producer_epoch = done.epoch};
+}
+
+}  // namespace
 
 TransactionCoordinator::TransactionCoordinator(Parts parts, TransactionConfig config)
     : parts_(std::move(parts)), config_(config) {}
@@ -45,29 +55,19 @@ std::vector<TransactionCoordinator::Open> TransactionCoordinator::open_transacti
 
 Task<protocol::InitProducerIdResponse> TransactionCoordinator::init_producer(
     std::int32_t partition, const protocol::InitProducerIdRequest& request) {
-  protocol::InitProducerIdResponse response;
-  response.producer_id = -1;
-  response.producer_epoch = -1;
   const auto found = partitions_.pin(partition);
   const bool fits = request.transaction_timeout_ms > 0 && request.transaction_timeout_ms <= config_.max_timeout_ms;
   const ErrorCode error = fits ? found.error : ErrorCode::kInvalidTransactionTimeout;
-  if (error != ErrorCode::kNone) {
-    response.error_code = number(error);
-    co_return response;
-  }
+  if (error != ErrorCode::kNone) co_return response_of<protocol::InitProducerIdResponse>({.error = error});
   InitProducer asked{.transactional_id = request.transactional_id->get(),
                      .timeout_ms = request.transaction_timeout_ms,
-                     .known = std::nullopt,
                      .min_producer_id = parts_.min_producer_id()};
   if (request.producer_id != -1) {
     asked.known = {.producer_id = ProducerId(request.producer_id), .epoch = request.producer_epoch};
   }
   const auto done = co_await found->run_with_producer_id(
       [&](Turn& turn, std::optional<ProducerId> spare) { return found->machine().init(turn, asked, spare); });
-  response.error_code = number(done.error);
-  response.producer_id = done.producer_id.value();
-  response.producer_epoch = done.epoch;
-  co_return response;
+  co_return response_of<protocol::InitProducerIdResponse>(done);
 }
 
 Task<AddedTransaction> TransactionCoordinator::add_partitions(std::int32_t partition, std::int16_t client_version,
@@ -97,21 +97,17 @@ Task<AddedTransaction> TransactionCoordinator::add_partitions(std::int32_t parti
   for (const auto& each : rows) {
     auto& topics = response.topic_results;
     if (topics.empty() || topics.back().name.get() != each.topic) topics.emplace_back().name = Text(each.topic);
-    const auto own = error == ErrorCode::kNone ? unlike.find(each) : unlike.end();
-    auto& row = topics.back().results_by_partition.emplace_back();
-    row.partition_index = each.partition;
-    row.partition_error_code = number(own == unlike.end() ? error : own->second);
+    const ErrorCode own = error == ErrorCode::kNone ? find_or(unlike, each, error) : error;
+    topics.back().results_by_partition.push_back({each.partition, number(own)});
   }
   co_return response;
 }
 
 Task<protocol::EndTxnResponse> TransactionCoordinator::end(std::int32_t partition, std::int16_t client_version,
                                                            const protocol::EndTxnRequest& request) {
-  protocol::EndTxnResponse response;
   const auto found = partitions_.pin(partition);
   const ErrorCode error = request.transactional_id.empty() ? ErrorCode::kInvalidRequest : found.error;
-  response.error_code = number(error);
-  if (error != ErrorCode::kNone) co_return response;
+  if (error != ErrorCode::kNone) co_return protocol::EndTxnResponse{.error_code = number(error)};
   const EndTransaction asked{.transactional_id = request.transactional_id.get(),
                              .producer_id = ProducerId(request.producer_id),
                              .epoch = request.producer_epoch,
@@ -119,50 +115,35 @@ Task<protocol::EndTxnResponse> TransactionCoordinator::end(std::int32_t partitio
                              .client_version = client_version};
   const auto done = co_await found->run_with_producer_id(
       [&](Turn& turn, std::optional<ProducerId> spare) { return found->machine().end(turn, asked, spare); });
-  response.error_code = number(done.error);
-  response.producer_id = done.producer_id.value();
-  response.producer_epoch = done.epoch;
-  co_return response;
+  co_return response_of<protocol::EndTxnResponse>(done);
 }
 
 Task<DescribedTransaction> TransactionCoordinator::describe(std::int32_t partition, std::string transactional_id) {
-  DescribedTransaction out;
-  out.transactional_id = Text(transactional_id);
+  const auto failed = [&](ErrorCode error) {
+    return DescribedTransaction{.error_code = number(error), .transactional_id = transactional_id};
+  };
+  if (transactional_id.empty()) co_return failed(ErrorCode::kInvalidRequest);
   const auto found = partitions_.pin(partition);
-  ErrorCode error = transactional_id.empty() ? ErrorCode::kInvalidRequest : found.error;
-  if (error == ErrorCode::kNone) {
-    const auto done = co_await found.run([&](Turn&) -> Decision<std::optional<Transaction>> {
-      const Transaction* known = found->machine().find(transactional_id);
-      return known == nullptr ? std::nullopt : std::optional(*known);
-    });
-    error = !done ? done.error() : *done ? ErrorCode::kNone : ErrorCode::kTransactionalIdNotFound;
-    if (done && *done) {
-      const Transaction& known = **done;
-      out.transaction_state = Text(to_string(known.status));
-      out.transaction_timeout_ms = known.timeout_ms;
-      out.transaction_start_time_ms = known.started_ms;
-      out.producer_id = known.producer_id.value();
-      out.producer_epoch = known.epoch;
-      for (const auto& each : known.partitions) {
-        if (out.topics.empty() || out.topics.back().topic.get() != each.topic) {
-          out.topics.emplace_back().topic = Text(each.topic);
-        }
-        out.topics.back().partitions.push_back(each.partition);
-      }
+  auto done = co_await found.run([&](Turn&) -> Decision<DescribedTransaction> {
+    const Transaction* known = found->machine().find(transactional_id);
+    if (known == nullptr) return failed(ErrorCode::kTransactionalIdNotFound);
+    DescribedTransaction out{.transactional_id = transactional_id,
+                             .transaction_state = to_string(known->status),
+                             .transaction_timeout_ms = known->timeout_ms,
+                             .transaction_start_time_ms = known->started_ms,
+                             .producer_id = known->producer_id.value(),
+                             .producer_epoch = known->epoch};
+    for (const auto& [topic, index] : known->partitions) {
+      if (out.topics.empty() || out.topics.back().topic.get() != topic) out.topics.push_back({.topic = topic});
+      out.topics.back().partitions.push_back(index);
     }
-  }
-  out.error_code = number(error);
-  co_return out;
+    return out;
+  });
+  co_return done ? std::move(*done) : failed(done.error());
 }
 
 Task<protocol::ListTransactionsResponse> TransactionCoordinator::list(const protocol::ListTransactionsRequest& request,
                                                                       std::function<bool(std::string_view)> matches) {
-  const auto pass = partitions_.enter();
-  protocol::ListTransactionsResponse response;
-  if (partitions_.is_stopped()) {
-    response.error_code = number(ErrorCode::kCoordinatorNotAvailable);
-    co_return response;
-  }
   const auto holds = [&](const std::string& id, const Transaction& known, std::int64_t now_ms) {
     const auto& ids = request.producer_id_filters;
     const auto& states = request.state_filters;
@@ -172,24 +153,12 @@ Task<protocol::ListTransactionsResponse> TransactionCoordinator::list(const prot
     if (request.duration_filter >= 0 && now_ms - known.started_ms <= request.duration_filter) return false;
     return matches(id);
   };
-  const auto partitions = partitions_.all();  // it may change while we wait
-  for (const auto& [number_of, partition] : partitions) {
-    const auto done = co_await partition->run([&](Turn& turn) -> Decision<runtime::Unit> {
-      for (const auto& [id, known] : partition->machine().all()) {
-        if (!holds(id, known, turn.wall_ms())) continue;
-        auto& row = response.transaction_states.emplace_back();
-        row.transactional_id = Text(id);
-        row.producer_id = known.producer_id.value();
-        row.transaction_state = Text(to_string(known.status));
-      }
-      return runtime::Unit{};
-    });
-    if (done || done.error() == ErrorCode::kNotCoordinator) continue;
-    protocol::ListTransactionsResponse failed;
-    failed.error_code = number(operation_error(done.error()));
-    co_return failed;
-  }
-  co_return response;
+  const auto add_rows = [&](Partition& partition, Turn& turn, auto& rows) {
+    for (const auto& [id, known] : partition.machine().all()) {
+      if (holds(id, known, turn.wall_ms())) rows.push_back({id, known.producer_id.value(), to_string(known.status)});
+    }
+  };
+  co_return co_await partitions_.list(&protocol::ListTransactionsResponse::transaction_states, add_rows);
 }
 
 }  // namespace dohle::coordinator

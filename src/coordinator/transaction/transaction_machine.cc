@@ -17,9 +17,6 @@ using protocol::ErrorCode;
 
 namespace {
 
-constexpr std::string_view kAbortTimer = "abort-timed-out";
-constexpr std::string_view kExpiryTimer = "expire-transactional-ids";
-
 ProducerIdentity refuse(ErrorCode error) { return {.error = error}; }
 
 // A producer that goes on after an error: it is who it says, or nobody is anybody yet, or it has been given a new id
@@ -30,11 +27,6 @@ bool is_same_producer(const Transaction& known, const InitProducer::Known& produ
 }
 
 }  // namespace
-
-const Transaction* TransactionMachine::find(std::string_view transactional_id) const {
-  const auto at = transactions_.find(transactional_id);
-  return at == transactions_.end() ? nullptr : &at->second;
-}
 
 Result<> TransactionMachine::replay(const ReplayedRecord& record, UndoLog& undo) {
   Reader reader(record.key);
@@ -63,10 +55,8 @@ void TransactionMachine::on_loaded(Turn& turn) {
   }
   if (!decided.empty()) DOHLE_MARK("transactions.ended_after_load");
   tell_when_committed(turn, std::move(decided), std::make_shared<bool>(false));
-  turn.timers().schedule(std::string(kAbortTimer), config_.abort_check_interval_ms,
-                         [this](Turn& later) { look_for_timed_out(later); });
-  turn.timers().schedule(std::string(kExpiryTimer), config_.expiry_check_interval_ms,
-                         [this](Turn& later) { expire(later); });
+  schedule_periodic(turn, "abort", config_.abort_check_interval_ms, [this](Turn& later) { look_for_timed_out(later); });
+  schedule_periodic(turn, "expire", config_.expiry_check_interval_ms, [this](Turn& later) { expire(later); });
 }
 
 // What other partitions are told must not be taken back here: the decision is committed first. An error of the
@@ -96,9 +86,7 @@ ProducerIdentity TransactionMachine::init(Turn& turn, const InitProducer& reques
   const std::string id(request.transactional_id);
   const Transaction* known = find(id);
   if (known == nullptr && !spare) return {.needs_producer_id = true};
-  Transaction next;
-  if (known != nullptr) next = *known;
-  if (known == nullptr) next.producer_id = *spare;
+  Transaction next = known != nullptr ? *known : Transaction{.producer_id = *spare};
   if (next.is_ending()) return refuse(ErrorCode::kConcurrentTransactions);
   if (request.known && !is_same_producer(next, *request.known)) return refuse(ErrorCode::kProducerFenced);
   // The producer comes again until the transaction that it, or one before it, has left open is aborted.
@@ -243,11 +231,7 @@ ProducerIdentity TransactionMachine::abort(Turn& turn, const std::string& transa
     next.last_epoch = -1;
     if (next.epoch < std::numeric_limits<std::int16_t>::max()) ++next.epoch;
   }
-  const EndTransaction how{.transactional_id = transactional_id,
-                           .producer_id = next.producer_id,
-                           .epoch = next.epoch,
-                           .commit = false,
-                           .client_version = static_cast<std::int16_t>(version < 2 ? 0 : version)};
+  const EndTransaction how{.commit = false, .client_version = static_cast<std::int16_t>(version < 2 ? 0 : version)};
   const ProducerIdentity ended = decide(turn, transactional_id, std::move(next), how, spare);
   if (ended.needs_producer_id) return ended;
   return refuse(ErrorCode::kConcurrentTransactions);
@@ -272,8 +256,6 @@ void TransactionMachine::complete(Turn& turn, const std::string& transactional_i
 }
 
 void TransactionMachine::look_for_timed_out(Turn& turn) {
-  turn.timers().schedule(std::string(kAbortTimer), config_.abort_check_interval_ms,
-                         [this](Turn& later) { look_for_timed_out(later); });
   std::vector<std::pair<std::string, Transaction>> due;
   for (const auto& [id, transaction] : transactions_) {
     if (transaction.status != TransactionStatus::kOngoing || transaction.has_no_timeout()) continue;
@@ -283,8 +265,6 @@ void TransactionMachine::look_for_timed_out(Turn& turn) {
 }
 
 void TransactionMachine::expire(Turn& turn) {
-  turn.timers().schedule(std::string(kExpiryTimer), config_.expiry_check_interval_ms,
-                         [this](Turn& later) { expire(later); });
   turn.may_split();
   for (const auto& [id, transaction] : transactions_) {
     const bool is_idle = transaction.status == TransactionStatus::kEmpty || transaction.is_over();

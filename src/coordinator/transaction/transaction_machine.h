@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/ids.h>
 #include <coordinator/core/partition_runtime.h>
 #include <coordinator/core/state_machine.h>
@@ -80,9 +81,7 @@ class TransactionMachine final : public StateMachine {
 
   // StateMachine
   [[nodiscard]] Result<> replay(const ReplayedRecord& record, UndoLog& undo) override;
-  void replay_transaction_end(ProducerId /*producer_id*/, bool /*committed*/, UndoLog& /*undo*/) override {}
   void on_loaded(Turn& turn) override;
-  void on_unloaded() override {}
 
   // `spare`: a producer id that nobody has, where one was missing before.
   [[nodiscard]] ProducerIdentity init(Turn& turn, const InitProducer& request, std::optional<ProducerId> spare);
@@ -98,7 +97,7 @@ class TransactionMachine final : public StateMachine {
   // Every partition has its marker.
   void complete(Turn& turn, const std::string& transactional_id, const Transaction& decided);
 
-  [[nodiscard]] const Transaction* find(std::string_view transactional_id) const;
+  [[nodiscard]] const Transaction* find(std::string_view id) const { return find_or_null(transactions_, id); }
   [[nodiscard]] const std::map<std::string, Transaction, std::less<>>& all() const { return transactions_; }
 
  private:

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <base/log.h>
-#include <coordinator/core/operation_error.h>
 
 namespace dohle::coordinator {
 
@@ -19,37 +18,32 @@ constexpr std::chrono::milliseconds kWriteAgain{100};
 RuntimeConfig runtime_config(const TransactionConfig& config) {
   return {.load_buffer_bytes = static_cast<std::size_t>(config.load_buffer_bytes),
           .max_batch_bytes = static_cast<std::size_t>(config.max_batch_bytes),
-          .append_linger_ms = -1,
-          .commit_timeout_ms = config.commit_timeout_ms,
-          .compression = {}};
+          .commit_timeout_ms = config.commit_timeout_ms};
 }
 
 }  // namespace
 
 TransactionCoordinator::Partition::Partition(std::int32_t partition, LeaderEpoch epoch, const Parts& parts,
                                              const TransactionConfig& config)
-    : parts_(parts) {
-  auto machine = std::make_unique<TransactionMachine>(config, parts.cluster_version, *this);
-  machine_ = machine.get();
-  runtime_ = std::make_unique<PartitionRuntime>(partition, epoch, std::move(machine), parts.writer, parts.clock,
-                                                runtime_config(config));
-}
+    : PartitionRuntime(partition, epoch, std::make_unique<TransactionMachine>(config, parts.cluster_version, *this),
+                       parts.writer, parts.clock, runtime_config(config)),
+      parts_(parts) {}
 
 void TransactionCoordinator::Partition::close() {
   stop_.stop();
-  runtime_->close();
+  PartitionRuntime::close();
 }
 
 Task<void> TransactionCoordinator::Partition::drained() {
   co_await gate_.wait_empty();
-  co_await runtime_->drained();
+  co_await PartitionRuntime::drained();
 }
 
 Task<ProducerIdentity> TransactionCoordinator::Partition::run_with_producer_id(Decide decide) {
   const auto self = shared_from_this();
   std::optional<ProducerId> spare;
   for (;;) {
-    auto done = co_await runtime_->run([&](Turn& turn) -> Decision<ProducerIdentity> { return decide(turn, spare); });
+    auto done = co_await run([&](Turn& turn) -> Decision<ProducerIdentity> { return decide(turn, spare); });
     if (!done) co_return ProducerIdentity{.error = operation_error(done.error())};
     if (!done->needs_producer_id) co_return *done;
     const auto next = co_await parts_.producer_ids.next();
@@ -75,7 +69,7 @@ Task<void> TransactionCoordinator::Partition::finish(std::shared_ptr<Partition> 
   co_await runtime::yield();
   const TransactionEnd end{.producer_id = transaction.producer_id,
                            .producer_epoch = transaction.epoch,
-                           .coordinator_epoch = self->runtime_->epoch().value(),
+                           .coordinator_epoch = self->epoch().value(),
                            .version = static_cast<std::int8_t>(transaction.client_version),
                            .committed = transaction.status == TransactionStatus::kPrepareCommit};
   std::vector<TopicPartition> partitions(transaction.partitions.begin(), transaction.partitions.end());
@@ -84,11 +78,10 @@ Task<void> TransactionCoordinator::Partition::finish(std::shared_ptr<Partition> 
   // second complete() could end the producer's next transaction before that has its markers.
   const auto stands = std::make_shared<bool>(false);
   while (!self->stop_.stopped()) {
-    const auto done = co_await self->runtime_->run([&](Turn& turn) -> Decision<runtime::Unit> {
-      if (std::exchange(*stands, true)) return runtime::Unit{};
+    const auto done = co_await self->run([&](Turn& turn) {
+      if (std::exchange(*stands, true)) return;
       turn.undo().push([stands] { *stands = false; });
-      self->machine_->complete(turn, transactional_id, transaction);
-      return runtime::Unit{};
+      self->machine().complete(turn, transactional_id, transaction);
     });
     if (done || done.error() == ErrorCode::kNotCoordinator) co_return;
     if (!*stands) {
@@ -104,7 +97,7 @@ Task<void> TransactionCoordinator::Partition::abort(std::shared_ptr<Partition> s
   const auto pass = self->gate_.enter();
   co_await runtime::yield();
   const auto done = co_await self->run_with_producer_id([&](Turn& turn, std::optional<ProducerId> spare) {
-    return self->machine_->abort(turn, transactional_id, transaction, spare);
+    return self->machine().abort(turn, transactional_id, transaction, spare);
   });
   if (done.error == ErrorCode::kConcurrentTransactions) {
     log::info("coordinator", "{}'s transaction was open for more than {} ms and is aborted.", transactional_id,

@@ -1,7 +1,6 @@
 // One partition of __transaction_state while this node leads it: its transactions, and what follows from their ends.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,17 +14,14 @@ namespace dohle::coordinator {
 
 // Tasks that work on a partition hold it by shared_ptr, so that one that was resigned outlives them.
 class TransactionCoordinator::Partition final : public TransactionHost,
+                                                public PartitionRuntime,
                                                 public std::enable_shared_from_this<TransactionCoordinator::Partition> {
  public:
   Partition(std::int32_t partition, LeaderEpoch epoch, const Parts& parts, const TransactionConfig& config);
 
-  [[nodiscard]] TransactionMachine& machine() { return *machine_; }
+  [[nodiscard]] TransactionMachine& machine() { return static_cast<TransactionMachine&>(PartitionRuntime::machine()); }
 
-  // For PartitionTable.
-  [[nodiscard]] LeaderEpoch epoch() const { return runtime_->epoch(); }
-  [[nodiscard]] PartitionRuntime::State state() const { return runtime_->state(); }
-  [[nodiscard]] auto run(auto decide) { return runtime_->run(std::move(decide)); }
-  void start() { runtime_->start(); }
+  // For PartitionTable. These include the tasks that end transactions.
   void close();
   [[nodiscard]] runtime::Task<void> drained();
 
@@ -44,8 +40,6 @@ class TransactionCoordinator::Partition final : public TransactionHost,
                                    Transaction transaction);
 
   const Parts& parts_;
-  TransactionMachine* machine_ = nullptr;  // owned by the runtime
-  std::unique_ptr<PartitionRuntime> runtime_;
   runtime::StopSource stop_;
   runtime::Gate gate_;
 };

@@ -12,16 +12,6 @@ namespace dohle::coordinator {
 using protocol::TransactionLogKey;
 using protocol::TransactionLogValue;
 
-namespace {
-
-std::vector<std::uint8_t> key_of_transaction(std::string_view transactional_id) {
-  TransactionLogKey key;
-  key.transactional_id = Text::view(transactional_id);
-  return encode_key(key);
-}
-
-}  // namespace
-
 CoordinatorRecord transaction_record(std::string_view transactional_id, const Transaction& transaction,
                                      std::int16_t cluster_version) {
   TransactionLogValue value;
@@ -46,11 +36,11 @@ CoordinatorRecord transaction_record(std::string_view transactional_id, const Tr
     }
   }
   const auto version = static_cast<std::int16_t>(cluster_version >= 1 ? 1 : 0);
-  return {.key = key_of_transaction(transactional_id), .value = encode_value(value, version)};
+  return make_record(TransactionLogKey{Text::view(transactional_id)}, value, version);
 }
 
 CoordinatorRecord transaction_tombstone(std::string_view transactional_id) {
-  return {.key = key_of_transaction(transactional_id), .value = std::nullopt};
+  return tombstone(TransactionLogKey{transactional_id});
 }
 
 Result<Transaction> decode_transaction(Bytes bytes) {

@@ -5,10 +5,11 @@
 #include <utility>
 
 #include <base/log.h>
-#include <coordinator/core/operation_error.h>
+#include <coordinator/core/partition_runtime.h>
 
 #include "group/consumer/consumer_groups.h"
 #include "group/consumer/embedded_protocol.h"
+#include "group/request_text.h"
 
 namespace dohle::coordinator {
 
@@ -18,9 +19,12 @@ namespace {
 
 constexpr std::int16_t kFirstVersionWithKnownIds = 4;
 
-std::optional<Text> own(const std::optional<Text>& text) {
-  if (!text) return std::nullopt;
-  return Text(text->str());
+// The sender of a SyncGroup or Heartbeat request.
+GroupResult<MemberRef> classic_member(const ConsumerGroup& group, const auto& request) {
+  DOHLE_ASSIGN(MemberRef member, group.require(request.member_id, request.group_instance_id));
+  if (!member->classic) return refuse(ErrorCode::kUnknownMemberId);
+  if (member->epoch != request.generation_id) return refuse(ErrorCode::kIllegalGeneration);
+  return member;
 }
 
 MemberRef updated(const MemberRef& before, const RequestContext& context, const protocol::JoinGroupRequest& request,
@@ -51,14 +55,14 @@ void ConsumerGroups::join(Turn& turn, ConsumerGroup& group, const RequestContext
     return;
   }
   // Not only in the outcome: records that time out may still be committed, and then the member needs a session.
-  if (!joined->downgraded) timers_.start_session(turn, group.id(), joined->member_id, request.session_timeout_ms);
+  if (!joined->downgraded) start_session(turn, group.id(), joined->member_id, request.session_timeout_ms);
   turn.on_outcome([this, group_id = group.id(), session_ms = request.session_timeout_ms,
                    rebalance_ms = request.rebalance_timeout_ms, joined = std::move(*joined),
                    answer = std::make_shared<JoinReply>(std::move(reply))](Turn& later, ErrorCode error) {
     if (error != ErrorCode::kNone) return (*answer)(join_error("", operation_error(error)));
     if (!joined.downgraded) {
       has_rejoined(later, group_id, joined.member_id);
-      timers_.start_session(later, group_id, joined.member_id, session_ms);
+      start_session(later, group_id, joined.member_id, session_ms);
       expect_sync(later, group_id, joined.member_id, rebalance_ms);
     }
     // Nobody leads: the assignment is the coordinator's.
@@ -78,8 +82,7 @@ GroupResult<ConsumerGroups::Joined> ConsumerGroups::join_member(Turn& turn, Cons
     return refuse(ErrorCode::kInconsistentGroupProtocol);
   }
   const bool is_new = request.member_id.empty();
-  std::optional<std::string_view> instance_id;
-  if (request.group_instance_id) instance_id = request.group_instance_id->get();
+  const std::optional<std::string_view> instance_id = request.group_instance_id;
   const std::string member_id = is_new ? random_.uuid().to_string() : request.member_id.str();
   DOHLE_TRY(group.check_capacity(member_id, instance_id, config_.consumer.max_size));
   auto protocols = protocols_of(request.protocols);
@@ -122,20 +125,9 @@ GroupResult<ConsumerGroups::Joined> ConsumerGroups::join_member(Turn& turn, Cons
   return joined;
 }
 
-GroupResult<MemberRef> ConsumerGroups::classic_member(const ConsumerGroup& group, std::string_view member_id,
-                                                      const std::optional<Text>& instance_id,
-                                                      std::int32_t generation) const {
-  const MemberRef member = instance_id ? group.find_static(*instance_id) : group.find(member_id);
-  if (member == nullptr) return refuse(ErrorCode::kUnknownMemberId);
-  if (member->id != member_id) return refuse(ErrorCode::kFencedInstanceId);
-  if (!member->classic) return refuse(ErrorCode::kUnknownMemberId);
-  if (member->epoch != generation) return refuse(ErrorCode::kIllegalGeneration);
-  return member;
-}
-
 void ConsumerGroups::sync(Turn& turn, const ConsumerGroup& group, const protocol::SyncGroupRequest& request,
                           SyncReply reply) {
-  const auto found = classic_member(group, request.member_id, request.group_instance_id, request.generation_id);
+  const auto found = classic_member(group, request);
   if (!found) return reply(sync_error(found.error().code));
   const ConsumerMember& member = **found;
   const MemberProtocol& protocol = member.classic->protocols.front();
@@ -150,24 +142,24 @@ void ConsumerGroups::sync(Turn& turn, const ConsumerGroup& group, const protocol
   auto assignment = write_assignment(without_epochs(member.assigned), protocol.metadata, metadata_);
   if (!assignment) return reply(sync_error(ErrorCode::kUnknownServerError));
   protocol::SyncGroupResponse response;
-  response.protocol_type = own(request.protocol_type);
-  response.protocol_name = own(request.protocol_name);
+  response.protocol_type = optional_string(request.protocol_type);
+  response.protocol_name = optional_string(request.protocol_name);
   response.assignment = Blob(std::move(*assignment));
   turn.on_outcome([this, group_id = group.id(), member_id = member.id, session_ms = member.classic->session_timeout_ms,
                    response = std::move(response),
                    answer = std::make_shared<SyncReply>(std::move(reply))](Turn& later, ErrorCode error) {
     if (error != ErrorCode::kNone) return (*answer)(sync_error(operation_error(error)));
     has_synced(later, group_id, member_id);
-    timers_.start_session(later, group_id, member_id, session_ms);
+    start_session(later, group_id, member_id, session_ms);
     (*answer)(response);
   });
 }
 
 ErrorCode ConsumerGroups::heartbeat(Turn& turn, const ConsumerGroup& group, const protocol::HeartbeatRequest& request) {
-  const auto found = classic_member(group, request.member_id, request.group_instance_id, request.generation_id);
+  const auto found = classic_member(group, request);
   if (!found) return found.error().code;
   const ConsumerMember& member = **found;
-  timers_.start_session(turn, group.id(), member.id, member.classic->session_timeout_ms);
+  start_session(turn, group.id(), member.id, member.classic->session_timeout_ms);
   const auto can_get_more = [&] {
     const Partitions& target = *group.target_of(member);
     return std::ranges::none_of(target, [&](const auto& topic) {
@@ -199,10 +191,7 @@ void ConsumerGroups::leave(Turn& turn, ConsumerGroup& group, const protocol::Lea
       log::info("coordinator", "group {}: member {} leaves", group.id(), member->id);
       leaving.push_back(member);
     }
-    auto& out = response.members.emplace_back();
-    out.member_id = Text(row.member_id.get());
-    out.group_instance_id = own(row.group_instance_id);
-    out.error_code = number(error);
+    response.members.push_back({row.member_id.str(), optional_string(row.group_instance_id), number(error)});
   }
   remove_members(turn, group, leaving);
 }

@@ -1,46 +1,13 @@
 #include "group/consumer/consumer_group.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace dohle::coordinator {
-namespace {
 
-void add(std::map<std::string, std::size_t, std::less<>>& counts, const std::string& name, bool up) {
-  std::size_t& count = counts[name];
-  count += up ? 1 : -1;
-  if (count == 0) counts.erase(name);
-}
-
-// A name counts once per member: peers may repeat themselves.
-std::set<std::string> names_of(const std::vector<MemberProtocol>& protocols) {
-  std::set<std::string> names;
-  for (const auto& protocol : protocols) names.insert(protocol.name);
-  return names;
-}
-
-}  // namespace
-
-std::string_view to_string(ConsumerGroupState state) {
-  switch (state) {
-    case ConsumerGroupState::kEmpty:
-      return "Empty";
-    case ConsumerGroupState::kAssigning:
-      return "Assigning";
-    case ConsumerGroupState::kReconciling:
-      return "Reconciling";
-    case ConsumerGroupState::kStable:
-      return "Stable";
-    case ConsumerGroupState::kDead:
-      break;
-  }
-  return "Dead";
-}
-
-ConsumerGroupState ConsumerGroup::state() const {
-  if (is_empty()) return ConsumerGroupState::kEmpty;
-  if (epoch() > assignment_epoch()) return ConsumerGroupState::kAssigning;
-  return is_reconciled() ? ConsumerGroupState::kStable : ConsumerGroupState::kReconciling;
+std::string_view ConsumerGroup::state_name() const {
+  if (is_empty()) return "Empty";
+  if (epoch() > assignment_epoch()) return "Assigning";
+  return is_reconciled() ? "Stable" : "Reconciling";
 }
 
 ConsumerGroup::TargetRef ConsumerGroup::target_of(const ConsumerMember& member) const {
@@ -61,19 +28,14 @@ bool ConsumerGroup::is_owned(const Uuid& topic, std::int32_t partition) const {
   return holds(owned_, topic, partition);
 }
 
-const ResolvedPattern* ConsumerGroup::find_pattern(std::string_view pattern) const {
-  const auto at = patterns_.find(pattern);
-  return at == patterns_.end() ? nullptr : &at->second;
-}
-
 std::optional<std::string> ConsumerGroup::wanted_assignor(const ConsumerMember* before,
                                                           const ConsumerMember* after) const {
   auto counts = assignors_;
   if (before != nullptr && before->assignor && counts.contains(*before->assignor))
-    add(counts, *before->assignor, false);
-  if (after != nullptr && after->assignor) add(counts, *after->assignor, true);
+    add_count(counts, *before->assignor, -1);
+  if (after != nullptr && after->assignor) add_count(counts, *after->assignor, 1);
   std::optional<std::string> most;
-  std::size_t votes = 0;
+  std::int32_t votes = 0;
   // Of equals the last by name: Kafka's hash order puts "uniform" before "range".
   for (const auto& [name, count] : counts) {
     if (count < votes) continue;
@@ -84,12 +46,7 @@ std::optional<std::string> ConsumerGroup::wanted_assignor(const ConsumerMember* 
 }
 
 bool ConsumerGroup::supports(std::string_view protocol_type, const std::vector<MemberProtocol>& protocols) const {
-  if (protocol_type != kConsumerProtocolType) return false;
-  if (is_empty()) return !protocols.empty();
-  return std::ranges::any_of(protocols, [this](const MemberProtocol& protocol) {
-    const auto at = classic_protocols_.find(protocol.name);
-    return (at == classic_protocols_.end() ? 0 : at->second) == classic_members_;
-  });
+  return protocol_type == kConsumerProtocolType && classic_protocols_.first_common(protocols) != nullptr;
 }
 
 void ConsumerGroup::reindex(const ConsumerMember* before, const ConsumerMember* after) {
@@ -97,8 +54,8 @@ void ConsumerGroup::reindex(const ConsumerMember* before, const ConsumerMember* 
     subscriptions_.count(*before, -1);
     release(*before, before->assigned);
     release(*before, before->revoking);
-    if (before->assignor) add(assignors_, *before->assignor, false);
-    if (before->classic) count_classic(*before, false);
+    if (before->assignor) add_count(assignors_, *before->assignor, -1);
+    if (before->classic) classic_protocols_.count(before->classic->protocols, -1);
   }
   if (after == nullptr) return;
   subscriptions_.count(*after, 1);
@@ -108,8 +65,8 @@ void ConsumerGroup::reindex(const ConsumerMember* before, const ConsumerMember* 
       for (const auto& [partition, epoch] : epochs) owners[partition] = after->epoch;
     }
   }
-  if (after->assignor) add(assignors_, *after->assignor, true);
-  if (after->classic) count_classic(*after, true);
+  if (after->assignor) add_count(assignors_, *after->assignor, 1);
+  if (after->classic) classic_protocols_.count(after->classic->protocols, 1);
 }
 
 void ConsumerGroup::release(const ConsumerMember& member, const PartitionEpochs& partitions) {
@@ -125,16 +82,8 @@ void ConsumerGroup::release(const ConsumerMember& member, const PartitionEpochs&
   }
 }
 
-void ConsumerGroup::count_classic(const ConsumerMember& member, bool joins) {
-  classic_members_ += joins ? 1 : -1;
-  for (const auto& name : names_of(member.classic->protocols)) add(classic_protocols_, name, joins);
-}
-
 void ConsumerGroup::exchange_pattern(const std::string& pattern, std::optional<ResolvedPattern> after) {
-  if (const auto at = patterns_.find(pattern); at != patterns_.end()) {
-    subscriptions_.count(at->second, -1);
-    patterns_.erase(at);
-  }
+  if (const auto before = patterns_.extract(pattern)) subscriptions_.count(before.mapped(), -1);
   if (!after) return;
   subscriptions_.count(*after, 1);
   patterns_[pattern] = std::move(*after);

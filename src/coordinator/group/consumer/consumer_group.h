@@ -5,12 +5,12 @@
 #include <array>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include <base/collections.h>
 #include <coordinator/core/undo_log.h>
 
 #include "group/consumer/consumer_member.h"
@@ -19,12 +19,7 @@
 
 namespace dohle::coordinator {
 
-enum class ConsumerGroupState : std::uint8_t { kEmpty, kAssigning, kReconciling, kStable, kDead };
-inline constexpr std::array kConsumerGroupStates{ConsumerGroupState::kEmpty, ConsumerGroupState::kAssigning,
-                                                 ConsumerGroupState::kReconciling, ConsumerGroupState::kStable,
-                                                 ConsumerGroupState::kDead};
-// As ConsumerGroupDescribe and ListGroups say it.
-[[nodiscard]] std::string_view to_string(ConsumerGroupState state);
+inline constexpr std::array kConsumerStateNames{"Empty", "Assigning", "Reconciling", "Stable", "Dead"};
 
 class ConsumerGroup final : public ReconciledGroup<ConsumerMember, Partitions> {
  public:
@@ -33,8 +28,7 @@ class ConsumerGroup final : public ReconciledGroup<ConsumerMember, Partitions> {
 
   explicit ConsumerGroup(std::string id) : ReconciledGroup(kType, std::move(id)) {}
 
-  [[nodiscard]] ConsumerGroupState state() const;
-  [[nodiscard]] std::string_view state_name() const override { return to_string(state()); }
+  [[nodiscard]] std::string_view state_name() const override;
   void add_tombstones(Records& records) const override;
 
   // What `member` shall have; a static one takes over from who had its instance id.
@@ -48,12 +42,13 @@ class ConsumerGroup final : public ReconciledGroup<ConsumerMember, Partitions> {
   }
   [[nodiscard]] const Patterns& patterns() const { return patterns_; }
   // Nothing as long as the expression was not held against the topics.
-  [[nodiscard]] const ResolvedPattern* find_pattern(std::string_view pattern) const;
+  [[nodiscard]] const ResolvedPattern* find_pattern(std::string_view key) const { return find_or_null(patterns_, key); }
   // The one most members want, once `before` (may be null) has become `after`; nothing when none wants any.
   [[nodiscard]] std::optional<std::string> wanted_assignor(const ConsumerMember* before,
                                                            const ConsumerMember* after) const;
 
-  [[nodiscard]] std::size_t classic_members() const { return classic_members_; }
+  [[nodiscard]] std::size_t classic_members() const { return classic_protocols_.members(); }
+  [[nodiscard]] bool is_classic(const ConsumerMember& member) const override { return member.classic.has_value(); }
   // Whether a classic member with these can join: one of them is known to all other classic members.
   [[nodiscard]] bool supports(std::string_view protocol_type, const std::vector<MemberProtocol>& protocols) const;
   // Kafka before 4.1 kept a record with the topics' metadata; it is to go.
@@ -71,10 +66,8 @@ class ConsumerGroup final : public ReconciledGroup<ConsumerMember, Partitions> {
   void reindex(const ConsumerMember* before, const ConsumerMember* after) override;
   [[nodiscard]] std::optional<std::int32_t> owned_since(const ConsumerMember& member, std::string_view topic,
                                                         const Uuid& topic_id, std::int32_t partition) const override;
-  [[nodiscard]] bool is_classic(const ConsumerMember& member) const override { return member.classic.has_value(); }
   void exchange_pattern(const std::string& pattern, std::optional<ResolvedPattern> after);
   void release(const ConsumerMember& member, const PartitionEpochs& partitions);
-  void count_classic(const ConsumerMember& member, bool joins);
 
   Patterns patterns_;
   bool has_partition_metadata_ = false;
@@ -82,9 +75,8 @@ class ConsumerGroup final : public ReconciledGroup<ConsumerMember, Partitions> {
 
   // These follow from the members and the patterns.
   Subscriptions subscriptions_;
-  std::map<std::string, std::size_t, std::less<>> assignors_;          // wanted by how many
-  std::map<std::string, std::size_t, std::less<>> classic_protocols_;  // supported by how many classic members
-  std::size_t classic_members_ = 0;
+  NameCounts assignors_;  // wanted by how many
+  SupportedProtocols classic_protocols_;
   PartitionEpochs owned_;  // with the epoch of the member that has it
 };
 

@@ -11,10 +11,6 @@
 #include <string_view>
 #include <vector>
 
-#include <coordinator/core/turn.h>
-#include <coordinator/group/group_config.h>
-#include <coordinator/group/metadata_view.h>
-#include <coordinator/group/request_context.h>
 #include <protocol/messages/consumer_group_describe_response.h>
 #include <protocol/messages/consumer_group_heartbeat_request.h>
 #include <protocol/messages/consumer_group_heartbeat_response.h>
@@ -29,15 +25,15 @@
 #include "group/consumer/consumer_group.h"
 #include "group/consumer/consumer_records.h"
 #include "group/group_error.h"
-#include "group/group_map.h"
-#include "group/member_timers.h"
+#include "group/reconciled_groups.h"
 
 namespace dohle::coordinator {
 
-class ConsumerGroups {
+class ConsumerGroups final : public ReconciledGroups<ConsumerGroup> {
  public:
   ConsumerGroups(GroupMap& groups, ClassicGroups& classic, const GroupConfig& config, runtime::Random& random,
-                 const MetadataView& metadata);
+                 const MetadataView& metadata)
+      : ReconciledGroups(groups, config, metadata), classic_(classic), random_(random) {}
 
   // Requests must have passed check_heartbeat(). After an error nothing has changed.
   [[nodiscard]] GroupResult<protocol::ConsumerGroupHeartbeatResponse> heartbeat(
@@ -52,11 +48,6 @@ class ConsumerGroups {
                                               const protocol::HeartbeatRequest& request);
   void leave(Turn& turn, ConsumerGroup& group, const protocol::LeaveGroupRequest& request,
              protocol::LeaveGroupResponse& response);
-
-  // Sessions begin anew on this coordinator.
-  void on_loaded(Turn& turn);
-  // How often a group has got a new epoch, for whatever reason.
-  [[nodiscard]] std::uint64_t rebalances() const { return rebalances_; }
 
  private:
   // What a request changes, as long as it may still be refused.
@@ -86,7 +77,6 @@ class ConsumerGroups {
   // heartbeat.cc
   [[nodiscard]] GroupResult<> open(std::string_view group_id, bool joins, Change& change);
   [[nodiscard]] GroupResult<> find_member(const Identity& identity, Change& change) const;
-  [[nodiscard]] GroupResult<> find_static_member(const Identity& identity, Change& change) const;
   // Writes the member down when it has changed; true when it now wants other topics by name.
   [[nodiscard]] static bool note_member(Change& change);
   [[nodiscard]] GroupResult<protocol::ConsumerGroupHeartbeatResponse> leave(
@@ -107,15 +97,14 @@ class ConsumerGroups {
 
   // fencing.cc
   void remove_members(Turn& turn, ConsumerGroup& group, const std::vector<MemberRef>& members);
-  void expire(Turn& turn, const std::string& group_id, const std::string& member_id, std::string_view why);
-  void schedule_revocation(Turn& turn, const std::string& group_id, const ConsumerMember& member);
+  [[nodiscard]] std::int32_t session_timeout_ms(std::string_view group_id) const override;
+  void remove_member(Turn& turn, ConsumerGroup& group, std::string_view member_id) override;
   // Of classic members: each of these is out when it takes too long.
   void expect_rejoin(Turn& turn, const std::string& group_id, const ConsumerMember& member);
   void has_rejoined(Turn& turn, const std::string& group_id, const std::string& member_id);
   void expect_sync(Turn& turn, const std::string& group_id, const std::string& member_id, std::int32_t timeout_ms);
   static void has_synced(Turn& turn, const std::string& group_id, const std::string& member_id);
   void cancel_timers(Turn& turn, const std::string& group_id, const std::string& member_id);
-  [[nodiscard]] std::int32_t session_timeout_ms(const std::string& group_id) const;
 
   // classic_members.cc
   struct Joined {
@@ -127,9 +116,6 @@ class ConsumerGroups {
   };
   [[nodiscard]] GroupResult<Joined> join_member(Turn& turn, ConsumerGroup& group, const RequestContext& context,
                                                 const protocol::JoinGroupRequest& request);
-  [[nodiscard]] GroupResult<MemberRef> classic_member(const ConsumerGroup& group, std::string_view member_id,
-                                                      const std::optional<Text>& instance_id,
-                                                      std::int32_t generation) const;
 
   // conversion.cc
   [[nodiscard]] GroupResult<> upgrade(ClassicGroup& classic, Change& change) const;
@@ -143,13 +129,8 @@ class ConsumerGroups {
   void downgrade(Turn& turn, ConsumerGroup& group, std::unique_ptr<ClassicGroup> classic, const ConsumerMember* joining,
                  const std::optional<std::string>& rebalance_reason);
 
-  GroupMap& groups_;
   ClassicGroups& classic_;
-  const GroupConfig& config_;
   runtime::Random& random_;
-  const MetadataView& metadata_;
-  MemberTimers timers_;
-  std::uint64_t rebalances_ = 0;
   std::set<std::string> rejoining_;  // keys of timers that run
 };
 

@@ -18,6 +18,7 @@
 
 namespace dohle::coordinator {
 
+using TopicNames = std::set<std::string, std::less<>>;
 // By topic id.
 using Partitions = std::map<Uuid, std::set<std::int32_t>>;
 // With the member's epoch in which it got each of them.
@@ -58,11 +59,24 @@ struct ConsumerMember {
   [[nodiscard]] bool has_reached(std::int32_t target_epoch) const {
     return state == MemberState::kStable && epoch == target_epoch;
   }
+  [[nodiscard]] bool is_revoking() const { return state == MemberState::kUnrevokedPartitions; }
   friend bool operator==(const ConsumerMember&, const ConsumerMember&) = default;
 };
 using MemberRef = std::shared_ptr<const ConsumerMember>;
 
-[[nodiscard]] inline bool holds(const PartitionEpochs& partitions, const Uuid& topic, std::int32_t partition) {
+[[nodiscard]] inline TopicNames topic_names(const std::vector<Text>& names) { return {names.begin(), names.end()}; }
+
+// Skips topics that do not exist.
+[[nodiscard]] inline std::set<Uuid> topic_ids(const TopicNames& names, const MetadataView& metadata) {
+  std::set<Uuid> ids;
+  for (const std::string& name : names) {
+    if (const auto topic = metadata.find_topic(name)) ids.insert(topic->id);
+  }
+  return ids;
+}
+
+template <typename Numbers>
+[[nodiscard]] bool holds(const std::map<Uuid, Numbers>& partitions, const Uuid& topic, std::int32_t partition) {
   const auto at = partitions.find(topic);
   return at != partitions.end() && at->second.contains(partition);
 }
@@ -99,6 +113,13 @@ void add_named_rows(const Partitions& partitions, const MetadataView& metadata, 
     if (!topic) continue;
     rows.push_back({.topic_id = id, .topic_name = topic->name, .partitions = {numbers.begin(), numbers.end()}});
   }
+}
+
+// Replays the record of a member's target assignment. `value` is null for a tombstone.
+template <typename G, typename Key, typename Value>
+void apply_target_partitions(G& group, const Key& key, const Value* value, UndoLog& undo) {
+  if (value == nullptr) return group.remove_target(key.member_id, undo);
+  group.put_target(key.member_id, std::make_shared<const Partitions>(partitions_of(value->topic_partitions)), undo);
 }
 
 }  // namespace dohle::coordinator

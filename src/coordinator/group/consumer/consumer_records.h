@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -26,17 +25,12 @@ namespace dohle::coordinator {
 
 // In the order in which Kafka takes them: what a member has, what it shall have, the member.
 void add_member_tombstones(std::string_view group, std::string_view member, Records& records);
-// All that is left of a group. A member that has just come in place of another is not in `group` yet, but has records:
-// `replaced` is written down as `successor` then.
-struct Replacement {
-  std::string_view replaced;
-  std::string_view successor;
-};
-void add_group_tombstones(const ConsumerGroup& group, const std::optional<Replacement>& replacement, Records& records);
+// Deletes the group. `members` are the ids that have records, including those of the current turn.
+void add_group_tombstones(const ConsumerGroup& group, const std::vector<std::string>& members, Records& records);
 // What a new group with its members takes.
 void add_group_records(const ConsumerGroup& group, Records& records);
 
-// Ignores records of other types.
+// Ignores records of other types. Unlike in Kafka, a premature tombstone is no error: the last record of a key counts.
 [[nodiscard]] Result<> replay_consumer_group(const GroupReplay& record);
 
 }  // namespace dohle::coordinator

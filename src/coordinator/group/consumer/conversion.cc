@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/mark.h>
 
@@ -69,7 +70,7 @@ GroupResult<> ConsumerGroups::upgrade(ClassicGroup& classic, Change& change) con
     member.assigned = with_epoch(*assigned, generation);
     member.classic = ClassicSide{from.session_timeout_ms, from.protocols};
     group->put_target(member_id, std::make_shared<const Partitions>(*assigned), none);
-    group->put_member(std::make_shared<const ConsumerMember>(std::move(member)), none);
+    group->put_member(std::move(member), none);
   }
   group->set_epoch(generation, metadata_hash(group->subscriptions(), metadata_), none);
   group->set_assignment_epoch(generation, 0, none);
@@ -127,15 +128,12 @@ void ConsumerGroups::downgrade(Turn& turn, ConsumerGroup& group, std::unique_ptr
                                const ConsumerMember* joining, const std::optional<std::string>& rebalance_reason) {
   DOHLE_MARK("coordinator.group_downgraded");
   log::info("coordinator", "group {}: converted from a consumer group to a classic group", group.id());
-  std::optional<Replacement> replacement;
+  std::vector<std::string> members = map_keys(group.members());
   const MemberRef replaced = joining == nullptr ? nullptr : group.find_static(*joining->instance_id);
-  if (replaced != nullptr) replacement = Replacement{replaced->id, joining->id};
-  Records records;
-  add_group_tombstones(group, replacement, records);
-  for (auto& record : records) turn.add(std::move(record));
-  turn.add(group_record(*classic, [](const ClassicMember& member) -> const ByteVector& { return member.assignment; }));
+  if (replaced != nullptr) std::ranges::replace(members, replaced->id, joining->id);
+  add_group_tombstones(group, members, turn.records());
+  turn.add(group_record(*classic));
   for (const auto& [id, member] : group.members()) cancel_timers(turn, group.id(), id);
-  groups_.remove(group.id(), GroupType::kConsumer, turn.undo());
   classic_.adopt(turn, std::move(classic), rebalance_reason);
   turn.already_applied();
 }

@@ -57,7 +57,7 @@ TEST_F(Conversion, AClassicGroupTakesAMemberOfTheConsumerProtocol) {
   a.beat();
   EXPECT_EQ(a.owned, (Partitions{{orders, {2, 3}}}));
   EXPECT_EQ(tester.heartbeat(old, generation), ErrorCode::kNone);
-  EXPECT_EQ(consumer_group()->state(), ConsumerGroupState::kStable);
+  EXPECT_EQ(consumer_group()->state_name(), "Stable");
 }
 
 TEST_F(Conversion, TheLastMemberOfTheConsumerProtocolTurnsItBack) {
@@ -112,7 +112,7 @@ TEST_F(Conversion, EmptyGroupsBecomeWhatIsAskedFor) {
   a.beat();
   EXPECT_NE(consumer_group(), nullptr);
   a.leave();
-  EXPECT_EQ(consumer_group()->state(), ConsumerGroupState::kEmpty);
+  EXPECT_EQ(consumer_group()->state_name(), "Empty");
   const std::string next = classic_group();
   EXPECT_EQ(consumer_group(), nullptr);
   EXPECT_EQ(tester.state(), GroupState::kStable);

@@ -1,21 +1,20 @@
 // ConsumerGroupDescribe.
 #include "group/consumer/consumer_groups.h"
-#include "group/request_text.h"
 
 namespace dohle::coordinator {
 
 protocol::ConsumerGroupDescribeResponse::DescribedGroup ConsumerGroups::describe(const ConsumerGroup& group) const {
   protocol::ConsumerGroupDescribeResponse::DescribedGroup out;
   out.group_id = Text(group.id());
-  out.group_state = Text(to_string(group.state()));
+  out.group_state = Text(group.state_name());
   out.group_epoch = group.epoch();
   out.assignment_epoch = group.assignment_epoch();
   out.assignor_name = Text(group.wanted_assignor(nullptr, nullptr).value_or(config_.consumer.assignors.front()));
   for (const auto& [id, member] : group.members()) {
     auto& row = out.members.emplace_back();
     row.member_id = Text(id);
-    row.instance_id = optional_text(member->instance_id);
-    row.rack_id = optional_text(member->rack_id);
+    row.instance_id = member->instance_id;
+    row.rack_id = member->rack_id;
     row.member_epoch = member->epoch;
     row.client_id = Text(member->client_id);
     row.client_host = Text(member->client_host);

@@ -16,13 +16,17 @@ using protocol::ConsumerProtocolSubscription;
 
 // Newer versions only add at the end: they are read as the newest that is known.
 template <typename Message>
+Result<std::int16_t> read_version(Reader& reader) {
+  const auto version = reader.read<std::int16_t>();
+  if (reader.ok() && version >= Message::kMinVersion) return std::min(version, Message::kMaxVersion);
+  return fail(Errc::kMalformed, "no version of the consumer protocol");
+}
+
+template <typename Message>
 Result<Message> read_message(Bytes bytes) {
   Reader reader(bytes);
-  const auto version = reader.read<std::int16_t>();
-  if (!reader.ok() || version < Message::kMinVersion) {
-    return fail(Errc::kMalformed, "no version of the consumer protocol");
-  }
-  return Message::decode(reader, std::min(version, Message::kMaxVersion));
+  DOHLE_ASSIGN(const auto version, read_version<Message>(reader));
+  return Message::decode(reader, version);
 }
 
 template <typename Rows>
@@ -39,8 +43,7 @@ Partitions by_id(const Rows& rows, const MetadataView& view) {
 
 Result<ClassicSubscription> read_subscription(Bytes metadata, const MetadataView& view) {
   DOHLE_ASSIGN(const auto message, read_message<ConsumerProtocolSubscription>(metadata));
-  ClassicSubscription out;
-  for (const auto& topic : message.topics) out.topics.insert(topic.str());
+  ClassicSubscription out{.topics = topic_names(message.topics)};
   if (message.rack_id && !message.rack_id->empty()) out.rack = message.rack_id->str();
   out.owned = by_id(message.owned_partitions, view);
   return out;
@@ -57,19 +60,14 @@ Result<Partitions> read_assignment(Bytes assignment, const MetadataView& view) {
 
 Result<ByteVector> write_assignment(const Partitions& partitions, Bytes metadata, const MetadataView& view) {
   Reader reader(metadata);
-  const auto version = reader.read<std::int16_t>();
-  if (!reader.ok() || version < ConsumerProtocolAssignment::kMinVersion) {
-    return fail(Errc::kMalformed, "no version of the consumer protocol");
-  }
+  DOHLE_ASSIGN(const auto version, read_version<ConsumerProtocolAssignment>(reader));
   ConsumerProtocolAssignment message;
   for (const auto& [id, numbers] : partitions) {
     const auto topic = view.find_topic(id);
     if (!topic) continue;
-    auto& row = message.assigned_partitions.emplace_back();
-    row.topic = Text(topic->name);
-    row.partitions.assign(numbers.begin(), numbers.end());
+    message.assigned_partitions.push_back({.topic = topic->name, .partitions = {numbers.begin(), numbers.end()}});
   }
-  return encode_value(message, std::min(version, ConsumerProtocolAssignment::kMaxVersion));
+  return encode_value(message, version);
 }
 
 }  // namespace dohle::coordinator

@@ -2,7 +2,6 @@
 // a coordinator reads only where members of both protocols share a group.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>

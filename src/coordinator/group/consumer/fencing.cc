@@ -1,8 +1,5 @@
 // How members go: by themselves, or because they are not heard any more or do not give up what they shall.
-#include <functional>
 #include <utility>
-
-#include <base/log.h>
 
 #include "group/consumer/consumer_groups.h"
 
@@ -14,30 +11,8 @@ constexpr std::string_view kSync = "consumer-sync";
 
 }  // namespace
 
-ConsumerGroups::ConsumerGroups(GroupMap& groups, ClassicGroups& classic, const GroupConfig& config,
-                               runtime::Random& random, const MetadataView& metadata)
-    : groups_(groups),
-      classic_(classic),
-      config_(config),
-      random_(random),
-      metadata_(metadata),
-      timers_(GroupType::kConsumer, std::bind_front(&ConsumerGroups::expire, this),
-              [this](const std::string& group_id, const std::string& member_id, std::int32_t epoch) {
-                const ConsumerGroup* group = groups_.find_as<ConsumerGroup>(group_id);
-                const MemberRef found = group == nullptr ? nullptr : group->find(member_id);
-                return found != nullptr && found->epoch == epoch && found->state == MemberState::kUnrevokedPartitions;
-              }) {}
-
-std::int32_t ConsumerGroups::session_timeout_ms(const std::string& group_id) const {
+std::int32_t ConsumerGroups::session_timeout_ms(std::string_view group_id) const {
   return metadata_.overrides(group_id).consumer_session_timeout_ms.value_or(config_.consumer.session_timeout_ms);
-}
-
-void ConsumerGroups::schedule_revocation(Turn& turn, const std::string& group_id, const ConsumerMember& member) {
-  if (member.state != MemberState::kUnrevokedPartitions) {
-    timers_.cancel_revocation(turn, group_id, member.id);
-    return;
-  }
-  timers_.start_revocation(turn, group_id, member.id, member.epoch, member.rebalance_timeout_ms);
 }
 
 void ConsumerGroups::expect_rejoin(Turn& turn, const std::string& group_id, const ConsumerMember& member) {
@@ -74,23 +49,8 @@ void ConsumerGroups::cancel_timers(Turn& turn, const std::string& group_id, cons
   has_synced(turn, group_id, member_id);
 }
 
-void ConsumerGroups::on_loaded(Turn& turn) {
-  for (const ConsumerGroup* group : groups_.all_of<ConsumerGroup>()) {
-    const std::string& id = group->id();
-    for (const auto& [member_id, member] : group->members()) {
-      timers_.start_session(turn, id, member_id, session_timeout_ms(id));
-      if (!member->classic) schedule_revocation(turn, id, *member);
-    }
-  }
-}
-
-void ConsumerGroups::expire(Turn& turn, const std::string& group_id, const std::string& member_id,
-                            std::string_view why) {
-  ConsumerGroup* group = groups_.find_as<ConsumerGroup>(group_id);
-  const MemberRef member = group == nullptr ? nullptr : group->find(member_id);
-  if (member == nullptr) return;
-  log::info("coordinator", "group {}: removed member {}: {}", group_id, member_id, why);
-  remove_members(turn, *group, {member});
+void ConsumerGroups::remove_member(Turn& turn, ConsumerGroup& group, std::string_view member_id) {
+  remove_members(turn, group, {group.find(member_id)});
 }
 
 void ConsumerGroups::remove_members(Turn& turn, ConsumerGroup& group, const std::vector<MemberRef>& members) {
@@ -101,22 +61,20 @@ void ConsumerGroups::remove_members(Turn& turn, ConsumerGroup& group, const std:
       return;
     }
   }
-  Records records;
   Subscriptions left = group.subscriptions();
   for (const auto& member : members) {
-    add_member_tombstones(group.id(), member->id, records);
+    add_member_tombstones(group.id(), member->id, turn.records());
     left.count(*member, -1);
   }
   for (const auto& [pattern, resolved] : group.patterns()) {
     if (left.patterns.contains(pattern)) continue;
-    records.push_back(pattern_tombstone(group.id(), pattern));
+    turn.add(pattern_tombstone(group.id(), pattern));
     left.count(resolved, -1);
   }
   const std::int32_t epoch = epoch_after(group.epoch());
-  records.push_back(epoch_record(group.id(), epoch, metadata_hash(left, metadata_)));
+  turn.add(epoch_record(group.id(), epoch, metadata_hash(left, metadata_)));
   // An empty group needs no assignment, and whoever comes next does not wait for one.
-  if (group.members().size() == members.size()) records.push_back(assignment_epoch_record(group.id(), epoch, 0));
-  for (auto& record : records) turn.add(std::move(record));
+  if (group.members().size() == members.size()) turn.add(assignment_epoch_record(group.id(), epoch, 0));
   for (const auto& member : members) cancel_timers(turn, group.id(), member->id);
 }
 

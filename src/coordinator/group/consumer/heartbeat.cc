@@ -6,7 +6,6 @@
 
 #include "group/consumer/consumer_groups.h"
 #include "group/record_codec.h"
-#include "group/request_text.h"
 
 namespace dohle::coordinator {
 
@@ -18,10 +17,8 @@ namespace {
 
 std::optional<Partitions> owned_by(const ConsumerGroupHeartbeatRequest& request) {
   if (!request.topic_partitions) return std::nullopt;
-  Partitions out;
-  for (const auto& row : *request.topic_partitions) {
-    if (!row.partitions.empty()) out[row.topic_id].insert(row.partitions.begin(), row.partitions.end());
-  }
+  Partitions out = partitions_of(*request.topic_partitions);
+  std::erase_if(out, [](const auto& topic) { return topic.second.empty(); });
   return out;
 }
 
@@ -30,11 +27,6 @@ bool is_part_of(const Partitions& some, const PartitionEpochs& all) {
     return std::ranges::all_of(topic.second,
                                [&](std::int32_t partition) { return holds(all, topic.first, partition); });
   });
-}
-
-GroupResult<> check_epoch(const ConsumerMember& member, std::int32_t epoch, const std::optional<Partitions>& owned) {
-  return check_member_epoch(GroupType::kConsumer, member, epoch,
-                            [&] { return owned && is_part_of(*owned, member.assigned); });
 }
 
 // As most heartbeats do.
@@ -55,10 +47,7 @@ MemberRef updated(const MemberRef& before, const RequestContext& context,
   if (request.rack_id) after.rack_id = request.rack_id->str();
   if (request.rebalance_timeout_ms != -1) after.rebalance_timeout_ms = request.rebalance_timeout_ms;
   if (request.server_assignor) after.assignor = request.server_assignor->str();
-  if (request.subscribed_topic_names) {
-    after.topics.clear();
-    for (const auto& topic : *request.subscribed_topic_names) after.topics.insert(topic.str());
-  }
+  if (request.subscribed_topic_names) after.topics = topic_names(*request.subscribed_topic_names);
   if (request.subscribed_topic_regex) after.pattern = request.subscribed_topic_regex->str();
   after.client_id = context.client_id;
   after.client_host = context.client_host;
@@ -75,7 +64,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn
   const auto owned = owned_by(request);
   Change change;
   DOHLE_TRY(open(request.group_id, joins, change));
-  const auto instance_id = optional_view(request.instance_id);
+  const std::optional<std::string_view> instance_id = request.instance_id;
   DOHLE_TRY(change.group->check_capacity(request.member_id, instance_id, config_.consumer.max_size));
   const std::string member_id = request.member_id.empty() ? random_.uuid().to_string() : request.member_id.str();
   const Identity identity{member_id, instance_id, joins, false, request.member_epoch, &owned};
@@ -96,7 +85,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::heartbeat(Turn& turn
   DOHLE_TRY(reconcile(turn, change, target, subscription_changed, owned));
   finish(turn, change);
   const std::string group_id = request.group_id.str();
-  timers_.start_session(turn, group_id, member_id, session_timeout_ms(group_id));
+  start_session(turn, group_id, member_id, session_timeout_ms(group_id));
 
   ConsumerGroupHeartbeatResponse response;
   response.member_id = Text(member_id);
@@ -132,41 +121,26 @@ GroupResult<> ConsumerGroups::open(std::string_view group_id, bool joins, Change
 }
 
 GroupResult<> ConsumerGroups::find_member(const Identity& identity, Change& change) const {
-  if (identity.instance_id) return find_static_member(identity, change);
-  change.before = change.group->find(identity.id);
-  if (change.before == nullptr) {
-    if (!identity.joins) return std::unexpected(change.group->require(identity.id, std::nullopt).error());
-    ConsumerMember member;
-    member.id = identity.id;
-    change.before = std::make_shared<const ConsumerMember>(std::move(member));
-    log::info("coordinator", "group {}: member {} joins", change.group->id(), identity.id);
-  }
-  return identity.classic ? GroupResult<>{} : check_epoch(*change.before, identity.epoch, *identity.owned);
-}
-
-GroupResult<> ConsumerGroups::find_static_member(const Identity& identity, Change& change) const {
   const ConsumerGroup& group = *change.group;
-  const std::string_view instance_id = *identity.instance_id;
-  const MemberRef existing = group.find_static(instance_id);
   if (!identity.joins) {
-    DOHLE_TRY(group.require(identity.id, instance_id));
-    change.before = existing;
-    return identity.classic ? GroupResult<>{} : check_epoch(*existing, identity.epoch, *identity.owned);
+    DOHLE_ASSIGN(change.before, group.require(identity.id, identity.instance_id));
+    if (identity.classic) return {};
+    return check_member_epoch(GroupType::kConsumer, *change.before, identity.epoch,
+                              [&] { return *identity.owned && is_part_of(**identity.owned, change.before->assigned); });
   }
-  ConsumerMember member;
+  const MemberRef existing = identity.instance_id ? group.find_static(*identity.instance_id) : nullptr;
   if (existing == nullptr) {
     change.before = group.find(identity.id);
-    member.id = identity.id;
-    if (change.before == nullptr) change.before = std::make_shared<const ConsumerMember>(std::move(member));
+    if (change.before != nullptr) return {};
+    change.before = std::make_shared<const ConsumerMember>(ConsumerMember{.id = identity.id});
+    log::info("coordinator", "group {}: member {} joins", group.id(), identity.id);
     return {};
   }
-  if (!identity.classic && !existing->classic) {
-    if (auto released = check_instance_released(*existing, identity.id); !released) return released;
-  }
-  member = *existing;
+  if (!identity.classic && !existing->classic) DOHLE_TRY(check_instance_released(*existing, identity.id));
+  ConsumerMember member = *existing;
   member.id = identity.id;
   member.epoch = member.previous_epoch = 0;
-  log::info("coordinator", "group {}: static member {} rejoins as {} in place of {}", group.id(), instance_id,
+  log::info("coordinator", "group {}: static member {} rejoins as {} in place of {}", group.id(), *identity.instance_id,
             identity.id, existing->id);
   add_member_tombstones(group.id(), existing->id, change.records);
   change.records.push_back(member_record(group.id(), member));
@@ -187,9 +161,9 @@ void ConsumerGroups::finish(Turn& turn, Change& change) {
   if (change.upgraded == nullptr) return;
   const std::string& id = change.group->id();
   log::info("coordinator", "group {}: converted from a classic group to a consumer group", id);
-  answer_parked(*change.upgraded, ErrorCode::kRebalanceInProgress);
+  change.upgraded->fail_all_parked(ErrorCode::kRebalanceInProgress);
   for (const auto& [member, ref] : change.group->members()) {
-    timers_.start_session(turn, id, member, ref->classic->session_timeout_ms);
+    start_session(turn, id, member, ref->classic->session_timeout_ms);
   }
 }
 
@@ -199,7 +173,7 @@ GroupResult<ConsumerGroupHeartbeatResponse> ConsumerGroups::leave(Turn& turn,
   ConsumerGroupHeartbeatResponse response;
   response.member_id = Text(request.member_id.str());
   response.member_epoch = request.member_epoch;
-  DOHLE_ASSIGN(const MemberRef member, group->require(request.member_id, optional_view(request.instance_id)));
+  DOHLE_ASSIGN(const MemberRef member, group->require(request.member_id, request.instance_id));
   if (request.member_epoch != kStaticLeavingEpoch || !request.instance_id) {
     log::info("coordinator", "group {}: member {} leaves", group->id(), member->id);
     remove_members(turn, *group, {member});

@@ -9,7 +9,7 @@ class ConsumerHeartbeat : public testing::Test {
  protected:
   ConsumerHeartbeat() : orders(tester.topics.set("orders", 6)) {}
   [[nodiscard]] ConsumerGroup& group() { return *tester.machine->groups().find_as<ConsumerGroup>("group"); }
-  [[nodiscard]] ConsumerGroupState state() { return group().state(); }
+  [[nodiscard]] std::string_view state() { return group().state_name(); }
 
   GroupTester tester;
   Uuid orders;
@@ -22,7 +22,7 @@ TEST_F(ConsumerHeartbeat, TheFirstMemberGetsAll) {
   EXPECT_EQ(a.beat(), ErrorCode::kNone);
   EXPECT_EQ(a.epoch, 2);
   EXPECT_EQ(a.owned, (Partitions{{orders, {0, 1, 2, 3, 4, 5}}}));
-  EXPECT_EQ(state(), ConsumerGroupState::kStable);
+  EXPECT_EQ(state(), "Stable");
 }
 
 TEST_F(ConsumerHeartbeat, PartitionsMoveOnceTheyAreGivenUp) {
@@ -32,7 +32,7 @@ TEST_F(ConsumerHeartbeat, PartitionsMoveOnceTheyAreGivenUp) {
   b.beat();
   EXPECT_EQ(b.epoch, 3);
   EXPECT_EQ(b.count(), 0U) << "a has them still";
-  EXPECT_EQ(state(), ConsumerGroupState::kReconciling);
+  EXPECT_EQ(state(), "Reconciling");
   a.beat();
   EXPECT_EQ(a.epoch, 2) << "it is told what it may keep, in its old epoch";
   EXPECT_EQ(a.count(), 3U);
@@ -42,7 +42,7 @@ TEST_F(ConsumerHeartbeat, PartitionsMoveOnceTheyAreGivenUp) {
   EXPECT_EQ(a.epoch, 3);
   b.beat();
   EXPECT_EQ(b.count(), 3U);
-  EXPECT_EQ(state(), ConsumerGroupState::kStable);
+  EXPECT_EQ(state(), "Stable");
 }
 
 TEST_F(ConsumerHeartbeat, MembersThatComeTogetherShareAnAssignment) {
@@ -50,7 +50,7 @@ TEST_F(ConsumerHeartbeat, MembersThatComeTogetherShareAnAssignment) {
   b.beat();
   EXPECT_EQ(group().epoch(), 3);
   EXPECT_EQ(group().assignment_epoch(), 2) << "the last one is not a second old";
-  EXPECT_EQ(state(), ConsumerGroupState::kAssigning);
+  EXPECT_EQ(state(), "Assigning");
   tester.advance(1'000);
   c.beat();
   EXPECT_EQ(group().assignment_epoch(), 4);
@@ -156,7 +156,7 @@ TEST_F(ConsumerHeartbeat, ALeavingMemberLeavesAtOnce) {
   settle(tester, {&b}, 3);
   EXPECT_EQ(b.count(), 6U);
   EXPECT_EQ(b.leave(), ErrorCode::kNone);
-  EXPECT_EQ(state(), ConsumerGroupState::kEmpty);
+  EXPECT_EQ(state(), "Empty");
   EXPECT_EQ(b.leave(), ErrorCode::kUnknownMemberId);
 }
 

@@ -120,7 +120,7 @@ TEST_P(Lives, OneOwnerEachAndAllAreRead) {
   // Longer than any session, rebalance time-out and refresh of expressions.
   settle(tester, alive, 60);
   ASSERT_NE(group(), nullptr);
-  EXPECT_EQ(group()->state(), ConsumerGroupState::kStable);
+  EXPECT_EQ(group()->state_name(), "Stable");
   std::size_t owned = 0;
   for (const auto* consumer : alive) owned += consumer->count();
   EXPECT_EQ(owned, static_cast<std::size_t>(tester.topics.find_topic("orders")->partitions + 3));

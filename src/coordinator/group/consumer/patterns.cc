@@ -2,7 +2,6 @@
 // down, and looked up again when there are new topics, or from time to time.
 #include <functional>
 #include <optional>
-#include <utility>
 
 #include <re2/re2.h>
 

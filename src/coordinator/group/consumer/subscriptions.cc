@@ -14,10 +14,7 @@ void Subscriptions::count(const ConsumerMember& member, std::int32_t by) {
     found.by_name += by;
     if (found.by_name == 0 && found.by_pattern == 0) topics.erase(topic);
   }
-  if (member.pattern.empty()) return;
-  std::int32_t& members = patterns[member.pattern];
-  members += by;
-  if (members == 0) patterns.erase(member.pattern);
+  if (!member.pattern.empty()) add_count(patterns, member.pattern, by);
 }
 
 void Subscriptions::count(const ResolvedPattern& resolved, std::int32_t by) {
@@ -26,11 +23,6 @@ void Subscriptions::count(const ResolvedPattern& resolved, std::int32_t by) {
     found.by_pattern += by;
     if (found.by_name == 0 && found.by_pattern == 0) topics.erase(topic);
   }
-}
-
-std::int32_t Subscriptions::members_with(std::string_view pattern) const {
-  const auto at = patterns.find(pattern);
-  return at == patterns.end() ? 0 : at->second;
 }
 
 bool Subscriptions::are_uniform(std::size_t members) const {

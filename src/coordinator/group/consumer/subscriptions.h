@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include <base/collections.h>
 #include <coordinator/group/metadata_view.h>
 
 #include "group/consumer/consumer_member.h"
@@ -29,12 +30,12 @@ struct Subscriptions {
   };
   // No entry counts nothing.
   std::map<std::string, Count, std::less<>> topics;
-  std::map<std::string, std::int32_t, std::less<>> patterns;  // members by expression
+  NameCounts patterns;  // members by expression
 
   // `by` is 1 or -1.
   void count(const ConsumerMember& member, std::int32_t by);
   void count(const ResolvedPattern& resolved, std::int32_t by);
-  [[nodiscard]] std::int32_t members_with(std::string_view pattern) const;
+  [[nodiscard]] std::int32_t members_with(std::string_view pattern) const { return find_or(patterns, pattern); }
   // Whether all of so many members want the same topics.
   [[nodiscard]] bool are_uniform(std::size_t members) const;
 };

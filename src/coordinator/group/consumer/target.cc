@@ -1,5 +1,4 @@
 // What a group shall look like: its epoch, the target assignment of that epoch, and a member's next step towards it.
-#include <algorithm>
 #include <utility>
 
 #include <base/log.h>
@@ -38,13 +37,9 @@ std::int32_t ConsumerGroups::next_epoch(Turn& turn, Change& change, bool changed
 }
 
 std::set<Uuid> ConsumerGroups::topics_of(const ConsumerGroup& group, const ConsumerMember& member) const {
-  std::set<Uuid> out;
-  const auto add = [&](const std::string& name) {
-    if (const auto topic = metadata_.find_topic(name)) out.insert(topic->id);
-  };
-  std::ranges::for_each(member.topics, add);
+  std::set<Uuid> out = topic_ids(member.topics, metadata_);
   const ResolvedPattern* resolved = member.pattern.empty() ? nullptr : group.find_pattern(member.pattern);
-  if (resolved != nullptr) std::ranges::for_each(resolved->topics, add);
+  if (resolved != nullptr) out.merge(topic_ids(resolved->topics, metadata_));
   return out;
 }
 
@@ -66,12 +61,8 @@ ConsumerGroups::Target ConsumerGroups::update_target(const Turn& turn, Change& c
   std::vector<ConsumerGroup::TargetRef> targets;
   for (const auto& [id, member] : members) {
     const auto& target = targets.emplace_back(group.target_of(*member));
-    auto& row = input.members.emplace_back();
-    row.id = id;
-    if (member->instance_id) row.instance_id = *member->instance_id;
-    row.topics = topics_of(group, *member);
-    row.before = target.get();
-    for (const Uuid& topic : row.topics) input.partitions.try_emplace(topic, 0);
+    input.members.push_back({id, member->instance_id, topics_of(group, *member), target.get()});
+    for (const Uuid& topic : input.members.back().topics) input.partitions.try_emplace(topic, 0);
   }
   for (auto& [topic, count] : input.partitions) count = metadata_.find_topic(topic)->partitions;
 
@@ -109,7 +100,9 @@ GroupResult<> ConsumerGroups::reconcile(Turn& turn, Change& change, const Target
   change.records.push_back(current_assignment_record(group_id, next));
   change.after = std::make_shared<const ConsumerMember>(std::move(next));
   // Classic members have their own time-out: that of their next JoinGroup.
-  if (!change.after->classic) schedule_revocation(turn, group_id, *change.after);
+  if (change.after->classic) return {};
+  cancel_revocation(turn, group_id, change.after->id);
+  if (change.after->is_revoking()) start_revocation(turn, group_id, *change.after);
   return {};
 }
 

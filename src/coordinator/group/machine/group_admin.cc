@@ -91,9 +91,7 @@ ErrorCode GroupMachine::delete_group(Turn& turn, std::string_view group_id) {
     if (auto at = offsets.find(group_id); at != offsets.end()) collect(at->second);
   }
   for (const auto& [topic, partition] : partitions) turn.add(offset_tombstone(group_id, topic, partition));
-  Records records;
-  group->add_tombstones(records);
-  for (auto& record : records) turn.add(std::move(record));
+  group->add_tombstones(turn.records());
   log::info("coordinator", "group {} deleted with {} offsets", group_id, partitions.size());
   return ErrorCode::kNone;
 }

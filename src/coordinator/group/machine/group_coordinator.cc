@@ -15,8 +15,11 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::array kClassicStates{GroupState::kEmpty, GroupState::kPreparingRebalance,
-                                    GroupState::kCompletingRebalance, GroupState::kStable, GroupState::kDead};
+Task<void> remove_deleted_topics(GroupPin found, std::vector<DeletedTopic> topics) {
+  const auto done = co_await found.run([&](Turn& turn) { found->machine().topics_deleted(turn, topics); });
+  if (done) co_return;
+  log::info("coordinator", "offsets of deleted topics cannot be removed yet: {}", protocol::name(done.error()));
+}
 
 }  // namespace
 
@@ -67,19 +70,16 @@ std::vector<CommittedPosition> GroupCoordinator::committed_positions(std::int32_
 
 GroupCounts GroupCoordinator::counts() const {
   GroupCounts out;
-  for (const GroupState state : kClassicStates) out.classic[std::string(to_string(state))] = 0;
-  for (const ConsumerGroupState state : kConsumerGroupStates) out.consumer[std::string(to_string(state))] = 0;
+  for (const std::string_view state : kClassicStateNames) out.classic[std::string(state)] = 0;
+  for (const std::string_view state : kConsumerStateNames) out.consumer[std::string(state)] = 0;
   for (const std::string_view state : streams::kStateNames) out.streams[std::string(state)] = 0;
   for (const std::string_view state : share::kStateNames) out.share[std::string(state)] = 0;
-  const std::map<GroupType, GroupCounts::ByState*> by_type{{GroupType::kClassic, &out.classic},
-                                                           {GroupType::kConsumer, &out.consumer},
-                                                           {GroupType::kShare, &out.share},
-                                                           {GroupType::kStreams, &out.streams}};
+  const std::array by_type{&out.classic, &out.consumer, &out.share, &out.streams};  // in the order of GroupType
   for (const auto& [id, partition] : partitions_.all()) {
     if (partition->state() != PartitionRuntime::State::kActive) continue;
-    const GroupMachine& machine = partition->machine();
+    GroupMachine& machine = partition->machine();
     for (const auto& [name, group] : machine.groups().all()) {
-      ++(*by_type.at(group->type()))[std::string(group->state_name())];
+      ++(*by_type.at(std::to_underlying(group->type())))[std::string(group->state_name())];
     }
     out.share_rebalances += machine.share().rebalances();
     out.streams_rebalances += machine.streams().rebalances();
@@ -90,17 +90,7 @@ GroupCounts GroupCoordinator::counts() const {
 
 void GroupCoordinator::topics_deleted(const std::vector<DeletedTopic>& topics) {
   for (const auto& [id, partition] : partitions_.all()) {
-    runtime::spawn(
-        [](std::shared_ptr<GroupPartition> self, std::vector<DeletedTopic> deleted, runtime::Gate::Pass) -> Task<void> {
-          auto done = co_await self->run([&](Turn& turn) -> Decision<runtime::Unit> {
-            self->machine().topics_deleted(turn, deleted);
-            return runtime::Unit{};
-          });
-          if (!done) {
-            log::info("coordinator",
-                      "offsets of deleted topics cannot be removed yet: {}", protocol::name(done.error()));
-          }
-        }(partition, topics, partitions_.enter()));
+    runtime::spawn(remove_deleted_topics(partitions_.pin(id), topics));
   }
 }
 
@@ -119,10 +109,9 @@ Task<protocol::JoinGroupResponse> GroupCoordinator::join_group(std::int32_t part
   } else {
     runtime::Promise<protocol::JoinGroupResponse> promise;
     auto future = promise.future();
-    auto done = co_await found.run([&](Turn& turn) -> Decision<runtime::Unit> {
+    auto done = co_await found.run([&](Turn& turn) {
       found->machine().join(turn, context, request,
                             [promise](auto answer) mutable { promise.try_set(std::move(answer)); });
-      return runtime::Unit{};
     });
     if (!done) promise.try_set(join_error({}, done.error()));
     response = co_await future;
@@ -144,9 +133,8 @@ Task<protocol::SyncGroupResponse> GroupCoordinator::sync_group(std::int32_t part
   const auto found = partitions_.pin(partition, check_group_id(request.group_id));
   runtime::Promise<protocol::SyncGroupResponse> promise;
   auto future = promise.future();
-  auto done = co_await found.run([&](Turn& turn) -> Decision<runtime::Unit> {
+  auto done = co_await found.run([&](Turn& turn) {
     found->machine().sync(turn, request, [promise](auto answer) mutable { promise.try_set(std::move(answer)); });
-    return runtime::Unit{};
   });
   if (!done) promise.try_set(sync_error(done.error()));
   co_return co_await future;
@@ -171,7 +159,9 @@ Task<protocol::LeaveGroupResponse> GroupCoordinator::leave_group(std::int32_t pa
   const auto found = partitions_.pin(partition, check_group_id(request.group_id));
   auto done = co_await found.run([&](Turn& turn) -> Decision<protocol::LeaveGroupResponse> {
     protocol::LeaveGroupResponse out;
-    found->machine().leave(turn, normalized(request, context.api_version), out);
+    // Versions before 3 name one member in the request itself.
+    const protocol::LeaveGroupRequest single{.group_id = request.group_id, .members = {{request.member_id}}};
+    found->machine().leave(turn, context.api_version < 3 ? single : request, out);
     return out;
   });
   if (!done) co_return protocol::LeaveGroupResponse{.error_code = number(done.error())};

@@ -68,7 +68,8 @@ void GroupMachine::on_loaded(Turn& turn) {
   consumer_.on_loaded(turn);
   share_.on_loaded(turn);
   streams_.on_loaded(turn);
-  schedule_expiry(turn);
+  schedule_periodic(turn, "expire-offsets", config_.offsets_retention_check_interval_ms,
+                    [this](Turn& later) { expire(later); });
 }
 
 }  // namespace dohle::coordinator

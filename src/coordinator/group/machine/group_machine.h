@@ -9,7 +9,6 @@
 
 #include <coordinator/core/partition_runtime.h>
 #include <coordinator/core/state_machine.h>
-#include <coordinator/group/deleted_topic.h>
 #include <coordinator/group/group_config.h>
 #include <coordinator/group/metadata_view.h>
 #include <coordinator/group/request_context.h>
@@ -42,8 +41,8 @@ class GroupMachine final : public StateMachine {
         metadata_(metadata),
         classic_(groups_, config, random),
         consumer_(groups_, classic_, config, random, metadata),
-        share_(groups_, config.share, metadata),
-        streams_(groups_, config.streams, metadata) {}
+        share_(groups_, config, metadata),
+        streams_(groups_, config, metadata) {}
 
   // StateMachine
   [[nodiscard]] Result<> replay(const ReplayedRecord& record, UndoLog& undo) override;
@@ -52,11 +51,8 @@ class GroupMachine final : public StateMachine {
   void on_unloaded() override { classic_.on_unloaded(); }
 
   [[nodiscard]] ConsumerGroups& consumer() { return consumer_; }
-  [[nodiscard]] const ConsumerGroups& consumer() const { return consumer_; }
   [[nodiscard]] share::ShareGroups& share() { return share_; }
-  [[nodiscard]] const share::ShareGroups& share() const { return share_; }
   [[nodiscard]] streams::StreamsGroups& streams() { return streams_; }
-  [[nodiscard]] const streams::StreamsGroups& streams() const { return streams_; }
 
   // group_requests.cc: requests of the classic protocol, for either kind of group.
   void join(Turn& turn, const RequestContext& context, const protocol::JoinGroupRequest& request, JoinReply reply);
@@ -99,7 +95,6 @@ class GroupMachine final : public StateMachine {
   // True when nothing is left of the group's offsets.
   [[nodiscard]] bool expire_offsets(Turn& turn, const Group& group);
   [[nodiscard]] bool is_due(const Turn& turn, const CommittedOffset& committed, std::int64_t since_ms) const;
-  void schedule_expiry(Turn& turn);
 
   const GroupConfig& config_;
   const MetadataView& metadata_;

@@ -15,14 +15,12 @@ void GroupMachine::join(Turn& turn, const RequestContext& context, const protoco
   ConsumerGroup* group = groups_.find_as<ConsumerGroup>(request.group_id);
   if (group != nullptr && !group->is_empty()) return consumer_.join(turn, *group, context, request, std::move(reply));
   const Group* other = groups_.find_any(request.group_id);
-  if (other != nullptr && other->type() != GroupType::kClassic && other->may_become_classic() &&
-      request.member_id.empty()) {
+  const bool converts = other != nullptr && other->type() != GroupType::kClassic;
+  if (converts && !other->may_become_classic()) return reply(join_error("", ErrorCode::kInconsistentGroupProtocol));
+  if (converts && request.member_id.empty()) {
     log::info("coordinator", "group {}: converted from an empty {} group to a classic group", other->id(),
               to_string(other->type()));
-    Records records;
-    other->add_tombstones(records);
-    for (auto& record : records) turn.add(std::move(record));
-    groups_.remove(request.group_id, other->type(), turn.undo());
+    other->add_tombstones(turn.records());
   }
   classic_.join(turn, context, request, std::move(reply));
 }

@@ -6,7 +6,6 @@
 #include <base/log.h>
 
 #include "group/machine/group_machine.h"
-#include "group/request_text.h"
 
 namespace dohle::coordinator {
 
@@ -14,13 +13,12 @@ using protocol::ErrorCode;
 
 namespace {
 
-constexpr std::string_view kExpiryTimer = "expire-offsets";
 constexpr std::int16_t kFirstVersionWithMemberEpochs = 9;  // of OffsetCommit
 
 template <typename Request>
 Committer committer_of(const Request& request) {
   return {.member_id = request.member_id,
-          .instance_id = optional_view(request.group_instance_id),
+          .instance_id = request.group_instance_id,
           .epoch = request.generation_id_or_member_epoch};
 }
 
@@ -46,7 +44,7 @@ Decision<Response> add_offsets(Turn& turn, const Request& request, CommittedOffs
     for (const auto& partition : topic.partitions) {
       auto& out = topic_out.partitions.emplace_back();
       out.partition_index = partition.partition_index;
-      const std::string_view metadata = optional_view(partition.committed_metadata).value_or("");
+      const std::string_view metadata = partition.committed_metadata ? partition.committed_metadata->get() : "";
       if (utf16_length(metadata) > static_cast<std::size_t>(config.offset_metadata_max_bytes)) {
         out.error_code = number(ErrorCode::kOffsetMetadataTooLarge);
         continue;
@@ -60,6 +58,34 @@ Decision<Response> add_offsets(Turn& turn, const Request& request, CommittedOffs
     }
   }
   return response;
+}
+
+using FetchedPartition = protocol::OffsetFetchResponse::OffsetFetchResponsePartitions;
+
+FetchedPartition fetched(std::int32_t partition, const CommittedOffset* committed, bool unstable) {
+  FetchedPartition out;
+  out.partition_index = partition;
+  out.committed_offset = -1;
+  if (unstable) {
+    out.error_code = number(ErrorCode::kUnstableOffsetCommit);
+  } else if (committed != nullptr) {
+    out.committed_offset = committed->offset;
+    out.committed_leader_epoch = committed->leader_epoch;
+    out.metadata = Text(committed->metadata);
+  }
+  return out;
+}
+
+// An offset that was committed for an earlier topic of that name is not this topic's.
+bool is_of_topic(const CommittedOffset& committed, const Uuid& topic_id) {
+  return committed.topic_id.is_zero() || topic_id.is_zero() || committed.topic_id == topic_id;
+}
+
+// Zero if there is no such topic. A coordinator that was down or loading when a topic was deleted still has its
+// offsets.
+Uuid present_topic_id(const MetadataView& metadata, std::string_view name) {
+  const auto topic = metadata.find_topic(name);
+  return topic ? topic->id : Uuid{};
 }
 
 }  // namespace
@@ -111,42 +137,10 @@ Decision<protocol::OffsetCommitResponse> GroupMachine::commit_offsets(Turn& turn
   return add_offsets<protocol::OffsetCommitResponse>(turn, request, committed, config_, right);
 }
 
-namespace {
-
-using FetchedPartition = protocol::OffsetFetchResponse::OffsetFetchResponsePartitions;
-
-FetchedPartition fetched(std::int32_t partition, const CommittedOffset* committed, bool unstable) {
-  FetchedPartition out;
-  out.partition_index = partition;
-  out.committed_offset = -1;
-  if (unstable) {
-    out.error_code = number(ErrorCode::kUnstableOffsetCommit);
-  } else if (committed != nullptr) {
-    out.committed_offset = committed->offset;
-    out.committed_leader_epoch = committed->leader_epoch;
-    out.metadata = Text(committed->metadata);
-  }
-  return out;
-}
-
-// An offset that was committed for an earlier topic of that name is not this topic's.
-bool is_of_topic(const CommittedOffset& committed, const Uuid& topic_id) {
-  return committed.topic_id.is_zero() || topic_id.is_zero() || committed.topic_id == topic_id;
-}
-
-// Zero if there is no such topic. A coordinator that was down or loading when a topic was deleted still has its
-// offsets.
-Uuid present_topic_id(const MetadataView& metadata, std::string_view name) {
-  const auto topic = metadata.find_topic(name);
-  return topic ? topic->id : Uuid{};
-}
-
-}  // namespace
-
 Decision<protocol::OffsetFetchResponse::OffsetFetchResponseGroup> GroupMachine::fetch_offsets(
     const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable) {
   if (const Group* found = groups_.find_any(request.group_id)) {
-    const ErrorCode error = found->validate_fetch(optional_view(request.member_id), request.member_epoch);
+    const ErrorCode error = found->validate_fetch(request.member_id, request.member_epoch);
     if (error != ErrorCode::kNone) return std::unexpected(error);
   }
   protocol::OffsetFetchResponse::OffsetFetchResponseGroup response;
@@ -208,13 +202,7 @@ Decision<protocol::OffsetDeleteResponse> GroupMachine::delete_offsets(Turn& turn
   return response;
 }
 
-void GroupMachine::schedule_expiry(Turn& turn) {
-  turn.timers().schedule(std::string(kExpiryTimer), config_.offsets_retention_check_interval_ms,
-                         [this](Turn& later) { expire(later); });
-}
-
 void GroupMachine::expire(Turn& turn) {
-  schedule_expiry(turn);
   turn.may_split();
   Records of_groups;
   for (const auto& [id, group] : groups_.all()) {

@@ -1,8 +1,5 @@
 // GroupCoordinator's answers about offsets, and about groups as a whole.
-#include <algorithm>
 
-#include <base/log.h>
-#include <coordinator/core/operation_error.h>
 #include <coordinator/core/partition_runtime.h>
 #include <coordinator/group/group_coordinator.h>
 #include <coordinator/group/offset_errors.h>
@@ -19,14 +16,8 @@ namespace {
 
 // Consumers before 3.9 neither expect these nor COORDINATOR_NOT_AVAILABLE in OffsetFetch.
 ErrorCode fetch_operation_error(ErrorCode error) {
-  switch (error) {
-    case ErrorCode::kUnknownTopicOrPartition:
-    case ErrorCode::kNotEnoughReplicas:
-    case ErrorCode::kRequestTimedOut:
-      return ErrorCode::kNotCoordinator;
-    default:
-      return operation_error(error);
-  }
+  error = operation_error(error);
+  return error == ErrorCode::kCoordinatorNotAvailable ? ErrorCode::kNotCoordinator : error;
 }
 
 }  // namespace
@@ -84,7 +75,7 @@ Task<DeletedGroups> GroupCoordinator::delete_groups(std::int32_t partition, Requ
   const auto found = partitions_.pin(partition);
   DeletedGroups results(group_ids.size());
   std::vector<std::size_t> with_share_state;  // indexes
-  const auto done = co_await found.run([&](Turn& turn) -> Decision<runtime::Unit> {
+  const auto done = co_await found.run([&](Turn& turn) {
     for (std::size_t i = 0; i < group_ids.size(); ++i) {
       results[i].group_id = Text(group_ids[i]);
       const Group* group = found->machine().groups().find_any(group_ids[i]);
@@ -94,7 +85,6 @@ Task<DeletedGroups> GroupCoordinator::delete_groups(std::int32_t partition, Requ
         results[i].error_code = number(found->machine().delete_group(turn, group_ids[i]));
       }
     }
-    return runtime::Unit{};
   });
   if (!done) co_return failed_descriptions<DeletedGroups>(group_ids, done.error());
   for (const std::size_t i : with_share_state) {
@@ -105,26 +95,9 @@ Task<DeletedGroups> GroupCoordinator::delete_groups(std::int32_t partition, Requ
 }
 
 Task<protocol::ListGroupsResponse> GroupCoordinator::list_groups(const protocol::ListGroupsRequest& request) {
-  auto pass = partitions_.enter();
-  protocol::ListGroupsResponse response;
-  if (partitions_.is_stopped()) {
-    response.error_code = number(ErrorCode::kCoordinatorNotAvailable);
-    co_return response;
-  }
-  const auto partitions = partitions_.all();  // it may change while we wait
-  for (const auto& [id, partition] : partitions) {
-    protocol::ListGroupsResponse part;
-    auto done = co_await partition->run([&](Turn&) -> Decision<runtime::Unit> {
-      partition->machine().list(request, part.groups);
-      return runtime::Unit{};
-    });
-    if (done) {
-      std::ranges::move(part.groups, std::back_inserter(response.groups));
-    } else if (done.error() != ErrorCode::kNotCoordinator) {
-      co_return protocol::ListGroupsResponse{.error_code = number(operation_error(done.error()))};
-    }
-  }
-  co_return response;
+  return partitions_.list(&protocol::ListGroupsResponse::groups, [&request](GroupPartition& each, Turn&, auto& rows) {
+    each.machine().list(request, rows);
+  });
 }
 
 }  // namespace dohle::coordinator

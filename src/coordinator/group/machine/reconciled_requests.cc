@@ -1,4 +1,4 @@
-// GroupCoordinator's entry points for the heartbeats and descriptions of consumer, share and streams groups.
+// GroupCoordinator's entry points for consumer, share and streams groups.
 #include <utility>
 
 #include "group/machine/group_partition.h"
@@ -20,7 +20,7 @@ Task<std::invoke_result_t<F&, Turn&>> run_heartbeat(const GroupPin& found, Group
 }
 
 template <typename Request>
-Request::Response heartbeat_error(const Request& /*request*/, const GroupError& error) {
+Request::Response error_response(const Request& /*request*/, const GroupError& error) {
   typename Request::Response response;
   response.error_code = number(error.code);
   if (!error.message.empty()) response.error_message = Text(error.message);
@@ -31,6 +31,19 @@ Task<void> initialize_share_state(GroupPin found, std::string group_id) {
   co_await found->share_state.initialize(std::move(group_id));
 }
 
+// Runs a method of StateOperations. The errors of these requests always have a message.
+template <typename Request>
+Task<typename Request::Response> change_share_offsets(GroupPin found, const Request& request, auto operation) {
+  GroupError error{request.group_id.empty() ? ErrorCode::kInvalidGroupId : found.error};
+  if (error.code == ErrorCode::kNone) {
+    auto result = co_await (found->share_state.*operation)(request);
+    if (result) co_return std::move(*result);
+    error = result.error();
+  }
+  if (error.message.empty()) error.message = protocol::message(error.code);
+  co_return error_response(request, error);
+}
+
 }  // namespace
 
 Task<protocol::ConsumerGroupHeartbeatResponse> GroupCoordinator::consumer_heartbeat(
@@ -39,7 +52,7 @@ Task<protocol::ConsumerGroupHeartbeatResponse> GroupCoordinator::consumer_heartb
   auto result =
       co_await run_heartbeat(found, check_heartbeat(request, context.api_version, config_.consumer.assignors),
                              [&](Turn& turn) { return found->machine().consumer().heartbeat(turn, context, request); });
-  co_return result ? std::move(*result) : heartbeat_error(request, result.error());
+  co_return result ? std::move(*result) : error_response(request, result.error());
 }
 
 Task<protocol::ShareGroupHeartbeatResponse> GroupCoordinator::share_heartbeat(
@@ -48,7 +61,7 @@ Task<protocol::ShareGroupHeartbeatResponse> GroupCoordinator::share_heartbeat(
   auto result = co_await run_heartbeat(found, share::check_heartbeat(request), [&](Turn& turn) {
     return found->machine().share().heartbeat(turn, context, request);
   });
-  if (!result) co_return heartbeat_error(request, result.error());
+  if (!result) co_return error_response(request, result.error());
   if (result->needs_initialization && !found->share_state.is_busy(request.group_id)) {
     runtime::spawn(initialize_share_state(std::move(found), request.group_id.str()));
   }
@@ -61,7 +74,7 @@ Task<StreamsHeartbeatResult> GroupCoordinator::streams_heartbeat(
   auto result = co_await run_heartbeat(found, streams::check_heartbeat(request), [&](Turn& turn) {
     return found->machine().streams().heartbeat(turn, context, request);
   });
-  co_return result ? std::move(*result) : StreamsHeartbeatResult{heartbeat_error(request, result.error()), {}};
+  co_return result ? std::move(*result) : StreamsHeartbeatResult{error_response(request, result.error()), {}};
 }
 
 Task<DescribedConsumerGroups> GroupCoordinator::describe_consumer_groups(std::int32_t partition,
@@ -94,6 +107,23 @@ Task<DescribedStreamsGroups> GroupCoordinator::describe_streams_groups(std::int3
     return found->machine().groups().describe<streams::StreamsGroup>(group_ids, found->machine().streams());
   });
   co_return done ? std::move(*done) : failed_descriptions<DescribedStreamsGroups>(group_ids, done.error());
+}
+
+Task<SharePartitionList> GroupCoordinator::list_share_partitions(std::int32_t partition, RequestContext /*context*/,
+                                                                 const ShareOffsetsGroup& request) {
+  const auto found = partitions_.pin(partition);
+  co_return co_await found.run(
+      [&](Turn&) -> SharePartitionList { return found->machine().share().initialized_partitions(request.group_id); });
+}
+
+Task<protocol::AlterShareGroupOffsetsResponse> GroupCoordinator::alter_share_offsets(
+    std::int32_t partition, RequestContext /*context*/, const protocol::AlterShareGroupOffsetsRequest& request) {
+  co_return co_await change_share_offsets(partitions_.pin(partition), request, &share::StateOperations::alter_offsets);
+}
+
+Task<protocol::DeleteShareGroupOffsetsResponse> GroupCoordinator::delete_share_offsets(
+    std::int32_t partition, RequestContext /*context*/, const protocol::DeleteShareGroupOffsetsRequest& request) {
+  co_return co_await change_share_offsets(partitions_.pin(partition), request, &share::StateOperations::delete_offsets);
 }
 
 }  // namespace dohle::coordinator

@@ -2,9 +2,7 @@
 #pragma once
 
 #include <type_traits>
-#include <utility>
 
-#include <coordinator/core/operation_error.h>
 #include <coordinator/core/partition_runtime.h>
 #include <runtime/task.h>
 

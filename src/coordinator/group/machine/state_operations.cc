@@ -54,7 +54,7 @@ void copy_errors(const protocol::InitializeShareGroupStateResponse& from,
       const auto at = results.find({topic.topic_id, row.partition_index});
       if (at == results.end() || at->second->error_code == 0) continue;
       row.error_code = at->second->error_code;
-      row.error_message = optional_text(optional_string(at->second->error_message));
+      row.error_message = optional_string(at->second->error_message);
     }
   }
 }
@@ -86,10 +86,8 @@ Task<void> StateOperations::initialize(std::string group_id) {
   for (const auto& topic : response.results) {
     if (first_error(topic) != ErrorCode::kNone) succeeded.erase(topic.topic_id);
   }
-  const auto finished = co_await runtime_.run([&](Turn& turn) -> Decision<runtime::Unit> {
-    machine_.share().finish_initialization(turn, *request, succeeded);
-    return runtime::Unit{};
-  });
+  const auto finished =
+      co_await runtime_.run([&](Turn& turn) { machine_.share().finish_initialization(turn, *request, succeeded); });
   const ErrorCode error = finished ? first_error(response.results) : finished.error();
   if (error == ErrorCode::kNone) co_return;
   log::info("coordinator", "share group {}: could not initialize share partitions, will retry: {}", group_id,
@@ -105,11 +103,9 @@ Task<GroupResult<protocol::AlterShareGroupOffsetsResponse>> StateOperations::alt
   if (begun->request.topics.empty()) co_return std::move(begun->response);
   const auto response = co_await persister_.initialize(begun->request);
   // The response waits for this record: without it, the next member would initialize a new partition again.
-  auto finished = co_await run_decision(runtime_, [&](Turn& turn) -> GroupResult<> {
-    machine_.share().finish_initialization(turn, begun->request, successes_of(response));
-    return {};
-  });
-  if (!finished) co_return std::unexpected(std::move(finished.error()));
+  const auto finished = co_await runtime_.run(
+      [&](Turn& turn) { machine_.share().finish_initialization(turn, begun->request, successes_of(response)); });
+  if (!finished) co_return refuse(operation_error(finished.error()));
   copy_errors(response, begun->response);
   co_return std::move(begun->response);
 }
@@ -139,11 +135,9 @@ Task<GroupResult<protocol::DeleteShareGroupOffsetsResponse>> StateOperations::de
     }
   }
   out.responses.insert(out.responses.end(), failed.begin(), failed.end());
-  auto finished = co_await run_decision(runtime_, [&](Turn& turn) -> GroupResult<> {
-    machine_.share().finish_offset_deletion(turn, request.group_id, succeeded);
-    return {};
-  });
-  if (!finished) co_return std::unexpected(std::move(finished.error()));
+  const auto finished = co_await runtime_.run(
+      [&](Turn& turn) { machine_.share().finish_offset_deletion(turn, request.group_id, succeeded); });
+  if (!finished) co_return refuse(operation_error(finished.error()));
   co_return out;
 }
 

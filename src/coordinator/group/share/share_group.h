@@ -16,8 +16,6 @@
 
 namespace dohle::coordinator::share {
 
-using TopicNames = std::set<std::string, std::less<>>;
-
 // Members share partitions, so nothing is revoked: a member takes its target assignment in one step.
 struct Member {
   static constexpr std::optional<std::string> instance_id{};  // there is no static membership

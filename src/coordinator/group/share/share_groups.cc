@@ -1,7 +1,6 @@
 // Membership: heartbeats, assignment, sessions and ShareGroupDescribe.
 #include "group/share/share_groups.h"
 
-#include <functional>
 #include <memory>
 #include <utility>
 
@@ -32,14 +31,13 @@ bool is_fully_assigned(const ShareGroup& group, const Partitions& assignable) {
 }  // namespace
 
 GroupResult<> check_heartbeat(const HeartbeatRequest& request) {
-  const auto invalid = [](const char* message) { return refuse(ErrorCode::kInvalidRequest, message); };
-  if (is_blank(request.member_id.get())) return invalid("MemberId can't be empty.");
-  if (is_blank(request.group_id.get())) return invalid("GroupId can't be empty.");
-  if (is_blank(request.rack_id)) return invalid("RackId can't be empty.");
-  if (request.member_epoch < kLeavingEpoch) return invalid("MemberEpoch is invalid.");
+  if (is_blank(request.member_id.get())) return invalid_request("MemberId can't be empty.");
+  if (is_blank(request.group_id.get())) return invalid_request("GroupId can't be empty.");
+  if (is_blank(request.rack_id)) return invalid_request("RackId can't be empty.");
+  if (request.member_epoch < kLeavingEpoch) return invalid_request("MemberEpoch is invalid.");
   const auto& topics = request.subscribed_topic_names;
   if (request.member_epoch == kJoiningEpoch && (!topics || topics->empty())) {
-    return invalid("SubscribedTopicNames must be set in first request.");
+    return invalid_request("SubscribedTopicNames must be set in first request.");
   }
   return {};
 }
@@ -65,12 +63,6 @@ struct ShareGroups::Heartbeat {
   }
 };
 
-ShareGroups::ShareGroups(GroupMap& groups, const ShareGroupConfig& config, const MetadataView& metadata)
-    : groups_(groups),
-      config_(config),
-      metadata_(metadata),
-      timers_(GroupType::kShare, std::bind_front(&ShareGroups::expire, this), /*is_revoking=*/nullptr) {}
-
 GroupResult<HeartbeatResult> ShareGroups::heartbeat(Turn& turn, const RequestContext& context,
                                                     const HeartbeatRequest& request) {
   if (request.member_epoch == kLeavingEpoch) return leave(turn, request);
@@ -83,12 +75,12 @@ GroupResult<HeartbeatResult> ShareGroups::heartbeat(Turn& turn, const RequestCon
 
   const std::string& group_id = beat.group->id();
   const Member& member = *beat.after;
-  timers_.start_session(turn, group_id, member.id, session_timeout_ms(group_id));
+  start_session(turn, group_id, member.id, session_timeout_ms(group_id));
   HeartbeatResult result{.response = {}, .needs_initialization = beat.needs_initialization};
   result.response.member_id = Text(member.id);
   result.response.member_epoch = member.epoch;
   result.response.heartbeat_interval_ms =
-      metadata_.overrides(group_id).share_heartbeat_interval_ms.value_or(config_.heartbeat_interval_ms);
+      metadata_.overrides(group_id).share_heartbeat_interval_ms.value_or(config_.share.heartbeat_interval_ms);
   // A member sends its subscription again after a failed heartbeat, whose response may have had an assignment.
   if (beat.joins() || request.subscribed_topic_names || member.assigned != beat.before->assigned) {
     add_partition_rows(member.assigned, result.response.assignment.emplace().topic_partitions);
@@ -108,7 +100,8 @@ GroupResult<> ShareGroups::find_member(Heartbeat& beat) const {
     beat.created = std::make_unique<ShareGroup>(std::string(group_id));
     beat.group = beat.created.get();
   }
-  if (auto fits = beat.group->check_capacity(request.member_id, std::nullopt, config_.max_size); !fits) return fits;
+  if (auto fits = beat.group->check_capacity(request.member_id, std::nullopt, config_.share.max_size); !fits)
+    return fits;
   beat.before = beat.group->find(request.member_id);
   if (beat.before != nullptr) {
     return check_member_epoch(GroupType::kShare, *beat.before, request.member_epoch, [] { return true; });
@@ -125,15 +118,11 @@ void ShareGroups::update_member(Turn& turn, Heartbeat& beat, const RequestContex
       beat.before->client_id == context.client_id && beat.before->client_host == context.client_host) {
     return;
   }
-  Member member = beat.before == nullptr ? Member{} : *beat.before;
-  member.id = request.member_id.str();
+  Member member = beat.group->copy_of(request.member_id);
   member.client_id = context.client_id;
   member.client_host = context.client_host;
   if (request.rack_id) member.rack_id = request.rack_id->str();
-  if (request.subscribed_topic_names) {
-    member.topics.clear();
-    for (const Text& topic : *request.subscribed_topic_names) member.topics.insert(topic.str());
-  }
+  if (request.subscribed_topic_names) member.topics = topic_names(*request.subscribed_topic_names);
   if (beat.before != nullptr && member == *beat.before) return;
   turn.add(metadata_record(beat.group->id(), member));
   beat.after = std::make_shared<const Member>(std::move(member));
@@ -165,12 +154,13 @@ void ShareGroups::update_target(Turn& turn, Heartbeat& beat) const {
   beat.target = group.target(beat.after->id);
   if (group.assignment_epoch() >= beat.group_epoch) return;
   const std::int32_t interval_ms =
-      metadata_.overrides(group.id()).share_assignment_interval_ms.value_or(config_.assignment_interval_ms);
+      metadata_.overrides(group.id()).share_assignment_interval_ms.value_or(config_.share.assignment_interval_ms);
   if (group.was_assigned_within(interval_ms, turn.wall_ms())) return;
 
   const ShareGroup::Members members = beat.members();
   std::vector<Subscriber> subscribers;
-  for (const auto& [id, member] : members) subscribers.push_back({topic_ids(member->topics), group.target(id).get()});
+  for (const auto& [id, member] : members)
+    subscribers.push_back({topic_ids(member->topics, metadata_), group.target(id).get()});
   std::vector<Partitions> targets = assign_simply(subscribers, assignable(group, subscribed_topics(members)));
   auto target = targets.begin();
   for (const auto& [id, member] : members) {
@@ -188,7 +178,7 @@ void ShareGroups::reconcile(Turn& turn, Heartbeat& beat) const {
   if (beat.after->has_reached(beat.target_epoch) && beat.group_epoch == beat.group->epoch()) return;
   Member member = *beat.after;
   // The target may be older than the subscription.
-  const std::set<Uuid> subscribed = topic_ids(member.topics);
+  const std::set<Uuid> subscribed = topic_ids(member.topics, metadata_);
   member.assigned = *beat.target;
   std::erase_if(member.assigned, [&](const auto& topic) { return !subscribed.contains(topic.first); });
   if (member.epoch != beat.target_epoch) member.previous_epoch = std::exchange(member.epoch, beat.target_epoch);
@@ -197,50 +187,36 @@ void ShareGroups::reconcile(Turn& turn, Heartbeat& beat) const {
   beat.after = std::make_shared<const Member>(std::move(member));
 }
 
-GroupResult<HeartbeatResult> ShareGroups::leave(Turn& turn, const HeartbeatRequest& request) const {
-  DOHLE_ASSIGN(const auto* group, groups_.require<ShareGroup>(request.group_id));
+GroupResult<HeartbeatResult> ShareGroups::leave(Turn& turn, const HeartbeatRequest& request) {
+  DOHLE_ASSIGN(auto* group, groups_.require<ShareGroup>(request.group_id));
   DOHLE_ASSIGN(const auto member, group->require(request.member_id, std::nullopt));
   log::info("coordinator", "share group {}: member {} left", group->id(), member->id);
   remove_member(turn, *group, member->id);
-  HeartbeatResult result;
-  result.response.member_id = Text(member->id);
-  result.response.member_epoch = kLeavingEpoch;
-  return result;
+  return HeartbeatResult{.response = {.member_id = member->id, .member_epoch = kLeavingEpoch}};
 }
 
-void ShareGroups::expire(Turn& turn, const std::string& group_id, const std::string& member_id,
-                         std::string_view reason) const {
-  const auto* group = groups_.find_as<ShareGroup>(group_id);
-  if (group == nullptr || group->find(member_id) == nullptr) return;
-  log::info("coordinator", "share group {}: fencing member {}: {}", group_id, member_id, reason);
-  remove_member(turn, *group, member_id);
-}
-
-void ShareGroups::remove_member(Turn& turn, const ShareGroup& group, std::string_view member_id) const {
+void ShareGroups::remove_member(Turn& turn, ShareGroup& group, std::string_view member_id) {
   ShareGroup::Members others = group.members();
   others.erase(others.find(member_id));
-  Records records;
-  add_removal_records(group.id(), member_id, records);
+  add_removal_records(group.id(), member_id, turn.records());
   const std::int32_t epoch = epoch_after(group.epoch());
-  records.push_back(epoch_record(group.id(), epoch, hash_of_topics(subscribed_topics(others), metadata_)));
+  turn.add(epoch_record(group.id(), epoch, hash_of_topics(subscribed_topics(others), metadata_)));
   // An empty group needs no assignment, and its next member does not wait for the assignment interval.
-  if (others.empty()) records.push_back(target_epoch_record(group.id(), epoch, 0));
-  for (auto& record : records) turn.add(std::move(record));
+  if (others.empty()) turn.add(target_epoch_record(group.id(), epoch, 0));
 }
 
 std::int32_t ShareGroups::session_timeout_ms(std::string_view group_id) const {
-  return metadata_.overrides(group_id).share_session_timeout_ms.value_or(config_.session_timeout_ms);
+  return metadata_.overrides(group_id).share_session_timeout_ms.value_or(config_.share.session_timeout_ms);
 }
 
 void ShareGroups::on_loaded(Turn& turn) {
+  ReconciledGroups::on_loaded(turn);
   for (ShareGroup* group : groups_.all_of<ShareGroup>()) {
     group->set_last_state_epoch(group->epoch());
     if (!group->state().initializing.empty() || !group->state().deleting.empty()) may_retry_initialization_ = false;
-    const std::int32_t timeout_ms = session_timeout_ms(group->id());
-    for (const auto& [id, member] : group->members()) timers_.start_session(turn, group->id(), id, timeout_ms);
   }
   if (may_retry_initialization_) return;
-  turn.timers().schedule("share-initialize-retry", config_.initialize_retry_interval_ms,
+  turn.timers().schedule("share-initialize-retry", config_.share.initialize_retry_interval_ms,
                          [this](Turn& /*later*/) { may_retry_initialization_ = true; });
 }
 
@@ -248,14 +224,6 @@ std::vector<std::string_view> ShareGroups::subscribed_topics(const ShareGroup::M
   std::set<std::string_view> topics;
   for (const auto& [id, member] : members) topics.insert(member->topics.begin(), member->topics.end());
   return {topics.begin(), topics.end()};
-}
-
-std::set<Uuid> ShareGroups::topic_ids(const TopicNames& names) const {
-  std::set<Uuid> ids;
-  for (const std::string& name : names) {
-    if (const auto topic = metadata_.find_topic(name)) ids.insert(topic->id);
-  }
-  return ids;
 }
 
 protocol::ShareGroupDescribeResponse::DescribedGroup ShareGroups::describe(const ShareGroup& group) const {
@@ -268,7 +236,7 @@ protocol::ShareGroupDescribeResponse::DescribedGroup ShareGroups::describe(const
   for (const auto& [id, member] : group.members()) {
     auto& row = out.members.emplace_back();
     row.member_id = Text(id);
-    row.rack_id = optional_text(member->rack_id);
+    row.rack_id = member->rack_id;
     row.member_epoch = member->epoch;
     row.client_id = Text(member->client_id);
     row.client_host = Text(member->client_host);

@@ -9,11 +9,6 @@
 #include <string_view>
 #include <vector>
 
-#include <coordinator/core/turn.h>
-#include <coordinator/group/deleted_topic.h>
-#include <coordinator/group/group_config.h>
-#include <coordinator/group/metadata_view.h>
-#include <coordinator/group/request_context.h>
 #include <protocol/messages/alter_share_group_offsets_request.h>
 #include <protocol/messages/alter_share_group_offsets_response.h>
 #include <protocol/messages/delete_share_group_offsets_request.h>
@@ -25,8 +20,7 @@
 #include <protocol/messages/share_group_heartbeat_response.h>
 
 #include "group/group_error.h"
-#include "group/group_map.h"
-#include "group/member_timers.h"
+#include "group/reconciled_groups.h"
 #include "group/share/share_group.h"
 
 namespace dohle::coordinator::share {
@@ -54,19 +48,15 @@ struct OffsetDeletion {
   std::map<Uuid, std::string> names;  // of the topics in `request`
 };
 
-class ShareGroups {
+class ShareGroups final : public ReconciledGroups<ShareGroup> {
  public:
-  // The arguments must outlive this object.
-  ShareGroups(GroupMap& groups, const ShareGroupConfig& config, const MetadataView& metadata);
+  using ReconciledGroups::ReconciledGroups;
 
   // The request must have passed check_heartbeat(). After an error the turn has no records.
   [[nodiscard]] GroupResult<HeartbeatResult> heartbeat(Turn& turn, const RequestContext& context,
                                                        const HeartbeatRequest& request);
   [[nodiscard]] protocol::ShareGroupDescribeResponse::DescribedGroup describe(const ShareGroup& group) const;
-  // Starts the timers of all members.
-  void on_loaded(Turn& turn);
-  // The number of group epochs that heartbeats have started.
-  [[nodiscard]] std::uint64_t rebalances() const { return rebalances_; }
+  void on_loaded(Turn& turn) override;
 
   // state_changes.cc. A begin_ function records an operation on share state and returns its request, which has no
   // topics if there is nothing to do. The caller sends it once the turn is committed, and reports the result to the
@@ -99,14 +89,12 @@ class ShareGroups {
   void update_target(Turn& turn, Heartbeat& beat) const;
   void reconcile(Turn& turn, Heartbeat& beat) const;
 
-  [[nodiscard]] GroupResult<HeartbeatResult> leave(Turn& turn, const HeartbeatRequest& request) const;
-  void expire(Turn& turn, const std::string& group_id, const std::string& member_id, std::string_view reason) const;
-  void remove_member(Turn& turn, const ShareGroup& group, std::string_view member_id) const;
-  [[nodiscard]] std::int32_t session_timeout_ms(std::string_view group_id) const;
+  [[nodiscard]] GroupResult<HeartbeatResult> leave(Turn& turn, const HeartbeatRequest& request);
+  [[nodiscard]] std::int32_t session_timeout_ms(std::string_view group_id) const override;
+  void remove_member(Turn& turn, ShareGroup& group, std::string_view member_id) override;
 
   // The union of the members' subscriptions, sorted. It points into the members.
   [[nodiscard]] static std::vector<std::string_view> subscribed_topics(const ShareGroup::Members& members);
-  [[nodiscard]] std::set<Uuid> topic_ids(const TopicNames& names) const;
   // The partitions of `topics` that are initialized.
   [[nodiscard]] Partitions assignable(const ShareGroup& group, const std::vector<std::string_view>& topics) const;
   // The partitions of `topics` that are not. Those that are initializing or deleting count only `with_pending`.
@@ -116,13 +104,8 @@ class ShareGroups {
   // GROUP_ID_NOT_FOUND or NON_EMPTY_GROUP.
   [[nodiscard]] GroupResult<ShareGroup*> require_empty(std::string_view group_id) const;
 
-  GroupMap& groups_;
-  const ShareGroupConfig& config_;
-  const MetadataView& metadata_;
-  MemberTimers timers_;
   // False for one retry interval after loading, while requests of the previous coordinator may be in flight.
   bool may_retry_initialization_ = true;
-  std::uint64_t rebalances_ = 0;
 };
 
 }  // namespace dohle::coordinator::share

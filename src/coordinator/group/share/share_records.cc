@@ -1,6 +1,5 @@
 #include "group/share/share_records.h"
 
-#include <memory>
 #include <utility>
 #include <vector>
 
@@ -24,8 +23,6 @@ using AssignmentKey = protocol::ShareGroupCurrentMemberAssignmentKey;
 using AssignmentValue = protocol::ShareGroupCurrentMemberAssignmentValue;
 using StateKey = protocol::ShareGroupStatePartitionMetadataKey;
 using StateValue = protocol::ShareGroupStatePartitionMetadataValue;
-
-constexpr std::int16_t kValueVersion = 0;
 
 void add_rows(const StatePartitions::Topics& topics, std::vector<StateValue::TopicPartitionsInfo>& rows) {
   for (const auto& [id, topic] : topics) {
@@ -51,14 +48,8 @@ void apply_metadata(ShareGroup& group, const MetadataKey& key, const MetadataVal
   member.rack_id = optional_string(value->rack_id);
   member.client_id = value->client_id.str();
   member.client_host = value->client_host.str();
-  member.topics.clear();
-  for (const Text& topic : value->subscribed_topic_names) member.topics.insert(topic.str());
-  group.put_member(std::make_shared<const Member>(std::move(member)), undo);
-}
-
-void apply_target(ShareGroup& group, const TargetKey& key, const TargetValue* value, UndoLog& undo) {
-  if (value == nullptr) return group.remove_target(key.member_id, undo);
-  group.put_target(key.member_id, std::make_shared<const Partitions>(partitions_of(value->topic_partitions)), undo);
+  member.topics = topic_names(value->subscribed_topic_names);
+  group.put_member(std::move(member), undo);
 }
 
 void apply_assignment(ShareGroup& group, const AssignmentKey& key, const AssignmentValue* value, UndoLog& undo) {
@@ -67,7 +58,7 @@ void apply_assignment(ShareGroup& group, const AssignmentKey& key, const Assignm
   member.epoch = value == nullptr ? kLeavingEpoch : value->member_epoch;
   member.previous_epoch = value == nullptr ? kLeavingEpoch : value->previous_member_epoch;
   member.assigned = value == nullptr ? Partitions{} : partitions_of(value->assigned_partitions);
-  group.put_member(std::make_shared<const Member>(std::move(member)), undo);
+  group.put_member(std::move(member), undo);
 }
 
 void apply_state(ShareGroup& group, const StateKey& /*key*/, const StateValue* value, UndoLog& undo) {
@@ -81,31 +72,27 @@ void apply_state(ShareGroup& group, const StateKey& /*key*/, const StateValue* v
 
 CoordinatorRecord metadata_record(std::string_view group, const Member& member) {
   MetadataValue value;
-  value.rack_id = optional_text(member.rack_id);
+  value.rack_id = member.rack_id;
   value.client_id = Text::view(member.client_id);
   value.client_host = Text::view(member.client_host);
   for (const std::string& topic : member.topics) value.subscribed_topic_names.push_back(Text::view(topic));
-  return {key_of_member<MetadataKey>(group, member.id), encode_value(value, kValueVersion)};
+  return make_record(MetadataKey{group, member.id}, value);
 }
 
 CoordinatorRecord epoch_record(std::string_view group, std::int32_t epoch, std::int64_t metadata_hash) {
-  EpochValue value;
-  value.epoch = epoch;
-  value.metadata_hash = metadata_hash;
-  return {key_of_group<EpochKey>(group), encode_value(value, kValueVersion)};
+  const EpochValue value{.epoch = epoch, .metadata_hash = metadata_hash};
+  return make_record(EpochKey{group}, value);
 }
 
 CoordinatorRecord target_epoch_record(std::string_view group, std::int32_t epoch, std::int64_t at_ms) {
-  TargetEpochValue value;
-  value.assignment_epoch = epoch;
-  value.assignment_timestamp = at_ms;
-  return {key_of_group<TargetEpochKey>(group), encode_value(value, kValueVersion)};
+  const TargetEpochValue value{.assignment_epoch = epoch, .assignment_timestamp = at_ms};
+  return make_record(TargetEpochKey{group}, value);
 }
 
 CoordinatorRecord target_record(std::string_view group, std::string_view member, const Partitions& target) {
   TargetValue value;
   add_partition_rows(target, value.topic_partitions);
-  return {key_of_member<TargetKey>(group, member), encode_value(value, kValueVersion)};
+  return make_record(TargetKey{group, member}, value);
 }
 
 CoordinatorRecord assignment_record(std::string_view group, const Member& member) {
@@ -114,7 +101,7 @@ CoordinatorRecord assignment_record(std::string_view group, const Member& member
   value.previous_member_epoch = member.previous_epoch;
   value.state = static_cast<std::int8_t>(MemberState::kStable);
   add_partition_rows(member.assigned, value.assigned_partitions);
-  return {key_of_member<AssignmentKey>(group, member.id), encode_value(value, kValueVersion)};
+  return make_record(AssignmentKey{group, member.id}, value);
 }
 
 CoordinatorRecord state_record(std::string_view group, const StatePartitions& state) {
@@ -124,27 +111,27 @@ CoordinatorRecord state_record(std::string_view group, const StatePartitions& st
   for (const auto& [id, name] : state.deleting) {
     value.deleting_topics.push_back({.topic_id = id, .topic_name = Text::view(name)});
   }
-  return {key_of_group<StateKey>(group), encode_value(value, kValueVersion)};
+  return make_record(StateKey{group}, value);
 }
 
 void add_removal_records(std::string_view group, std::string_view member, Records& records) {
-  records.push_back({key_of_member<AssignmentKey>(group, member), std::nullopt});
-  records.push_back({key_of_member<TargetKey>(group, member), std::nullopt});
-  records.push_back({key_of_member<MetadataKey>(group, member), std::nullopt});
+  records.push_back(tombstone(AssignmentKey{group, member}));
+  records.push_back(tombstone(TargetKey{group, member}));
+  records.push_back(tombstone(MetadataKey{group, member}));
 }
 
 void ShareGroup::add_tombstones(Records& records) const {
   for (const auto& [member_id, member] : members()) add_removal_records(id(), member_id, records);
-  records.push_back({key_of_group<TargetEpochKey>(id()), std::nullopt});
-  records.push_back({key_of_group<StateKey>(id()), std::nullopt});
-  records.push_back({key_of_group<EpochKey>(id()), std::nullopt});
+  records.push_back(tombstone(TargetEpochKey{id()}));
+  records.push_back(tombstone(StateKey{id()}));
+  records.push_back(tombstone(EpochKey{id()}));
 }
 
 Result<> replay(const GroupReplay& record) {
   DOHLE_TRY(record.with(apply_epoch<ShareGroup, EpochKey, EpochValue>, /*defines_group=*/true));
   DOHLE_TRY(record.with(apply_target_epoch<ShareGroup, TargetEpochKey, TargetEpochValue>));
   DOHLE_TRY(record.with(apply_metadata));
-  DOHLE_TRY(record.with(apply_target));
+  DOHLE_TRY(record.with(apply_target_partitions<ShareGroup, TargetKey, TargetValue>));
   DOHLE_TRY(record.with(apply_assignment));
   return record.with(apply_state);
 }

@@ -45,10 +45,7 @@ class SlotTable {
     Partitions* assigned;
     std::size_t count;
 
-    [[nodiscard]] bool has(const Partition& partition) const {
-      const auto at = assigned->find(partition.first);
-      return at != assigned->end() && at->second.contains(partition.second);
-    }
+    [[nodiscard]] bool has(const Partition& each) const { return holds(*assigned, each.first, each.second); }
   };
 
   static void take(Seat& seat, const Partition& partition, std::size_t& open) {

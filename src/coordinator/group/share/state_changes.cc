@@ -1,6 +1,5 @@
 // Which share partitions have state, and the first and last step of each operation that changes that.
 #include <map>
-#include <utility>
 
 #include <base/mark.h>
 

@@ -6,8 +6,9 @@
 #include <string_view>
 #include <utility>
 
+#include <base/collections.h>
 #include <coordinator/group/java_string.h>
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "group/metadata_hash.h"
 
@@ -16,10 +17,6 @@ namespace {
 
 using Names = std::set<std::string_view>;
 
-std::unexpected<GroupError> invalid_topology(std::string message) {
-  return refuse(protocol::ErrorCode::kStreamsInvalidTopology, std::move(message));
-}
-
 TopicProblem wrong_partitions(std::string detail) {
   return {StreamsStatus::kIncorrectlyPartitionedTopics, std::move(detail)};
 }
@@ -27,13 +24,9 @@ TopicProblem wrong_partitions(std::string detail) {
 // "a, b, c and 2 additional topics"
 std::string summarize(const Names& topics) {
   constexpr std::size_t kMaxShown = 3;
-  std::string out;
-  std::size_t shown = 0;
-  for (auto at = topics.begin(); at != topics.end() && shown < kMaxShown; ++at, ++shown) {
-    out.append(shown == 0 ? "" : ", ").append(*at);
-  }
-  if (topics.size() > shown) out += fmt::format(" and {} additional topics", topics.size() - shown);
-  return out;
+  if (topics.size() <= kMaxShown) return fmt::format("{}", fmt::join(topics, ", "));
+  return fmt::format("{} and {} additional topics",
+                     fmt::join(topics.begin(), std::next(topics.begin(), kMaxShown), ", "), topics.size() - kMaxShown);
 }
 
 GroupResult<> check_structure(const Topology& topology) {
@@ -69,10 +62,7 @@ std::vector<const Subtopology*> in_kafka_order(const Topology& topology) {
     const auto hash = static_cast<std::uint32_t>(java_hash_code(subtopology.id));
     by_bucket.emplace((hash ^ (hash >> 16U)) % buckets, &subtopology);
   }
-  std::vector<const Subtopology*> order;
-  order.reserve(by_bucket.size());
-  for (const auto& [bucket, subtopology] : by_bucket) order.push_back(subtopology);
-  return order;
+  return map_values(by_bucket);
 }
 
 class Configurator {
@@ -106,10 +96,7 @@ class Configurator {
 
  private:
   // 0 if unknown.
-  [[nodiscard]] std::int32_t derived(std::string_view topic) const {
-    const auto at = out_.partitions.find(topic);
-    return at == out_.partitions.end() ? 0 : at->second;
-  }
+  [[nodiscard]] std::int32_t derived(std::string_view topic) const { return find_or(out_.partitions, topic); }
   // An existing topic has its actual count.
   [[nodiscard]] std::int32_t partitions(std::string_view topic) const {
     const auto existing = metadata_.find_topic(topic);

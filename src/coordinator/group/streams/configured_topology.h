@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,6 +10,7 @@
 #include <coordinator/group/metadata_view.h>
 #include <coordinator/group/streams_results.h>
 
+#include "group/group.h"
 #include "group/group_error.h"
 #include "group/streams/topology.h"
 
@@ -18,8 +18,6 @@ namespace dohle::coordinator::streams {
 
 // More tasks would not fit into the records of an assignment.
 inline constexpr std::int64_t kMaxTasks = 100'000;
-
-using Counts = std::map<std::string, std::int32_t, std::less<>>;
 
 // Why no tasks can be assigned now. A change to the cluster's topics can resolve it.
 struct TopicProblem {
@@ -30,12 +28,16 @@ struct TopicProblem {
 struct ConfiguredTopology {
   std::int64_t metadata_hash = 0;
   std::optional<TopicProblem> problem;
-  Counts tasks;                               // by subtopology; complete if there is no problem
-  Counts partitions;                          // by internal topic; likewise
+  NameCounts tasks;                           // by subtopology; complete if there is no problem
+  NameCounts partitions;                      // by internal topic; likewise
   std::vector<InternalTopic> missing_topics;  // sorted by name, with their partition counts
 
   [[nodiscard]] bool is_ready() const { return !problem; }
 };
+
+[[nodiscard]] inline std::unexpected<GroupError> invalid_topology(std::string message) {
+  return refuse(protocol::ErrorCode::kStreamsInvalidTopology, std::move(message));
+}
 
 // Fails with STREAMS_INVALID_TOPOLOGY if the topology itself is at fault.
 [[nodiscard]] GroupResult<ConfiguredTopology> configure(const Topology& topology, const MetadataView& metadata);

@@ -1,7 +1,6 @@
 // StreamsGroupDescribe.
 #include <algorithm>
 
-#include "group/request_text.h"
 #include "group/streams/sticky_assignor.h"
 #include "group/streams/streams_groups.h"
 
@@ -44,8 +43,8 @@ DescribeResponse::Member describe_member(const StreamsGroup& group, const Member
   DescribeResponse::Member out;
   out.member_id = Text(member.id);
   out.member_epoch = member.epoch;
-  out.instance_id = optional_text(member.instance_id);
-  out.rack_id = optional_text(member.rack_id);
+  out.instance_id = member.instance_id;
+  out.rack_id = member.rack_id;
   out.client_id = Text(member.client_id);
   out.client_host = Text(member.client_host);
   out.topology_epoch = member.topology_epoch;

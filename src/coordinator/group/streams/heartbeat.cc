@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "group/request_text.h"
 #include "group/streams/streams_groups.h"
 #include "group/streams/streams_records.h"
 #include "group/streams/target_assignment.h"
@@ -94,19 +93,17 @@ GroupResult<StreamsHeartbeatResult> StreamsGroups::heartbeat(Turn& turn, const R
                                                              const HeartbeatRequest& request) {
   if (request.member_epoch < 0) return leave(turn, request);
   Heartbeat beat{.context = context, .request = request, .config = config_of(request.group_id)};
-  auto valid = open_group(beat);
-  if (valid) valid = find_member(beat);
-  if (!valid) return std::unexpected(valid.error());
+  DOHLE_TRY(open_group(beat));
+  DOHLE_TRY(find_member(beat));
   beat.update_member();
-  valid = update_topology(beat);
-  if (valid) valid = configure_topology(beat);
-  if (!valid) return std::unexpected(valid.error());
+  DOHLE_TRY(update_topology(beat));
+  DOHLE_TRY(configure_topology(beat));
   beat.update_soft_state();
   update_epoch(beat);
   update_target(turn, beat);
   DOHLE_TRY(reconcile(turn, beat));
   for (auto& record : beat.records) turn.add(std::move(record));
-  timers_.start_session(turn, beat.group->id(), beat.after->id, beat.config.session_timeout_ms);
+  start_session(turn, beat.group->id(), beat.after->id, beat.config.session_timeout_ms);
 
   HeartbeatResponse& response = beat.result.response;
   response.member_id = Text(beat.after->id);
@@ -145,24 +142,19 @@ GroupResult<> StreamsGroups::open_group(Heartbeat& beat) const {
 GroupResult<> StreamsGroups::find_member(Heartbeat& beat) const {
   const StreamsGroup& group = *beat.group;
   const HeartbeatRequest& request = beat.request;
-  const auto instance_id = optional_view(request.instance_id);
+  const std::optional<std::string_view> instance_id = request.instance_id;
   beat.stored_id = request.member_id.str();
   if (!beat.joins()) {
     DOHLE_ASSIGN(beat.before, group.require(request.member_id, instance_id));
     return check_member_epoch(GroupType::kStreams, *beat.before, request.member_epoch,
                               [&] { return owns_only(request, beat.before->assigned); });
   }
-  if (auto fits = group.check_capacity(request.member_id, instance_id, config_.max_size); !fits) return fits;
+  if (auto fits = group.check_capacity(request.member_id, instance_id, config_.streams.max_size); !fits) return fits;
   const auto predecessor = instance_id ? group.find_static(*instance_id) : nullptr;
-  if (predecessor == nullptr) {
-    beat.before = group.find(request.member_id);
-    if (beat.before != nullptr) return {};
-  } else if (auto released = check_instance_released(*predecessor, request.member_id); !released) {
-    return released;
-  }
-  Member member = predecessor == nullptr ? Member() : *predecessor;
-  member.id = request.member_id.str();
+  Member member = predecessor == nullptr ? group.copy_of(request.member_id) : *predecessor;
   if (predecessor != nullptr) {
+    DOHLE_TRY(check_instance_released(*predecessor, request.member_id));
+    member.id = request.member_id.str();
     member.epoch = member.previous_epoch = 0;
     beat.stored_id = predecessor->id;
     add_removal_records(group.id(), predecessor->id, beat.records);
@@ -297,9 +289,7 @@ GroupResult<> StreamsGroups::reconcile(Turn& turn, Heartbeat& beat) {
   beat.after = std::make_shared<const Member>(Member{beat.after->metadata(), std::move(next)});
   const Member& member = *beat.after;
   beat.records.push_back(assignment_record(beat.group->id(), member));
-  if (member.state == MemberState::kUnrevokedTasks) {
-    timers_.start_revocation(turn, beat.group->id(), member.id, member.epoch, member.rebalance_timeout_ms);
-  }
+  if (member.is_revoking()) start_revocation(turn, beat.group->id(), member);
   return {};
 }
 

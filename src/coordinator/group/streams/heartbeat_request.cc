@@ -2,7 +2,6 @@
 
 #include <optional>
 #include <set>
-#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -15,29 +14,22 @@
 namespace dohle::coordinator::streams {
 namespace {
 
-using protocol::ErrorCode;
 using TaskRows = std::optional<std::vector<HeartbeatRequest::TaskIds>>;
 
-std::unexpected<GroupError> invalid_request(std::string message) {
-  return refuse(ErrorCode::kInvalidRequest, std::move(message));
-}
-
 GroupResult<> check_topology(const HeartbeatRequest::Topology& topology) {
-  const auto invalid = [](std::string message) {
-    return refuse(ErrorCode::kStreamsInvalidTopology, std::move(message));
-  };
   if (topology.subtopologies.size() > kMaxSubtopologies) {
-    return invalid(fmt::format("A topology may have at most {} subtopologies.", kMaxSubtopologies));
+    return invalid_topology(fmt::format("A topology may have at most {} subtopologies.", kMaxSubtopologies));
   }
   std::size_t references = 0;
   for (const auto& subtopology : topology.subtopologies) {
     if (subtopology.subtopology_id.size() > kMaxSubtopologyIdBytes) {
-      return invalid(fmt::format("A subtopology id may have at most {} bytes.", kMaxSubtopologyIdBytes));
+      return invalid_topology(fmt::format("A subtopology id may have at most {} bytes.", kMaxSubtopologyIdBytes));
     }
     for (const auto& topic : subtopology.state_changelog_topics) {
       if (topic.partitions == 0) continue;
-      return invalid(fmt::format("Changelog topic {} must have an undefined partition count, but it is set to {}.",
-                                 topic.name.get(), topic.partitions));
+      return invalid_topology(
+          fmt::format("Changelog topic {} must have an undefined partition count, but it is set to {}.",
+                      topic.name.get(), topic.partitions));
     }
     references += subtopology.source_topics.size() + subtopology.repartition_source_topics.size() +
                   subtopology.repartition_sink_topics.size() + subtopology.state_changelog_topics.size();
@@ -46,7 +38,7 @@ GroupResult<> check_topology(const HeartbeatRequest::Topology& topology) {
     }
   }
   if (references <= kMaxTopicReferences) return {};
-  return invalid(fmt::format("A topology may refer to topics at most {} times.", kMaxTopicReferences));
+  return invalid_topology(fmt::format("A topology may refer to topics at most {} times.", kMaxTopicReferences));
 }
 
 GroupResult<> check_join(const HeartbeatRequest& request) {

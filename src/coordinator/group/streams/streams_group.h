@@ -61,6 +61,7 @@ struct MemberAssignment {
   [[nodiscard]] bool has_reached(std::int32_t target_epoch) const {
     return state == MemberState::kStable && epoch == target_epoch;
   }
+  [[nodiscard]] bool is_revoking() const { return state == MemberState::kUnrevokedTasks; }
   friend bool operator==(const MemberAssignment&, const MemberAssignment&) = default;
 };
 

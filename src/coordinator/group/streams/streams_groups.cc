@@ -1,45 +1,28 @@
 // Settings, timers, and the removal of members.
 #include "group/streams/streams_groups.h"
 
-#include <functional>
-#include <utility>
-
 #include <base/log.h>
 
-#include "core/retried_timer.h"
-#include "group/request_text.h"
 #include "group/streams/streams_records.h"
 #include "group/streams/target_assignment.h"
 
 namespace dohle::coordinator::streams {
-namespace {
 
-void remove_member(Turn& turn, const StreamsGroup& group, std::string_view member_id) {
-  Records records;
-  add_removal_records(group.id(), member_id, records);
+void StreamsGroups::remove_member(Turn& turn, StreamsGroup& group, std::string_view member_id) {
+  add_removal_records(group.id(), member_id, turn.records());
   const std::int32_t epoch = epoch_after(group.epoch());
-  records.push_back(epoch_record(group.id(), epoch, group.metadata_hash(), group.details()));
+  turn.add(epoch_record(group.id(), epoch, group.metadata_hash(), group.details()));
   // An empty group needs no assignment, and its next member does not wait for the assignment interval.
-  if (group.members().size() == 1) records.push_back(target_epoch_record(group.id(), epoch, 0));
-  for (auto& record : records) turn.add(std::move(record));
+  if (group.members().size() == 1) turn.add(target_epoch_record(group.id(), epoch, 0));
 }
 
-}  // namespace
-
-StreamsGroups::StreamsGroups(GroupMap& groups, const StreamsGroupConfig& config, const MetadataView& metadata)
-    : groups_(groups),
-      config_(config),
-      metadata_(metadata),
-      timers_(GroupType::kStreams, std::bind_front(&StreamsGroups::expire, this),
-              [this](const std::string& group_id, const std::string& member_id, std::int32_t epoch) {
-                const auto* group = groups_.find_as<StreamsGroup>(group_id);
-                const auto member = group == nullptr ? nullptr : group->find(member_id);
-                return member != nullptr && member->epoch == epoch && member->state == MemberState::kUnrevokedTasks;
-              }) {}
+std::int32_t StreamsGroups::session_timeout_ms(std::string_view group_id) const {
+  return config_of(group_id).session_timeout_ms;
+}
 
 StreamsGroupConfig StreamsGroups::config_of(std::string_view group_id) const {
   const GroupOverrides overrides = metadata_.overrides(group_id);
-  StreamsGroupConfig config = config_;
+  StreamsGroupConfig config = config_.streams;
   const auto set = [](auto& setting, const auto& value) {
     if (value) setting = *value;
   };
@@ -54,32 +37,13 @@ StreamsGroupConfig StreamsGroups::config_of(std::string_view group_id) const {
   return config;
 }
 
-void StreamsGroups::on_loaded(Turn& turn) {
-  for (const StreamsGroup* group : groups_.all_of<StreamsGroup>()) {
-    const std::int32_t session_timeout_ms = config_of(group->id()).session_timeout_ms;
-    for (const auto& [id, member] : group->members()) {
-      timers_.start_session(turn, group->id(), id, session_timeout_ms);
-      if (member->state != MemberState::kUnrevokedTasks) continue;
-      timers_.start_revocation(turn, group->id(), id, member->epoch, member->rebalance_timeout_ms);
-    }
-  }
-}
-
-void StreamsGroups::expire(Turn& turn, const std::string& group_id, const std::string& member_id,
-                           std::string_view reason) {
-  const auto* group = groups_.find_as<StreamsGroup>(group_id);
-  if (group == nullptr || group->find(member_id) == nullptr) return;
-  log::info("coordinator", "streams group {}: fencing member {}: {}", group_id, member_id, reason);
-  remove_member(turn, *group, member_id);
-}
-
 GroupResult<StreamsHeartbeatResult> StreamsGroups::leave(Turn& turn, const HeartbeatRequest& request) {
   DOHLE_ASSIGN(auto* group, groups_.require<StreamsGroup>(request.group_id));
   // A member that has been fenced may still shut the application down.
   if (request.shutdown_application && !group->is_empty() && !group->soft().shutdown_requested_by) {
     group->soft().shutdown_requested_by = request.member_id.str();
   }
-  DOHLE_ASSIGN(const auto member, group->require(request.member_id, optional_view(request.instance_id)));
+  DOHLE_ASSIGN(const auto member, group->require(request.member_id, request.instance_id));
   if (request.member_epoch == kStaticLeavingEpoch) {
     log::info("coordinator", "streams group {}: static member {} left temporarily", group->id(), member->id);
     // It keeps its tasks until its session expires. Its successor starts at epoch 0 and may commit for them at once.
@@ -92,10 +56,7 @@ GroupResult<StreamsHeartbeatResult> StreamsGroups::leave(Turn& turn, const Heart
     log::info("coordinator", "streams group {}: member {} left", group->id(), member->id);
     remove_member(turn, *group, member->id);
   }
-  StreamsHeartbeatResult result;
-  result.response.member_id = Text(request.member_id.str());
-  result.response.member_epoch = request.member_epoch;
-  return result;
+  return StreamsHeartbeatResult{.response = {.member_id = member->id, .member_epoch = request.member_epoch}};
 }
 
 void StreamsGroups::delay_first_assignment(Turn& turn, const std::string& group_id, std::int32_t delay_ms) {
@@ -111,10 +72,8 @@ void StreamsGroups::assign_after_delay(Turn& turn, const std::string& group_id) 
   // Without a configuration that matches the group epoch, the next heartbeat computes the assignment.
   const auto& configured = group->soft().configured;
   if (configured == nullptr || configured->metadata_hash != group->metadata_hash()) return;
-  Records records;
   const TargetAssignment assignment{*group, *group->topology(), *configured, config_of(group_id).standby_replicas};
-  assignment.compute(group->epoch(), turn.wall_ms(), records);
-  for (auto& record : records) turn.add(std::move(record));
+  assignment.compute(group->epoch(), turn.wall_ms(), turn.records());
 }
 
 }  // namespace dohle::coordinator::streams

@@ -3,41 +3,27 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include <coordinator/core/turn.h>
-#include <coordinator/group/group_config.h>
-#include <coordinator/group/metadata_view.h>
-#include <coordinator/group/request_context.h>
 #include <coordinator/group/streams_results.h>
 
 #include "group/group_error.h"
-#include "group/group_map.h"
-#include "group/member_timers.h"
+#include "group/reconciled_groups.h"
 #include "group/streams/heartbeat_request.h"
 #include "group/streams/streams_group.h"
 
 namespace dohle::coordinator::streams {
 
-class StreamsGroups {
+class StreamsGroups final : public ReconciledGroups<StreamsGroup> {
  public:
-  // The arguments must outlive this object.
-  StreamsGroups(GroupMap& groups, const StreamsGroupConfig& config, const MetadataView& metadata);
+  using ReconciledGroups::ReconciledGroups;
 
   // The request must have passed check_heartbeat(). After an error the turn has no records.
   [[nodiscard]] GroupResult<StreamsHeartbeatResult> heartbeat(Turn& turn, const RequestContext& context,
                                                               const HeartbeatRequest& request);
   [[nodiscard]] static DescribedStreamsGroups::value_type describe(const StreamsGroup& group);
-
-  // Starts the timers of all members.
-  void on_loaded(Turn& turn);
-  // The number of group epochs that heartbeats have started.
-  [[nodiscard]] std::uint64_t rebalances() const { return rebalances_; }
 
  private:
   struct Heartbeat;
@@ -57,16 +43,12 @@ class StreamsGroups {
   // The broker's settings with the group's overrides applied.
   [[nodiscard]] StreamsGroupConfig config_of(std::string_view group_id) const;
   [[nodiscard]] GroupResult<StreamsHeartbeatResult> leave(Turn& turn, const HeartbeatRequest& request);
-  void expire(Turn& turn, const std::string& group_id, const std::string& member_id, std::string_view reason);
+  [[nodiscard]] std::int32_t session_timeout_ms(std::string_view group_id) const override;
+  void remove_member(Turn& turn, StreamsGroup& group, std::string_view member_id) override;
   void delay_first_assignment(Turn& turn, const std::string& group_id, std::int32_t delay_ms);
   void assign_after_delay(Turn& turn, const std::string& group_id);
 
-  GroupMap& groups_;
-  const StreamsGroupConfig& config_;
-  const MetadataView& metadata_;
-  MemberTimers timers_;
   std::set<std::string, std::less<>> delayed_;  // groups in their initial rebalance delay
-  std::uint64_t rebalances_ = 0;
 };
 
 }  // namespace dohle::coordinator::streams

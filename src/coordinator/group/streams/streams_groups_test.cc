@@ -7,7 +7,6 @@
 
 #include <gtest/gtest.h>
 
-#include "core/retried_timer.h"
 #include "group/streams/streams_records.h"
 #include "test_stream_thread.h"
 

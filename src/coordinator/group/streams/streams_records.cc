@@ -26,8 +26,6 @@ using TargetValue = protocol::StreamsGroupTargetAssignmentMemberValue;
 using TargetEpochKey = protocol::StreamsGroupTargetAssignmentMetadataKey;
 using TargetEpochValue = protocol::StreamsGroupTargetAssignmentMetadataValue;
 
-constexpr std::int16_t kValueVersion = 0;
-
 // `default_epoch` applies to active tasks in records without assignment epochs, which older brokers wrote.
 template <typename Row>
 Tasks tasks_of(const std::vector<Row>& active, const std::vector<Row>& standby, const std::vector<Row>& warmup,
@@ -82,7 +80,7 @@ void apply_metadata(StreamsGroup& group, const MetadataKey& key, const MetadataV
   if (value->user_endpoint) member.endpoint = Endpoint{value->user_endpoint->host.str(), value->user_endpoint->port};
   member.tags.clear();
   for (const auto& tag : value->client_tags) member.tags[tag.key.str()] = tag.value.str();
-  group.put_member(std::make_shared<const Member>(std::move(member)), undo);
+  group.put_member(std::move(member), undo);
 }
 
 void apply_assignment(StreamsGroup& group, const AssignmentKey& key, const AssignmentValue* value, UndoLog& undo) {
@@ -102,7 +100,7 @@ void apply_assignment(StreamsGroup& group, const AssignmentKey& key, const Assig
                   .revoking = tasks_of(value->active_tasks_pending_revocation, value->standby_tasks_pending_revocation,
                                        value->warmup_tasks_pending_revocation, since)};
   }
-  group.put_member(std::make_shared<const Member>(std::move(member)), undo);
+  group.put_member(std::move(member), undo);
 }
 
 void apply_target(StreamsGroup& group, const TargetKey& key, const TargetValue* value, UndoLog& undo) {
@@ -123,7 +121,7 @@ CoordinatorRecord epoch_record(std::string_view group, std::int32_t epoch, std::
   for (const auto& [name, setting] : details.assignment_settings) rows.push_back({.key = name, .value = setting});
   value.stored_description_topology_epoch = details.stored_description_epoch;
   value.failed_description_topology_epoch = details.failed_description_epoch;
-  return {key_of_group<EpochKey>(group), encode_value(value, kValueVersion)};
+  return make_record(EpochKey{group}, value);
 }
 
 CoordinatorRecord topology_record(std::string_view group, const Topology& topology) {
@@ -138,13 +136,13 @@ CoordinatorRecord topology_record(std::string_view group, const Topology& topolo
                                         .repartition_source_topics = each.repartition_sources});
     }
   }
-  return {key_of_group<TopologyKey>(group), encode_value(value, kValueVersion)};
+  return make_record(TopologyKey{group}, value);
 }
 
 CoordinatorRecord metadata_record(std::string_view group, const Member& member) {
   MetadataValue value;
-  value.instance_id = optional_text(member.instance_id);
-  value.rack_id = optional_text(member.rack_id);
+  value.instance_id = member.instance_id;
+  value.rack_id = member.rack_id;
   value.client_id = Text::view(member.client_id);
   value.client_host = Text::view(member.client_host);
   value.rebalance_timeout_ms = member.rebalance_timeout_ms;
@@ -152,7 +150,7 @@ CoordinatorRecord metadata_record(std::string_view group, const Member& member) 
   value.process_id = Text::view(member.process_id);
   if (member.endpoint) value.user_endpoint = {.host = member.endpoint->host, .port = member.endpoint->port};
   for (const auto& [name, tag] : member.tags) value.client_tags.push_back({.key = name, .value = tag});
-  return {key_of_member<MetadataKey>(group, member.id), encode_value(value, kValueVersion)};
+  return make_record(MetadataKey{group, member.id}, value);
 }
 
 CoordinatorRecord assignment_record(std::string_view group, const Member& member) {
@@ -164,33 +162,31 @@ CoordinatorRecord assignment_record(std::string_view group, const Member& member
   to_rows(member.revoking, Role::kActive, value.active_tasks_pending_revocation);
   to_rows(member.revoking, Role::kStandby, value.standby_tasks_pending_revocation);
   to_rows(member.revoking, Role::kWarmup, value.warmup_tasks_pending_revocation);
-  return {key_of_member<AssignmentKey>(group, member.id), encode_value(value, kValueVersion)};
+  return make_record(AssignmentKey{group, member.id}, value);
 }
 
 CoordinatorRecord target_record(std::string_view group, std::string_view member, const Tasks& target) {
   TargetValue value;
   to_message(target, value);
-  return {key_of_member<TargetKey>(group, member), encode_value(value, kValueVersion)};
+  return make_record(TargetKey{group, member}, value);
 }
 
 CoordinatorRecord target_epoch_record(std::string_view group, std::int32_t epoch, std::int64_t at_ms) {
-  TargetEpochValue value;
-  value.assignment_epoch = epoch;
-  value.assignment_timestamp = at_ms;
-  return {key_of_group<TargetEpochKey>(group), encode_value(value, kValueVersion)};
+  const TargetEpochValue value{.assignment_epoch = epoch, .assignment_timestamp = at_ms};
+  return make_record(TargetEpochKey{group}, value);
 }
 
 void add_removal_records(std::string_view group, std::string_view member, Records& records) {
-  records.push_back({key_of_member<AssignmentKey>(group, member), std::nullopt});
-  records.push_back({key_of_member<TargetKey>(group, member), std::nullopt});
-  records.push_back({key_of_member<MetadataKey>(group, member), std::nullopt});
+  records.push_back(tombstone(AssignmentKey{group, member}));
+  records.push_back(tombstone(TargetKey{group, member}));
+  records.push_back(tombstone(MetadataKey{group, member}));
 }
 
 void StreamsGroup::add_tombstones(Records& records) const {
   for (const auto& [member_id, member] : members()) add_removal_records(id(), member_id, records);
-  records.push_back({key_of_group<TargetEpochKey>(id()), std::nullopt});
-  records.push_back({key_of_group<EpochKey>(id()), std::nullopt});
-  records.push_back({key_of_group<TopologyKey>(id()), std::nullopt});
+  records.push_back(tombstone(TargetEpochKey{id()}));
+  records.push_back(tombstone(EpochKey{id()}));
+  records.push_back(tombstone(TopologyKey{id()}));
 }
 
 Result<> replay(const GroupReplay& record) {

@@ -1,7 +1,5 @@
 #include "group/streams/task_reconciliation.h"
 
-#include <utility>
-
 namespace dohle::coordinator::streams {
 
 GroupResult<MemberAssignment> TaskReconciliation::next() const {

@@ -19,16 +19,6 @@ Topology::Topology(std::int32_t epoch, std::vector<Subtopology> subtopologies)
   }
 }
 
-const Subtopology* Topology::find(std::string_view id) const {
-  const auto at = by_id_.find(id);
-  return at == by_id_.end() ? nullptr : at->second;
-}
-
-const Subtopology* Topology::reader_of(std::string_view topic) const {
-  const auto at = by_input_.find(topic);
-  return at == by_input_.end() ? nullptr : at->second;
-}
-
 std::vector<std::string_view> Topology::required_topics() const {
   std::set<std::string_view> topics;
   for (const auto& [topic, reader] : by_input_) topics.insert(topic);

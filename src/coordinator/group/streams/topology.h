@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
+
 namespace dohle::coordinator::streams {
 
 struct InternalTopic {
@@ -50,8 +52,8 @@ class Topology {
   [[nodiscard]] const std::vector<Subtopology>& subtopologies() const { return subtopologies_; }
   [[nodiscard]] bool has_unique_ids() const { return by_id_.size() == subtopologies_.size(); }
   // Both return null if there is none.
-  [[nodiscard]] const Subtopology* find(std::string_view id) const;
-  [[nodiscard]] const Subtopology* reader_of(std::string_view topic) const;
+  [[nodiscard]] const Subtopology* find(std::string_view id) const { return find_or(by_id_, id); }
+  [[nodiscard]] const Subtopology* reader_of(std::string_view topic) const { return find_or(by_input_, topic); }
   // Inputs and changelogs, sorted and unique.
   [[nodiscard]] std::vector<std::string_view> required_topics() const;
   // Ignores the order of subtopologies.

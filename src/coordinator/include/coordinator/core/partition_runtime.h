@@ -16,7 +16,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -36,6 +35,12 @@ namespace dohle::coordinator {
 // What an operation returns: its response, or the error that Kafka's handler turns into one.
 template <typename R>
 using Decision = std::expected<R, protocol::ErrorCode>;
+// The Decision of an operation `F`, which returns void if it has no response and cannot fail.
+template <typename F, typename R = std::invoke_result_t<F&, Turn&>>
+using DecisionOf = std::conditional_t<std::is_void_v<R>, Decision<void>, R>;
+
+// How requests report an error of the partition under the coordinator.
+[[nodiscard]] protocol::ErrorCode operation_error(protocol::ErrorCode error);
 
 struct RuntimeConfig {
   std::size_t load_buffer_bytes = 5 * 1024 * 1024;  // offsets.load.buffer.size
@@ -65,17 +70,15 @@ class PartitionRuntime {
 
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] LeaderEpoch epoch() const { return epoch_; }
-  [[nodiscard]] std::int32_t partition() const { return partition_; }
   [[nodiscard]] StateMachine& machine() { return *machine_; }
 
   // Runs `decide` (Turn& -> Decision<R>) in the calling turn of the shard; the answer leaves when committed. `decide`
   // without records is a read of the newest state. `decide` is not kept after it ran.
   template <typename F>
-  [[nodiscard]] auto run(F decide) -> runtime::Task<std::invoke_result_t<F&, Turn&>>;
+  [[nodiscard]] runtime::Task<DecisionOf<F>> run(F decide);
   // The same; the records are part of a transaction. INVALID_PRODUCER_EPOCH and INVALID_TXN_STATE when they may not be.
   template <typename F>
-  [[nodiscard]] auto run_in_transaction(TransactionalWrite write, F decide)
-      -> runtime::Task<std::invoke_result_t<F&, Turn&>>;
+  [[nodiscard]] runtime::Task<DecisionOf<F>> run_in_transaction(TransactionalWrite write, F decide);
   // Writes the marker; answers once it is committed. INVALID_PRODUCER_EPOCH, TRANSACTION_COORDINATOR_FENCED.
   [[nodiscard]] runtime::Task<protocol::ErrorCode> end_transaction(TransactionEnd end);
 
@@ -113,6 +116,9 @@ class PartitionRuntime {
                                               std::vector<UndoLog::Mark>& marks);
   // The same for what lies in a batch of its own; the future completes when it is written or given up.
   [[nodiscard]] Decision<runtime::Future<>> queue_transactional(const Turn& turn, Transactional transactional);
+  // Runs `decide`, and if it returns true, writes the batch and waits for its commit.
+  [[nodiscard]] runtime::Task<protocol::ErrorCode> write_transactional(Transactional transactional,
+                                                                       std::function<bool(Turn&)> decide);
   [[nodiscard]] std::size_t max_batch_bytes() const;
   void queue_record(const CoordinatorRecord& record, std::size_t bytes, UndoLog::Mark mark);
   // A turn that nobody waits for: a timer, an outcome.
@@ -154,14 +160,19 @@ class PartitionRuntime {
 };
 
 template <typename F>
-auto PartitionRuntime::run(F decide) -> runtime::Task<std::invoke_result_t<F&, Turn&>> {
-  using D = std::invoke_result_t<F&, Turn&>;
+runtime::Task<DecisionOf<F>> PartitionRuntime::run(F decide) {
+  using D = DecisionOf<F>;
   if (auto error = not_active()) co_return D(std::unexpect, *error);
   auto pass = gate_.enter();
   runtime::Promise<protocol::ErrorCode> promise;
   auto future = promise.future();
   Turn turn = begin_turn();
-  D decision = decide(turn);
+  D decision;
+  if constexpr (std::is_void_v<decltype(decide(turn))>) {
+    decide(turn);
+  } else {
+    decision = decide(turn);
+  }
   if (!decision) co_return decision;
   auto queued = submit(std::move(turn), [promise](protocol::ErrorCode error) mutable { promise.set(error); });
   if (!queued) co_return D(std::unexpect, queued.error());
@@ -171,27 +182,14 @@ auto PartitionRuntime::run(F decide) -> runtime::Task<std::invoke_result_t<F&, T
 }
 
 template <typename F>
-auto PartitionRuntime::run_in_transaction(TransactionalWrite write, F decide)
-    -> runtime::Task<std::invoke_result_t<F&, Turn&>> {
-  using D = std::invoke_result_t<F&, Turn&>;
-  auto pass = gate_.enter();
-  runtime::Promise<protocol::ErrorCode> promise;
-  auto future = promise.future();
-  std::optional<D> decision;
-  {
-    const auto in_row = co_await transactions_.lock();
-    if (auto error = not_active()) co_return D(std::unexpect, *error);
-    Turn turn = begin_turn();
-    decision.emplace(decide(turn));
-    if (!*decision || turn.records().empty()) co_return std::move(*decision);
-    auto queued = queue_transactional(turn, {.write = write, .end = std::nullopt});
-    if (!queued) co_return D(std::unexpect, queued.error());
-    attach(pending_.back(), nullptr, [promise](protocol::ErrorCode error) mutable { promise.set(error); });
-    co_await *queued;
-  }
-  const protocol::ErrorCode error = co_await future;
-  if (error != protocol::ErrorCode::kNone) co_return D(std::unexpect, error);
-  co_return std::move(*decision);
+runtime::Task<DecisionOf<F>> PartitionRuntime::run_in_transaction(TransactionalWrite write, F decide) {
+  DecisionOf<F> decision;
+  const protocol::ErrorCode error = co_await write_transactional({.write = write}, [&](Turn& turn) {
+    decision = decide(turn);
+    return decision && !turn.records().empty();
+  });
+  if (error != protocol::ErrorCode::kNone) co_return std::unexpected(error);
+  co_return decision;
 }
 
 }  // namespace dohle::coordinator

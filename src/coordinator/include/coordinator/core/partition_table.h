@@ -4,16 +4,15 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <type_traits>
 #include <utility>
 
 #include <base/check.h>
-#include <coordinator/core/operation_error.h>
+#include <base/collections.h>
 #include <coordinator/core/partition_runtime.h>
 
 namespace dohle::coordinator {
 
-// `Partition` has the start(), close(), drained(), epoch(), state() and run() of a PartitionRuntime.
+// `Partition` is a PartitionRuntime. It may extend close() and drained().
 template <typename Partition>
 class PartitionTable {
  public:
@@ -27,7 +26,7 @@ class PartitionTable {
 
     // Fails with `error`, or else is PartitionRuntime::run with operation_error(). The pin must outlive the task.
     template <typename F>
-    [[nodiscard]] runtime::Task<std::invoke_result_t<F&, Turn&>> run(F decide) const {
+    [[nodiscard]] runtime::Task<DecisionOf<F>> run(F decide) const {
       if (error != protocol::ErrorCode::kNone) co_return std::unexpected(error);
       auto done = co_await partition->run(std::move(decide));
       if (!done) co_return std::unexpected(operation_error(done.error()));
@@ -72,10 +71,26 @@ class PartitionTable {
     if (at == partitions_.end()) return {ErrorCode::kNotCoordinator, nullptr, gate_.enter()};
     return {ErrorCode::kNone, at->second, gate_.enter()};
   }
-  // Delays stop(), for a task that visits all partitions.
-  [[nodiscard]] runtime::Gate::Pass enter() { return gate_.enter(); }
 
-  [[nodiscard]] bool is_stopped() const { return stopped_; }
+  // Collects the rows that `add_rows(partition, turn, rows)` appends for each partition that is still led when they
+  // are committed. Any other error fails the whole response.
+  template <typename Response, typename Rows>
+  [[nodiscard]] runtime::Task<Response> list(Rows Response::* rows, auto add_rows) {
+    using protocol::ErrorCode;
+    if (stopped_) co_return Response{.error_code = number(ErrorCode::kCoordinatorNotAvailable)};
+    const auto pass = gate_.enter();
+    const auto partitions = map_values(partitions_);  // the map may change during a wait
+    Response response;
+    for (const auto& partition : partitions) {
+      Rows part;
+      const auto done = co_await partition->run([&](Turn& turn) { add_rows(*partition, turn, part); });
+      if (!done && done.error() == ErrorCode::kNotCoordinator) continue;
+      if (!done) co_return Response{.error_code = number(operation_error(done.error()))};
+      std::ranges::move(part, std::back_inserter(response.*rows));
+    }
+    co_return response;
+  }
+
   [[nodiscard]] bool is_active(std::int32_t id) const {
     return partitions_.contains(id) && partitions_.at(id)->state() == PartitionRuntime::State::kActive;
   }

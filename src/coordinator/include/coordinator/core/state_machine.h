@@ -1,7 +1,6 @@
 // StateMachine: the state a coordinator keeps for one partition, changed by replaying records and by turns. Sans-I/O.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 
 #include <base/bytes.h>
@@ -26,11 +25,11 @@ class StateMachine {
   // skipped; an error means that the partition cannot be loaded. Changes are pushed to `undo`.
   [[nodiscard]] virtual Result<> replay(const ReplayedRecord& record, UndoLog& undo) = 0;
   // The end of a transaction whose records were replayed with this producer id.
-  virtual void replay_transaction_end(ProducerId producer_id, bool committed, UndoLog& undo) = 0;
+  virtual void replay_transaction_end(ProducerId /*producer_id*/, bool /*committed*/, UndoLog& /*undo*/) {}
   // All records up to the log end are replayed; operations follow.
   virtual void on_loaded(Turn& turn) = 0;
   // No operation follows; whoever is parked gets an answer now.
-  virtual void on_unloaded() = 0;
+  virtual void on_unloaded() {}
 };
 
 }  // namespace dohle::coordinator

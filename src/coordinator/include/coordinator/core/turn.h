@@ -71,6 +71,8 @@ class Turn {
   [[nodiscard]] UndoLog::Mark undo_mark() const { return undo_mark_; }
 
   void add(CoordinatorRecord record) { records_.push_back(std::move(record)); }
+  // For functions that append several records.
+  [[nodiscard]] std::vector<CoordinatorRecord>& records() { return records_; }
   // At most one per turn.
   void on_outcome(Outcome outcome) { outcome_ = std::move(outcome); }
   // The state already shows what the records say (soft state that was changed in place): do not replay them now.
@@ -94,5 +96,25 @@ class Turn {
   bool replay_ = true;
   bool atomic_ = true;
 };
+
+// Runs `action` every `interval_ms`, each time in a turn of its own.
+inline void schedule_periodic(Turn& turn, const std::string& key, std::int64_t interval_ms, const TimerAction& action) {
+  turn.timers().schedule(key, interval_ms, [key, interval_ms, action](Turn& later) {
+    schedule_periodic(later, key, interval_ms, action);
+    action(later);
+  });
+}
+
+inline constexpr std::int64_t kTimerRetryMs = 500;
+
+// Timers::schedule, and the timer fires again after kTimerRetryMs whenever the turn of `action` is undone. That
+// includes a turn without records which saw a change that is undone. The retry uses the same key, so scheduling or
+// cancelling the key replaces it.
+inline void schedule_with_retry(Timers& timers, const std::string& key, std::int64_t delay_ms, TimerAction action) {
+  timers.schedule(key, delay_ms, [&timers, key, action = std::move(action)](Turn& turn) {
+    turn.undo().push([&timers, key, action] { schedule_with_retry(timers, key, kTimerRetryMs, action); });
+    action(turn);
+  });
+}
 
 }  // namespace dohle::coordinator

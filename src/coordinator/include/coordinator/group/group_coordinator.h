@@ -11,13 +11,11 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <base/ids.h>
 #include <coordinator/core/partition_table.h>
 #include <coordinator/core/turn.h>
-#include <coordinator/group/deleted_topic.h>
 #include <coordinator/group/group_config.h>
 #include <coordinator/group/metadata_view.h>
 #include <coordinator/group/request_context.h>

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include <base/uuid.h>
+#include <base/ids.h>
 
 namespace dohle::coordinator {
 
@@ -16,6 +16,11 @@ struct GroupTopic {
   Uuid id;
   std::string_view name;  // lives as long as the turn
   std::int32_t partitions = 0;
+};
+
+struct DeletedTopic {
+  std::string name;
+  TopicId id;
 };
 
 // What is set for one group; GroupConfig holds where nothing is.
