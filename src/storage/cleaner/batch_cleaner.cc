@@ -108,10 +108,4 @@ Result<> BatchCleaner::rebuild(const records::BatchView& batch, const Verdict& v
   return {};
 }
 
-void append_empty_batch(Offset first, Offset last, LeaderEpoch epoch, std::vector<std::uint8_t>& out) {
-  records::BatchBuilder builder({.base_offset = first, .leader_epoch = epoch});
-  builder.override_last_offset(last);
-  builder.build_onto(out);
-}
-
 }  // namespace dohle::storage

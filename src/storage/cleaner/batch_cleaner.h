@@ -64,7 +64,4 @@ class BatchCleaner {
   std::vector<Facts> facts_;  // of a batch
 };
 
-// A batch without records from `first` to `last`: offsets that were cleaned away go on without a hole.
-void append_empty_batch(Offset first, Offset last, LeaderEpoch epoch, std::vector<std::uint8_t>& out);
-
 }  // namespace dohle::storage

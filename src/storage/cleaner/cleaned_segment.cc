@@ -1,11 +1,10 @@
 #include "cleaner/cleaned_segment.h"
 
-#include <array>
 #include <utility>
 
 #include <base/log.h>
+#include <records/builder.h>
 
-#include "cleaner/batch_cleaner.h"
 #include "files/log_files.h"
 
 namespace dohle::storage {
@@ -13,13 +12,6 @@ namespace dohle::storage {
 namespace {
 
 constexpr std::size_t kWriteBytes = std::size_t{1} << 20U;
-
-void add_time_entry(std::vector<std::uint8_t>& index, const TimeEntry& entry, Offset base) {
-  std::array<std::uint8_t, TimeIndex::kEntryBytes> raw;
-  store_be<std::int64_t>(raw.data(), entry.timestamp);
-  store_be<std::int32_t>(raw.data() + 8, static_cast<std::int32_t>(entry.offset - base));
-  index.insert(index.end(), raw.begin(), raw.end());
-}
 
 }  // namespace
 
@@ -41,12 +33,10 @@ std::string CleanedSegment::path(std::string_view suffix, std::string_view state
 void CleanedSegment::index(const records::BatchView& batch) {
   if (batch.max_timestamp() > largest_.timestamp) largest_ = {batch.max_timestamp(), batch.last_offset()};
   if (bytes_since_entry_ > index_interval_bytes_) {
-    std::array<std::uint8_t, OffsetIndex::kEntryBytes> raw;
-    store_be<std::int32_t>(raw.data(), static_cast<std::int32_t>(batch.last_offset() - base_));
-    store_be<std::int32_t>(raw.data() + 4, static_cast<std::int32_t>(sizes_.log));
-    offset_index_.insert(offset_index_.end(), raw.begin(), raw.end());
+    const OffsetIndexEntry entry{batch.last_offset(), static_cast<std::uint32_t>(sizes_.log)};
+    offset_index_ += as_text(entry.encode(base_));
     if (largest_.timestamp > last_time_entry_.timestamp) {
-      add_time_entry(time_index_, largest_, base_);
+      time_index_ += as_text(largest_.encode(base_));
       last_time_entry_ = largest_;
     }
     bytes_since_entry_ = 0;
@@ -78,15 +68,12 @@ Result<> CleanedSegment::write_out() {
 }
 
 void CleanedSegment::add_aborted(const std::vector<AbortedTxn>& transactions) {
-  for (const AbortedTxn& txn : transactions) {
-    const auto raw = encode_transaction(txn);
-    transaction_index_.insert(transaction_index_.end(), raw.begin(), raw.end());
-  }
+  for (const AbortedTxn& txn : transactions) transaction_index_ += as_text(encode_transaction(txn));
 }
 
-Result<> CleanedSegment::write_file(std::string_view suffix, Bytes content) {
+Result<> CleanedSegment::write_file(std::string_view suffix, std::string_view content) {
   DOHLE_ASSIGN(const auto file, files_.open(path(suffix, kCleanedSuffix), runtime::OpenMode::kTruncate));
-  if (!content.empty()) DOHLE_TRY(file->write_at(0, content));
+  if (!content.empty()) DOHLE_TRY(file->write_at(0, as_bytes(content)));
   return file->sync();
 }
 
@@ -95,14 +82,16 @@ Result<> CleanedSegment::finish(Offset end, LastBatch last) {
   // an older epoch than the leader knows of this place, again and again.
   if (next_ < end) {
     std::vector<std::uint8_t> empty;
-    append_empty_batch(std::max(next_, last.base), end.prev(), last.epoch, empty);
+    records::BatchBuilder builder({.base_offset = std::max(next_, last.base), .leader_epoch = last.epoch});
+    builder.override_last_offset(end.prev());
+    builder.build_onto(empty);
     DOHLE_TRY(append(empty));
   }
   DOHLE_TRY(write_out());
   DOHLE_TRY(log_->sync());
   log_.reset();
   // Retention reads the largest timestamp there.
-  if (largest_.timestamp > last_time_entry_.timestamp) add_time_entry(time_index_, largest_, base_);
+  if (largest_.timestamp > last_time_entry_.timestamp) time_index_ += as_text(largest_.encode(base_));
   DOHLE_TRY(write_file(kIndexSuffix, offset_index_));
   DOHLE_TRY(write_file(kTimeIndexSuffix, time_index_));
   sizes_.offset_index = offset_index_.size();

@@ -41,7 +41,7 @@ class CleanedSegment {
   void index(const records::BatchView& batch);
   [[nodiscard]] Result<> write_out();
   [[nodiscard]] std::string path(std::string_view suffix, std::string_view state) const;
-  [[nodiscard]] Result<> write_file(std::string_view suffix, Bytes content);
+  [[nodiscard]] Result<> write_file(std::string_view suffix, std::string_view content);
 
   runtime::FileSystem& files_;
   std::string directory_;
@@ -52,11 +52,11 @@ class CleanedSegment {
   std::uint64_t written_ = 0;
   Offset next_;
   std::uint64_t bytes_since_entry_ = 0;
-  TimeEntry largest_;
-  TimeEntry last_time_entry_;
-  std::vector<std::uint8_t> offset_index_;
-  std::vector<std::uint8_t> time_index_;
-  std::vector<std::uint8_t> transaction_index_;
+  TimeIndexEntry largest_;
+  TimeIndexEntry last_time_entry_;
+  std::string offset_index_;
+  std::string time_index_;
+  std::string transaction_index_;
   SegmentSizes sizes_;
 };
 

@@ -28,7 +28,6 @@ class KeyOffsets {
   [[nodiscard]] bool put(const Digest& key, Offset offset);
   [[nodiscard]] std::optional<Offset> find(const Digest& key) const;
   [[nodiscard]] std::size_t size() const { return size_; }
-  [[nodiscard]] std::size_t capacity() const { return capacity_; }
 
  private:
   struct Entry {

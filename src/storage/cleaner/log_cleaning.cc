@@ -4,8 +4,6 @@
 
 #include <records/reader.h>
 
-#include "files/log_files.h"
-
 namespace dohle::storage {
 
 namespace {
@@ -23,35 +21,21 @@ std::size_t keys_to_expect(const LogCleaning::Setup& setup) {
 LogCleaning::LogCleaning(Setup setup)
     : setup_(std::move(setup)),
       latest_(keys_to_expect(setup_), setup_.load_factor, setup_.seed),
-      mapped_end_(setup_.plan.first_dirty) {
+      mapped_end_(setup_.plan.first_dirty),
+      walk_(setup_.files, setup_.directory) {
   std::vector<CleanableSegment> dirty;
   for (std::size_t i = 0; i + 1 < setup_.segments.size(); ++i) {
     if (setup_.segments[i + 1].base > setup_.plan.first_dirty && setup_.segments[i].base < setup_.plan.end) {
       dirty.push_back(setup_.segments[i]);
     }
   }
-  walk(dirty);
-}
-
-std::vector<SegmentSource> LogCleaning::sources(const std::vector<CleanableSegment>& segments) const {
-  std::vector<SegmentSource> out;
-  for (const CleanableSegment& segment : segments) {
-    out.push_back({.path = runtime::join_path(setup_.directory, file_name(segment.base, kLogSuffix)),
-                   .base = segment.base,
-                   .size = segment.size});
-  }
-  return out;
-}
-
-void LogCleaning::walk(const std::vector<CleanableSegment>& segments) {
-  bytes_read_ = bytes_read();
-  walk_.emplace(setup_.files, sources(segments));
+  walk_.start(std::move(dirty));
 }
 
 Result<bool> LogCleaning::note_keys() {
   if (!transactions_) transactions_.emplace(setup_.aborted);
-  for (const std::uint64_t until = walk_->bytes_read() + kStepBytes; walk_->bytes_read() < until;) {
-    DOHLE_ASSIGN(const auto batch, walk_->next());
+  for (const std::uint64_t until = walk_.bytes_read() + kStepBytes; walk_.bytes_read() < until;) {
+    DOHLE_ASSIGN(const auto batch, walk_.next());
     if (!batch) {
       mapped_end_ = setup_.plan.end;
       return true;
@@ -91,10 +75,6 @@ std::vector<std::vector<CleanableSegment>> LogCleaning::groups() const {
   return group_segments(setup_.segments, mapped_end_, setup_.config);
 }
 
-Offset LogCleaning::end_of(const std::vector<CleanableSegment>& group) const {
-  return std::ranges::upper_bound(setup_.segments, group.back().base, {}, &CleanableSegment::base)->base;
-}
-
 void LogCleaning::begin(const std::vector<CleanableSegment>& group) {
   if (!cleaner_) {
     transactions_.emplace(setup_.aborted);
@@ -106,14 +86,15 @@ void LogCleaning::begin(const std::vector<CleanableSegment>& group) {
                                          .keeps_tombstones_from = setup_.keeps_tombstones_from},
                      *transactions_);
   }
-  walk(group);
+  walk_.start(group);
   cleaned_.emplace(setup_.files, setup_.directory, group.front().base, setup_.config.index_interval_bytes);
-  group_end_ = end_of(group);
+  // Where the segment after the group begins.
+  group_end_ = std::ranges::upper_bound(setup_.segments, group.back().base, {}, &CleanableSegment::base)->base;
 }
 
 Result<bool> LogCleaning::clean_some() {
-  for (const std::uint64_t until = walk_->bytes_read() + kStepBytes; walk_->bytes_read() < until;) {
-    DOHLE_ASSIGN(const auto batch, walk_->next());
+  for (const std::uint64_t until = walk_.bytes_read() + kStepBytes; walk_.bytes_read() < until;) {
+    DOHLE_ASSIGN(const auto batch, walk_.next());
     if (!batch) {
       cleaned_->add_aborted(transactions_->take_ended());
       DOHLE_TRY(cleaned_->finish(group_end_, last_));

@@ -47,27 +47,22 @@ class LogCleaning {
 
   // Once keys are noted: which segments are cleaned together.
   [[nodiscard]] std::vector<std::vector<CleanableSegment>> groups() const;
-  // Where the segment after `group` begins.
-  [[nodiscard]] Offset end_of(const std::vector<CleanableSegment>& group) const;
   void begin(const std::vector<CleanableSegment>& group);
   // Cleans a few MiB of the group. True: its segment is whole and durable.
   [[nodiscard]] Result<bool> clean_some();
   [[nodiscard]] CleanedSegment& cleaned() { return *cleaned_; }
 
-  [[nodiscard]] std::uint64_t bytes_read() const { return bytes_read_ + (walk_ ? walk_->bytes_read() : 0); }
+  [[nodiscard]] std::uint64_t bytes_read() const { return walk_.bytes_read(); }
   [[nodiscard]] double table_use() const;
 
  private:
-  [[nodiscard]] std::vector<SegmentSource> sources(const std::vector<CleanableSegment>& segments) const;
   [[nodiscard]] Result<bool> note_keys_of(const records::BatchView& batch);
-  void walk(const std::vector<CleanableSegment>& segments);
 
   Setup setup_;
   KeyOffsets latest_;
   std::vector<std::pair<KeyOffsets::Digest, Offset>> keys_;  // of a batch
   Offset mapped_end_;
-  std::optional<SegmentWalk> walk_;
-  std::uint64_t bytes_read_ = 0;  // by walks before
+  SegmentWalk walk_;
   records::Decompressor decompressor_;
   std::optional<CleanedTransactions> transactions_;
   std::optional<BatchCleaner> cleaner_;

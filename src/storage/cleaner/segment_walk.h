@@ -13,25 +13,23 @@
 #include <runtime/file_system.h>
 #include <storage/batch_scan.h>
 
-namespace dohle::storage {
+#include "cleaner/clean_plan.h"
 
-struct SegmentSource {
-  std::string path;
-  Offset base;
-  std::uint64_t size = 0;
-};
+namespace dohle::storage {
 
 class SegmentWalk {
  public:
-  SegmentWalk(runtime::FileSystem& files, std::vector<SegmentSource> sources)
-      : files_(files), sources_(std::move(sources)) {}
+  SegmentWalk(runtime::FileSystem& files, std::string directory) : files_(files), directory_(std::move(directory)) {}
+  // Abandons the previous segments. bytes_read() keeps counting.
+  void start(std::vector<CleanableSegment> segments);
   // Valid until the next call; nothing at the end. kCorrupt for a damaged batch, kNotFound for a file that is gone.
   [[nodiscard]] Result<std::optional<records::BatchView>> next();
   [[nodiscard]] std::uint64_t bytes_read() const { return bytes_read_; }
 
  private:
   runtime::FileSystem& files_;
-  std::vector<SegmentSource> sources_;
+  std::string directory_;
+  std::vector<CleanableSegment> segments_;
   std::size_t opened_ = 0;
   std::optional<BatchFileReader> reader_;  // of the last that was opened
   Offset next_{0};

@@ -19,19 +19,18 @@ std::string duration_text(std::int64_t ms) {
 
 std::uint64_t mib(std::uint64_t bytes) { return bytes >> 20U; }
 
-// Bytes where there are some to read: partitions may differ a lot.
-double share_done(const LoadProgress& progress) {
-  const bool bytes = progress.bytes_to_recover > 0;
-  const auto done = static_cast<double>(bytes ? progress.bytes_recovered : progress.partitions_done);
-  const auto total = static_cast<double>(bytes ? progress.bytes_to_recover : progress.partitions_total);
-  return total > 0 ? std::min(done / total, 1.0) : 1.0;
-}
-
 std::string left_text(const LoadProgress& progress) {
   return progress.left_ms < 0 ? std::string() : fmt::format(", {} left", duration_text(progress.left_ms));
 }
 
 }  // namespace
+
+// By bytes if there are any to read, because partitions may differ greatly in size.
+double LoadProgress::share_done() const {
+  const auto done = static_cast<double>(bytes_to_recover > 0 ? bytes_recovered : partitions_done);
+  const auto total = static_cast<double>(bytes_to_recover > 0 ? bytes_to_recover : partitions_total);
+  return total > 0 ? std::min(done / total, 1.0) : 1.0;
+}
 
 std::string progress_line(const LoadProgress& progress) {
   if (progress.finished) {
@@ -51,7 +50,7 @@ std::string progress_line(const LoadProgress& progress) {
 }
 
 std::string progress_bar(const LoadProgress& progress, std::size_t columns) {
-  const double done = share_done(progress);
+  const double done = progress.share_done();
   std::string text =
       fmt::format("{:3.0f} %, {}/{} partitions", done * 100, progress.partitions_done, progress.partitions_total);
   if (progress.bytes_to_recover > 0) {

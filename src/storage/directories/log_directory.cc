@@ -2,19 +2,15 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <utility>
 #include <vector>
 
 #include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
-#include <runtime/sync.h>
 
 #include "directories/checkpoint_ledger.h"
-#include "directories/stale_checkpoints.h"
 #include "directories/start_reserve.h"
-#include "durability/file_commit_log.h"
 #include "files/checkpoint_file.h"
 #include "files/clean_marker.h"
 #include "files/log_files.h"
@@ -32,118 +28,103 @@ constexpr std::array<std::string_view, CheckpointLedger::kFiles> kCheckpointFile
 // Apache Kafka or an earlier release has run here since, and has not recorded its run. It keeps this name for as long
 // as the marker exists, so a .dohle-incarnations beside both shows that a backup was copied over the directory.
 constexpr std::string_view kStoppedIncarnationsFile = ".dohle-incarnations-stopped";
+
+// Checkpoints of revision 0 may have entries of a deleted log whose name was reused. Returns the partitions whose log
+// received its first record, and with it partition.metadata, after `checkpoint` was written, or has none yet.
+std::vector<TopicPartition> logs_newer_than_checkpoint(runtime::FileSystem& files, const std::string& checkpoint,
+                                                       const OffsetMap& offsets) {
+  std::vector<TopicPartition> newer;
+  const auto written_ms = files.modified_ms(checkpoint);
+  if (!written_ms) return newer;
+  const std::string directory = parent_of(checkpoint);
+  for (const auto& [partition, offset] : offsets) {
+    if (offset == Offset(0)) continue;
+    const std::string log_path = runtime::join_path(directory, partition_directory_name(partition));
+    const auto created_ms = files.modified_ms(runtime::join_path(log_path, kPartitionMetadataFile));
+    if (created_ms ? *created_ms >= *written_ms : files.exists(log_path)) newer.push_back(partition);
+  }
+  return newer;
+}
+
 }  // namespace
 
-class LogDirectory::State {
- public:
-  State(std::string directory, runtime::Shards& all_shards, std::size_t owner)
-      : path(std::move(directory)),
-        shards(all_shards),
-        owner_shard(owner),
-        files(all_shards.at(owner).files()),
-        commit_log(path, all_shards.at(owner),
-                   {.syncs = all_shards.make_io_thread("sync " + path),
-                    .reads = all_shards.make_io_thread("read " + path),
-                    .writes = all_shards.make_io_thread("write " + path),
-                    .background = all_shards.make_io_thread("tidy " + path),
-                    .checkpoints = all_shards.make_io_thread("checkpoint " + path)},
-                   [this](const Error& error) { failed(error); }),
-        start_reserve(files, path) {}
+LogDirectory::LogDirectory(const std::string& path, runtime::Shards& shards, std::size_t owner_shard)
+    : path_(path),
+      owner_(shards.at(owner_shard)),
+      files_(owner_.files()),
+      ledger_(std::make_unique<CheckpointLedger>()),
+      start_reserve_(std::make_unique<StartReserve>(files_, path)),
+      commit_log_(path, owner_,
+                  {.syncs = shards.make_io_thread("sync " + path),
+                   .reads = shards.make_io_thread("read " + path),
+                   .writes = shards.make_io_thread("write " + path),
+                   .background = shards.make_io_thread("tidy " + path),
+                   .checkpoints = shards.make_io_thread("checkpoint " + path)},
+                  [this](const Error& error) {
+                    failure_ = error;
+                    for (auto& callback : callbacks_) callback(error);
+                  }) {}
 
-  [[nodiscard]] runtime::Shard& owner() const { return shards.at(owner_shard); }
-
-  void failed(const Error& error) {
-    failure = error;
-    for (auto& callback : callbacks) callback(error);
-  }
-
-  // With the reserve's help where the disk is full.
-  Result<> write_whatever_happens(const std::string& file, std::string_view content) {
-    auto written = runtime::write_file_atomically(files, file, content);
-    if (!written && written.error().code == Errc::kNoSpace && commit_log.release_reserve()) {
-      written = runtime::write_file_atomically(files, file, content);
-    }
-    return written;
-  }
-
-  // Removes the entries of a checkpoint of revision 0 that may be stale. True if there were any.
-  bool drop_stale_entries(const std::string& file, OffsetMap& offsets) const {
-    // A stale cleaner offset cannot be recognized; without one, the cleaner only has more to read.
-    if (name_in(file) == kCleanedFile) return !std::exchange(offsets, {}).empty();
-    if (clean) return false;  // a clean shutdown rewrote the file
-    const auto stale = logs_newer_than_checkpoint(files, file, offsets);
-    for (const TopicPartition& partition : stale) offsets.erase(partition);
-    if (stale.empty()) return false;
-    log::warn("storage", "{}: ignoring {} entries that predate the logs of their names, such as {}", file, stale.size(),
-              partition_directory_name(stale.front()));
-    return true;
-  }
-
-  // The next two run on the owner shard.
-  runtime::Task<Result<>> lower_checkpoints(TopicPartition partition, LogCheckpoint limits) {
-    if (!ledger.lower(partition, limits)) co_return Result<>{};
-    DOHLE_MARK("storage.checkpoint_lowered");
-    co_return co_await write_checkpoints({});
-  }
-
-  // A file that cannot be written does not keep the others from being tried.
-  runtime::Task<Result<>> write_checkpoints(CollectedOffsets collected) {
-    const auto turn = co_await checkpoint_writes.lock();
-    const std::array maps{&collected.recovery_points, &collected.log_starts, &collected.high_watermarks,
-                          &collected.cleaned_ends};
-    Result<> result;
-    for (std::size_t i = 0; i < maps.size(); ++i) {
-      const auto offsets = ledger.begin_write(i, std::move(*maps.at(i)), collected.unopened);
-      if (!offsets) continue;
-      auto written = co_await runtime::run_on(commit_log.background(), [this, i, &offsets]() -> Result<> {
-        if (commit_log.offline()) return fail(Errc::kStorage, fmt::format("log directory {} is offline", path));
-        return write_whatever_happens(runtime::join_path(path, kCheckpointFiles.at(i)),
-                                      format_offset_checkpoint(*offsets));
-      });
-      ledger.end_write(i, written.has_value());
-      if (!written && written.error().code == Errc::kIo) commit_log.report_failure(written.error());
-      if (!written && result) result = std::move(written);
-    }
-    co_return result;
-  }
-
-  // Without them a start takes longer: a full disk goes without.
-  void write_log_summaries(std::int64_t epoch) const {
-    if (epoch < 0) return;
-    const auto content = format_log_summaries(epoch, summarize_logs(files, path));
-    const auto written =
-        runtime::write_file_atomically(files, runtime::join_path(path, kLogSummariesFile), as_text(content));
-    if (!written) log::warn("storage", "{}", written.error().message);
-  }
-
-  std::string path;
-  runtime::Shards& shards;
-  std::size_t owner_shard;
-  runtime::FileSystem& files;
-  CheckpointLedger ledger;
-  runtime::Mutex checkpoint_writes;
-  FileCommitLog commit_log;
-  StartReserve start_reserve;
-  std::unique_ptr<runtime::FileLock> lock;
-  std::optional<MetaProperties> meta;
-  std::optional<Incarnations> incarnations;
-  std::string_view incarnations_file = kIncarnationsFile;
-  bool clean = false;
-  std::atomic<bool> is_cordoned = false;
-  std::shared_ptr<const JournalContents> journal;
-  std::int64_t broker_epoch = -1;
-  std::optional<Error> failure;
-  std::vector<std::function<void(const Error&)>> callbacks;
-  bool forgotten = false;
-};
-
-LogDirectory::LogDirectory(std::unique_ptr<State> state) : state_(std::move(state)) {}
 LogDirectory::~LogDirectory() = default;
+
+// With the reserve's help where the disk is full.
+Result<> LogDirectory::write_whatever_happens(std::string_view name, std::string_view content) {
+  const std::string file = path_of(name);
+  auto written = runtime::write_file_atomically(files_, file, content);
+  return commit_log_.release_reserve_for(written) ? runtime::write_file_atomically(files_, file, content) : written;
+}
+
+// Removes the entries of a checkpoint of revision 0 that may be stale. True if there were any.
+bool LogDirectory::drop_stale_entries(const std::string& file, OffsetMap& offsets) const {
+  // A stale cleaner offset cannot be recognized; without one, the cleaner only has more to read.
+  if (name_in(file) == kCleanedFile) return !std::exchange(offsets, {}).empty();
+  if (clean_) return false;  // a clean shutdown rewrote the file
+  const auto stale = logs_newer_than_checkpoint(files_, file, offsets);
+  for (const TopicPartition& partition : stale) offsets.erase(partition);
+  if (stale.empty()) return false;
+  log::warn("storage", "{}: ignoring {} entries that predate the logs of their names, such as {}", file, stale.size(),
+            partition_directory_name(stale.front()));
+  return true;
+}
+
+runtime::Task<Result<>> LogDirectory::lower_checkpoints_on_owner(TopicPartition partition, LogCheckpoint limits) {
+  if (!ledger_->lower(partition, limits)) co_return Result<>{};
+  DOHLE_MARK("storage.checkpoint_lowered");
+  co_return co_await write_checkpoints_on_owner({});
+}
+
+// A file that cannot be written does not keep the others from being tried.
+runtime::Task<Result<>> LogDirectory::write_checkpoints_on_owner(CollectedOffsets collected) {
+  const auto turn = co_await checkpoint_writes_.lock();
+  const auto maps = collected.by_file();
+  Result<> result;
+  for (std::size_t i = 0; i < maps.size(); ++i) {
+    auto due = collected.is_due.at(i) ? std::optional(std::move(*maps.at(i))) : std::nullopt;
+    const auto offsets = ledger_->begin_write(i, std::move(due), collected.unopened);
+    if (!offsets) continue;
+    auto written = co_await runtime::run_on(commit_log_.background(), [this, i, &offsets]() -> Result<> {
+      if (commit_log_.offline()) return fail(Errc::kStorage, fmt::format("log directory {} is offline", path_));
+      return write_whatever_happens(kCheckpointFiles.at(i), format_offset_checkpoint(*offsets));
+    });
+    ledger_->end_write(i, written.has_value());
+    if (!written && written.error().code == Errc::kIo) commit_log_.report_failure(written.error());
+    if (!written && result) result = std::move(written);
+  }
+  co_return result;
+}
+
+// Without them a start takes longer: a full disk goes without.
+void LogDirectory::write_log_summaries(std::int64_t epoch) const {
+  if (epoch < 0) return;
+  const auto content = format_log_summaries(epoch, summarize_logs(files_, path_));
+  const auto written = runtime::write_file_atomically(files_, path_of(kLogSummariesFile), as_text(content));
+  if (!written) log::warn("storage", "{}", written.error().message);
+}
 
 Result<std::unique_ptr<LogDirectory>> LogDirectory::open(const std::string& path, runtime::Shards& shards,
                                                          std::size_t owner_shard) {
-  auto state = std::make_unique<State>(path, shards, owner_shard);
-  auto& files = state->files;
+  std::unique_ptr<LogDirectory> out(new LogDirectory(path, shards, owner_shard));
+  auto& files = out->files_;
   if (!files.exists(path)) {
     auto made = files.create_directories(path);
     if (made) made = files.sync_directory(parent_of(path));
@@ -161,214 +142,174 @@ Result<std::unique_ptr<LogDirectory>> LogDirectory::open(const std::string& path
     }
     return fail(lock.error().code, fmt::format("log directory {} cannot be locked: {}", path, lock.error().message));
   }
-  state->lock = std::move(*lock);
-  state->commit_log.adopt_reserve();
+  out->lock_ = std::move(*lock);
+  out->commit_log_.adopt_reserve();
   auto meta = read_meta_properties(files, path);
-  if (meta) {
-    state->meta = std::move(*meta);
-  } else if (meta.error().code != Errc::kNotFound) {
-    return fail(meta.error());
-  }
+  if (!meta && meta.error().code != Errc::kNotFound) return fail(meta.error());
+  if (meta) out->meta_ = std::move(*meta);
   const auto marker = runtime::read_file(files, runtime::join_path(path, kCleanMarkerFile), 1U << 16U);
-  state->clean = marker.has_value();
-  if (marker) state->broker_epoch = parse_clean_marker(*marker);
+  out->clean_ = marker.has_value();
+  if (marker) out->broker_epoch_ = parse_clean_marker(*marker);
   if (marker && files.exists(runtime::join_path(path, kStoppedIncarnationsFile))) {
-    state->incarnations_file = kStoppedIncarnationsFile;
+    out->incarnations_file_ = kStoppedIncarnationsFile;
   }
-  const auto runs = runtime::read_file(files, runtime::join_path(path, state->incarnations_file), 1U << 16U);
-  if (runs) state->incarnations = parse_incarnations(*runs).value_or(Incarnations{});
-  if (runs && state->incarnations_file != kIncarnationsFile &&
+  const auto runs = runtime::read_file(files, runtime::join_path(path, out->incarnations_file_), 1U << 16U);
+  if (runs) out->incarnations_ = parse_incarnations(*runs).value_or(Incarnations{});
+  if (runs && out->incarnations_file_ != kIncarnationsFile &&
       files.exists(runtime::join_path(path, kIncarnationsFile))) {
     log::warn("storage", "Log directory {} has files of two different runs: a backup was copied over it.", path);
-    state->incarnations->has_lost_records = true;
+    out->incarnations_->has_lost_records = true;
   }
   if (!marker) {
-    DOHLE_ASSIGN(state->journal, JournalContents::read(files, path));
+    DOHLE_ASSIGN(out->journal_, JournalContents::read(files, path));
   }
-  return std::unique_ptr<LogDirectory>(new LogDirectory(std::move(state)));
+  return out;
 }
 
-const std::string& LogDirectory::path() const { return state_->path; }
-std::size_t LogDirectory::owner_shard() const { return state_->owner_shard; }
-const std::optional<MetaProperties>& LogDirectory::meta() const { return state_->meta; }
-
 Result<> LogDirectory::write_meta(const MetaProperties& meta) {
-  DOHLE_TRY(write_meta_properties(state_->files, state_->path, meta));
-  state_->meta = meta;
+  DOHLE_TRY(write_meta_properties(files_, path_, meta));
+  meta_ = meta;
   return {};
 }
 
-Uuid LogDirectory::id() const {
-  return state_->meta && state_->meta->directory_id ? *state_->meta->directory_id : kZeroUuid;
-}
-
-bool LogDirectory::had_clean_shutdown() const { return state_->clean; }
-std::int64_t LogDirectory::previous_broker_epoch() const { return state_->broker_epoch; }
-
-const std::optional<Incarnations>& LogDirectory::incarnations() const { return state_->incarnations; }
+Uuid LogDirectory::id() const { return meta_ ? meta_->directory_id.value_or(kZeroUuid) : kZeroUuid; }
 
 runtime::Task<void> LogDirectory::write_incarnations(Incarnations incarnations) {
-  State* state = state_.get();
   const std::string text = format_incarnations(incarnations);
-  state->incarnations = std::move(incarnations);
+  incarnations_ = std::move(incarnations);
   if (offline()) co_return;
-  const auto written = co_await runtime::run_on(state->commit_log.background(), [state, &text] {
-    return state->write_whatever_happens(runtime::join_path(state->path, state->incarnations_file), text);
+  const auto written = co_await runtime::run_on(commit_log_.background(), [this, &text] {
+    return write_whatever_happens(incarnations_file_, text);
   });
   if (written) co_return;
   log::warn("storage", "{}", written.error().message);
-  if (written.error().code == Errc::kIo) state->commit_log.report_failure(written.error());
+  if (written.error().code == Errc::kIo) commit_log_.report_failure(written.error());
 }
 
 runtime::Task<void> LogDirectory::set_lost_records(bool has_lost_records) {
-  Incarnations next = state_->incarnations.value_or(Incarnations{});
+  Incarnations next = incarnations_.value_or(Incarnations{});
   if (std::exchange(next.has_lost_records, has_lost_records) == has_lost_records) co_return;
   co_await write_incarnations(std::move(next));
 }
 
-std::shared_ptr<const JournalContents> LogDirectory::journal() const { return state_->journal; }
-
 runtime::Task<void> LogDirectory::begin_journal(std::uint64_t file_bytes) {
-  state_->journal.reset();
-  return state_->commit_log.begin_journal(file_bytes);
+  journal_.reset();
+  return commit_log_.begin_journal(file_bytes);
 }
-
-void LogDirectory::settle_journal() { state_->commit_log.settle_journal(); }
-runtime::Task<void> LogDirectory::end_journal() { return state_->commit_log.end_journal(); }
 
 Result<> LogDirectory::begin_use() {
-  const std::string runs = runtime::join_path(state_->path, kIncarnationsFile);
-  const std::string stopped = runtime::join_path(state_->path, kStoppedIncarnationsFile);
-  if (std::exchange(state_->incarnations_file, kIncarnationsFile) == kStoppedIncarnationsFile) {
-    DOHLE_TRY(state_->files.rename(stopped, runs));
-  } else if (state_->files.exists(stopped)) {
-    DOHLE_TRY(state_->files.remove_file(stopped));
+  const std::string runs = path_of(kIncarnationsFile);
+  const std::string stopped = path_of(kStoppedIncarnationsFile);
+  if (std::exchange(incarnations_file_, kIncarnationsFile) == kStoppedIncarnationsFile) {
+    DOHLE_TRY(files_.rename(stopped, runs));
+  } else if (files_.exists(stopped)) {
+    DOHLE_TRY(files_.remove_file(stopped));
   }
-  auto removed = state_->files.remove_file(runtime::join_path(state_->path, kCleanMarkerFile));
+  auto removed = files_.remove_file(path_of(kCleanMarkerFile));
   if (!removed) return removed.error().code == Errc::kNotFound ? Result<>{} : removed;
-  return state_->files.sync_directory(state_->path);
+  return files_.sync_directory(path_);
 }
 
-Result<> LogDirectory::make_reserve(std::uint64_t bytes) { return state_->commit_log.make_reserve(bytes); }
-
-void LogDirectory::look_for_space(std::uint64_t reserve_bytes) { state_->commit_log.look_for_space(reserve_bytes); }
-
 void LogDirectory::make_room_to_start(std::uint64_t bytes) {
-  const auto left = state_->files.space(state_->path);
-  if (left && left->usable_bytes < std::min(bytes, FileCommitLog::most_reserve(*left)) / 4 &&
-      state_->commit_log.release_reserve()) {
+  const auto left = files_.space(path_);
+  if (left && left->usable_bytes < std::min(bytes, CommitLog::most_reserve(*left)) / 4 &&
+      commit_log_.release_reserve()) {
     DOHLE_MARK("storage.start_on_the_reserve");
   }
-  state_->start_reserve.give(bytes);
+  start_reserve_->give(bytes);
 }
 
 void LogDirectory::keep_room_to_start(std::uint64_t bytes) {
-  state_->start_reserve.make(bytes);
-  state_->commit_log.measure_space();
+  start_reserve_->make(bytes);
+  commit_log_.measure_space();
 }
 
-DirectoryCounts LogDirectory::counts() const { return state_->commit_log.counts(); }
-CommitLog& LogDirectory::commit_log() { return state_->commit_log; }
-void LogDirectory::set_cordoned(bool is_cordoned) { state_->is_cordoned = is_cordoned; }
-bool LogDirectory::is_cordoned() const { return state_->is_cordoned; }
-bool LogDirectory::offline() const { return state_->commit_log.offline(); }
-
 runtime::Task<runtime::Unit> LogDirectory::forget_callbacks() {
-  state_->forgotten = true;
-  state_->callbacks.clear();
+  forgotten_ = true;
+  callbacks_.clear();
   co_return runtime::Unit{};
 }
 
 void LogDirectory::on_offline(std::function<void(const Error&)> callback) {
-  if (state_->forgotten) return;  // asked for before, and carried out after
-  if (state_->failure) callback(*state_->failure);
-  state_->callbacks.push_back(std::move(callback));
+  if (forgotten_) return;  // asked for before, and carried out after
+  if (failure_) callback(*failure_);
+  callbacks_.push_back(std::move(callback));
 }
 
 Result<DirectoryCheckpoints> LogDirectory::read_checkpoints() {
   DirectoryCheckpoints out;
-  const std::array maps{&out.recovery_points, &out.log_starts, &out.high_watermarks, &out.cleaned_ends};
+  const auto maps = out.by_file();
   for (std::size_t i = 0; i < maps.size(); ++i) {
     OffsetMap& offsets = *maps.at(i);
-    const std::string file = runtime::join_path(state_->path, kCheckpointFiles.at(i));
+    const std::string file = path_of(kCheckpointFiles.at(i));
     bool may_be_stale = false;
-    auto read = read_offset_checkpoint(state_->files, file, &may_be_stale);
+    auto read = read_offset_checkpoint(files_, file, &may_be_stale);
     if (!read && read.error().code != Errc::kMalformed) return fail(read.error());
     if (read) offsets = std::move(*read);
     // Offsets that are missing count as the log's start: more is recovered, nothing is lost.
     if (!read) log::warn("storage", "{}; ignoring the file", read.error().message);
-    const bool dropped = read && may_be_stale && state_->drop_stale_entries(file, offsets);
+    const bool dropped = read && may_be_stale && drop_stale_entries(file, offsets);
     if (&offsets == &out.recovery_points) out.recovery_points_damaged = !read || dropped;
-    state_->ledger.load(i, offsets, dropped);
+    ledger_->load(i, offsets, dropped);
   }
   return out;
 }
 
 runtime::Task<LogCheckpoint> LogDirectory::initial_checkpoint(TopicPartition partition) {
-  return runtime::submit_to(
-      state_->owner(), [state = state_.get(), name = std::move(partition)] { return state->ledger.initial(name); });
+  return runtime::submit_to(owner_, [this, name = std::move(partition)] { return ledger_->initial(name); });
 }
 
 runtime::Task<Result<>> LogDirectory::lower_checkpoints(TopicPartition partition, LogCheckpoint limits) {
-  return runtime::submit_to(state_->owner(), [state = state_.get(), name = std::move(partition), limits] {
-    return state->lower_checkpoints(name, limits);
+  return runtime::submit_to(owner_, [this, name = std::move(partition), limits] {
+    return lower_checkpoints_on_owner(name, limits);
   });
 }
 
 runtime::Task<runtime::Unit> LogDirectory::begin_collecting_offsets() {
-  return runtime::submit_to(state_->owner(), [state = state_.get()] {
-    state->ledger.begin_collecting();
+  return runtime::submit_to(owner_, [this] {
+    ledger_->begin_collecting();
     return runtime::Unit{};
   });
 }
 
 LogSummaries LogDirectory::take_log_summaries() {
-  if (!state_->clean || state_->broker_epoch < 0) return {};
-  const std::string file = runtime::join_path(state_->path, kLogSummariesFile);
-  const auto content = runtime::read_file(state_->files, file, kMostSummaryBytes);
+  if (!clean_ || broker_epoch_ < 0) return {};
+  const std::string file = path_of(kLogSummariesFile);
+  const auto content = runtime::read_file(files_, file, kMostSummaryBytes);
   if (!content) return {};
-  static_cast<void>(state_->files.remove_file(file));
-  auto summaries = parse_log_summaries(as_bytes(*content), state_->broker_epoch);
+  static_cast<void>(files_.remove_file(file));
+  auto summaries = parse_log_summaries(as_bytes(*content), broker_epoch_);
   if (summaries) return std::move(*summaries);
   log::info("storage", "{} is not used: {}", file, summaries.error().message);
   return {};
 }
 
 runtime::Task<Result<>> LogDirectory::write_checkpoints(CollectedOffsets offsets) {
-  return runtime::submit_to(state_->owner(), [state = state_.get(), all = std::move(offsets)]() mutable {
-    return state->write_checkpoints(std::move(all));
+  return runtime::submit_to(owner_, [this, all = std::move(offsets)]() mutable {
+    return write_checkpoints_on_owner(std::move(all));
   });
 }
 
 // A full disk may keep it from being written: then the one before it serves.
 runtime::Task<Result<>> LogDirectory::write_clock(std::int64_t settled_ms) {
-  State* state = state_.get();
-  co_return co_await runtime::run_on(state->commit_log.background(), [state, settled_ms] {
-    return write_settled_clock(state->files, state->path, settled_ms);
+  co_return co_await runtime::run_on(commit_log_.background(), [this, settled_ms] {
+    return write_settled_clock(files_, path_, settled_ms);
   });
 }
 
 runtime::Task<void> LogDirectory::sync_everything() {
-  State* state = state_.get();
-  const auto synced =
-      co_await runtime::run_on(state->commit_log.background(), [state] { return state->files.sync_all(state->path); });
-  if (!synced) state->commit_log.report_failure(synced.error());
+  const auto synced = co_await runtime::run_on(commit_log_.background(), [this] { return files_.sync_all(path_); });
+  if (!synced) commit_log_.report_failure(synced.error());
 }
 
 runtime::Task<Result<>> LogDirectory::write_clean_marker(std::int64_t broker_epoch) {
-  State* state = state_.get();
-  co_return co_await runtime::run_on(state->commit_log.background(), [state, broker_epoch]() -> Result<> {
-    state->write_log_summaries(broker_epoch);
-    DOHLE_TRY(state->write_whatever_happens(runtime::join_path(state->path, kCleanMarkerFile),
-                                            format_clean_marker(broker_epoch)));
-    if (!state->incarnations || state->incarnations->has_lost_records) return {};
-    static_cast<void>(state->files.rename(runtime::join_path(state->path, state->incarnations_file),
-                                          runtime::join_path(state->path, kStoppedIncarnationsFile)));
+  co_return co_await runtime::run_on(commit_log_.background(), [this, broker_epoch]() -> Result<> {
+    write_log_summaries(broker_epoch);
+    DOHLE_TRY(write_whatever_happens(kCleanMarkerFile, format_clean_marker(broker_epoch)));
+    if (!incarnations_ || incarnations_->has_lost_records) return {};
+    static_cast<void>(files_.rename(path_of(incarnations_file_), path_of(kStoppedIncarnationsFile)));
     return {};
   });
 }
-
-Result<runtime::SpaceInfo> LogDirectory::space() { return state_->files.space(state_->path); }
-void LogDirectory::release() { state_->lock.reset(); }
 
 }  // namespace dohle::storage

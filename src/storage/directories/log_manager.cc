@@ -1,12 +1,9 @@
 #include <storage/log_manager.h>
 
 #include <algorithm>
-#include <map>
-#include <set>
 
 #include <base/log.h>
 #include <fmt/format.h>
-#include <runtime/start_all.h>
 #include <storage/directory_identity.h>
 
 #include "directories/log_manager_state.h"
@@ -27,8 +24,7 @@ Result<std::unique_ptr<LogManager>> LogManager::open(runtime::Shards& shards, Lo
   if (!metadata.empty() && std::ranges::find(paths, metadata) == paths.end()) paths.push_back(metadata);
   if (paths.empty()) return fail(Errc::kInvalidConfig, "log.dirs names no directory");
   for (std::size_t i = 0; i < paths.size(); ++i) {
-    if (std::find(paths.begin(), paths.begin() + static_cast<std::ptrdiff_t>(i), paths[i]) !=
-        paths.begin() + static_cast<std::ptrdiff_t>(i)) {
+    if (&*std::ranges::find(paths, paths[i]) != &paths[i]) {
       return fail(Errc::kInvalidConfig, fmt::format("log.dirs names {} twice", paths[i]));
     }
     auto opened = LogDirectory::open(paths[i], shards, i % shards.size());
@@ -183,25 +179,18 @@ runtime::Task<Result<>> LogManager::shutdown(std::int64_t broker_epoch) {
   return State::shutdown(state_.get(), broker_epoch);
 }
 
-namespace {
-
-void take(OffsetMap& all, OffsetMap& part) {
-  if (all.empty()) return all.swap(part);
-  all.merge(part);
-}
-
-}  // namespace
-
 // All directories' offsets, over all shards.
-runtime::Task<std::vector<ShardOffsets>> LogManager::State::gather(State* self) {
-  std::vector<ShardOffsets> all(self->slots.size());
+runtime::Task<std::vector<CollectedOffsets>> LogManager::State::gather(State* self) {
+  std::vector<CollectedOffsets> all(self->slots.size());
   for (auto& logs : self->shard_logs) {
     auto part = co_await runtime::submit_to(logs->shard(), [logs = logs.get()] { return logs->offsets(); });
     for (std::size_t i = 0; i < all.size(); ++i) {
-      take(all[i].recovery_points, part[i].recovery_points);
-      take(all[i].log_starts, part[i].log_starts);
-      take(all[i].high_watermarks, part[i].high_watermarks);
-      take(all[i].cleaned_ends, part[i].cleaned_ends);
+      const auto to = all[i].by_file();
+      const auto from = part[i].by_file();
+      for (std::size_t file = 0; file < to.size(); ++file) {
+        if (to[file]->empty()) to[file]->swap(*from[file]);  // faster than a merge
+        to[file]->merge(*from[file]);
+      }
       std::ranges::move(part[i].unopened, std::back_inserter(all[i].unopened));
     }
   }
@@ -209,10 +198,6 @@ runtime::Task<std::vector<ShardOffsets>> LogManager::State::gather(State* self) 
 }
 
 namespace {
-
-std::optional<OffsetMap> if_due(OffsetMap& offsets, bool due) {
-  return due ? std::optional(std::move(offsets)) : std::nullopt;
-}
 
 // What was flushed at the checkpoint before, and still is. A crash so reads at least the last minute again, and knows
 // the batches that producers had in flight: their retries must be found, though a segment was rolled and flushed
@@ -241,12 +226,9 @@ runtime::Task<Result<>> LogManager::State::checkpoint(State* self, Due due) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     LogDirectory& directory = *self->slots[i]->directory;
     if (directory.offline()) continue;
-    CollectedOffsets offsets{.recovery_points = if_due(all[i].recovery_points, due.recovery_points),
-                             .log_starts = if_due(all[i].log_starts, due.log_starts),
-                             .high_watermarks = if_due(all[i].high_watermarks, due.high_watermarks),
-                             .cleaned_ends = if_due(all[i].cleaned_ends, due.recovery_points),
-                             .unopened = std::move(all[i].unopened)};
-    auto done = co_await directory.write_checkpoints(std::move(offsets));
+    // High watermarks are always due, and the cleaner's offsets go with the recovery points.
+    all[i].is_due = {due.recovery_points, due.log_starts, true, due.recovery_points};
+    auto done = co_await directory.write_checkpoints(std::move(all[i]));
     if (done) continue;
     log::error("storage", "checkpoints of {}: {}", directory.path(), done.error().message);
     result = std::move(done);
@@ -264,13 +246,12 @@ runtime::Task<Result<>> LogManager::State::keep_clock(State* self) {
 // A reserve that was used comes back once there is room for it, and for some records beside it.
 void LogManager::State::restore_reserves() {
   for (const auto& directory : directories) {
-    const CommitLog& commit_log = directory->commit_log();
     if (directory->offline()) continue;
-    const bool short_of_space = commit_log.lives_on_reserve() || commit_log.refuses();
+    const bool short_of_space = directory->commit_log().is_full();
     directory->commit_log().run_in_background(
         [directory = directory.get(), bytes = config.reserve_bytes, short_of_space] {
           directory->keep_room_to_start(bytes);
-          if (short_of_space) directory->look_for_space(bytes);
+          if (short_of_space) directory->commit_log().look_for_space(bytes);
         });
   }
 }
@@ -298,10 +279,10 @@ runtime::Task<void> LogManager::State::checkpoint_loop(State* self) {
     const std::int64_t now = clock.now().ms();
     self->restore_reserves();
     self->sweep_truncated_files();
-    Due due{.high_watermarks = true};
+    Due due;
     if (now - last_recovery >= config.recovery_checkpoint_interval_ms) {
       static_cast<void>(co_await keep_clock(self));
-      for (const auto& directory : self->directories) directory->settle_journal();
+      for (const auto& directory : self->directories) directory->commit_log().settle_journal();
       due.recovery_points = true;
       last_recovery = now;
     }
@@ -326,14 +307,13 @@ runtime::Task<Result<>> LogManager::State::shutdown(State* self, std::int64_t br
   }
   // Of logs that were closed unsynced it may not know where they were cut: it ends before any checkpoint speaks of
   // them.
-  for (const auto& directory : self->directories) co_await directory->end_journal();
+  for (const auto& directory : self->directories) co_await directory->commit_log().end_journal();
   for (auto& logs : self->shard_logs) {
     co_await runtime::submit_to(logs->shard(), [logs = logs.get()] { return logs->drop_logs(); });
   }
   if (self->loaded) {
     static_cast<void>(co_await keep_clock(self));
-    auto written = co_await checkpoint(
-        self, {.recovery_points = true, .log_starts = true, .high_watermarks = true, .at_stop = true});
+    auto written = co_await checkpoint(self, {.recovery_points = true, .log_starts = true, .at_stop = true});
     if (!written) result = std::move(written);
   }
   for (std::size_t i = 0; i < self->directories.size(); ++i) {

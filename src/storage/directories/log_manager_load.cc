@@ -1,7 +1,6 @@
 // Loading all logs at start: what lies in the directories, whose it is, which shard opens it.
 #include <algorithm>
 #include <bit>
-#include <coroutine>
 #include <deque>
 #include <map>
 
@@ -85,8 +84,7 @@ Result<LogManager::State::Scanned> LogManager::State::scan_directories() {
   checkpoints.resize(slots.size());
   summaries.resize(slots.size());
   for (std::size_t i = 0; i < slots.size(); ++i) DOHLE_TRY(scan_directory(i, out));
-  const auto partition = [](const auto& found) -> const TopicPartition& { return found->partition; };
-  std::ranges::sort(out.found, {}, partition);
+  std::ranges::sort(out.found, {}, &Found::partition);
   for (std::size_t i = 0; i < slots.size(); ++i) add_checkpoints(i, out.found);
   for (std::size_t i = 0; i < slots.size(); ++i) find_missing_logs(i, out.found);
   for (const auto& found : out.found) compare_with_summary(*found);
@@ -108,10 +106,10 @@ void LogManager::State::find_missing_logs(std::size_t index, const FoundList& fo
 
 // A checkpointed high watermark without a log, also after a crash. The entry of a deleted log stays for a few seconds.
 void LogManager::State::find_lost_replicas(const Scanned& all, const LoadOptions& options) {
-  const auto name = [](const auto& found) -> const TopicPartition& { return found->partition; };
   for (std::size_t i = 0; i < slots.size() && options.directory_of; ++i) {
     for (const auto& [partition, high_watermark] : checkpoints[i].high_watermarks) {
-      if (high_watermark == Offset(0) || std::ranges::binary_search(all.found, partition, {}, name)) continue;
+      const bool is_found = std::ranges::binary_search(all.found, partition, {}, &Found::partition);
+      if (high_watermark == Offset(0) || is_found) continue;
       if (options.directory_of(partition) != slots[i]->directory->id()) continue;
       const std::string prefix = partition_directory_name(partition) + ".";
       const auto is_deleted = [&prefix](const auto& log) { return name_in(log.second).starts_with(prefix); };
@@ -146,10 +144,13 @@ void LogManager::State::compare_with_summary(Found& found) {
 
 void LogManager::State::add_checkpoints(std::size_t index, const FoundList& found) const {
   const DirectoryCheckpoints& offsets = checkpoints[index];
-  look_up_all(found, index, offsets.recovery_points, [](Found& to, Offset offset) { to.recovery_point = offset; });
-  look_up_all(found, index, offsets.log_starts, [](Found& to, Offset offset) { to.log_start = offset; });
-  look_up_all(found, index, offsets.high_watermarks, [](Found& to, Offset offset) { to.high_watermark = offset; });
-  look_up_all(found, index, offsets.cleaned_ends, [](Found& to, Offset offset) { to.cleaned_end = offset; });
+  const auto add = [&](const OffsetMap& file, Offset LogCheckpoint::* entry) {
+    look_up_all(found, index, file, [entry](Found& to, Offset offset) { to.checkpoint.*entry = offset; });
+  };
+  add(offsets.recovery_points, &LogCheckpoint::recovery_point);
+  add(offsets.log_starts, &LogCheckpoint::log_start);
+  add(offsets.high_watermarks, &LogCheckpoint::high_watermark);
+  add(offsets.cleaned_ends, &LogCheckpoint::cleaned_end);
   look_up_all(found, index, *summaries[index], [](Found& to, const LogSummary& of) { to.written_down = &of; });
 }
 
@@ -166,21 +167,14 @@ Result<> LogManager::State::scan_directory(std::size_t index, Scanned& into) {
     const auto parsed = parse_partition_directory(entry.name);
     if (!parsed) return fail(parsed.error().code, fmt::format("{}: {}", directory.path(), parsed.error().message));
     std::string path = runtime::join_path(directory.path(), entry.name);
-    switch (parsed->kind) {
-      case DirectoryKind::kLive:
-        into.found.push_back(std::make_unique<Found>(Found{
-            .path = std::move(path), .partition = parsed->partition, .slot = slots[index].get(), .directory = index}));
-        break;
-      case DirectoryKind::kDelete:
-        into.deleted.emplace_back(&directory, std::move(path));
-        break;
-      case DirectoryKind::kFuture:
-        into.copies.push_back(std::make_unique<Found>(Found{
-            .path = std::move(path), .partition = parsed->partition, .slot = slots[index].get(), .directory = index}));
-        break;
-      case DirectoryKind::kStray:
-        strays.emplace_back(&directory, std::move(path));
-        break;
+    if (parsed->kind == DirectoryKind::kDelete) {
+      into.deleted.emplace_back(&directory, std::move(path));
+    } else if (parsed->kind == DirectoryKind::kStray) {
+      strays.emplace_back(&directory, std::move(path));
+    } else {
+      FoundList& list = parsed->kind == DirectoryKind::kLive ? into.found : into.copies;
+      list.push_back(std::make_unique<Found>(Found{
+          .path = std::move(path), .partition = parsed->partition, .slot = slots[index].get(), .directory = index}));
     }
   }
   return {};
@@ -189,10 +183,9 @@ Result<> LogManager::State::scan_directory(std::size_t index, Scanned& into) {
 // A log that was on its way to another directory is copied anew. Where the stop came between the names of the two, the
 // copy is whole (see shard_moves.cc).
 Result<> LogManager::State::settle_moves(Scanned& all) {
-  const auto partition = [](const auto& found) -> const TopicPartition& { return found->partition; };
   for (auto& copy : std::exchange(all.copies, {})) {
     LogDirectory& directory = *slots[copy->directory]->directory;
-    if (std::ranges::binary_search(all.found, copy->partition, {}, partition)) {
+    if (std::ranges::binary_search(all.found, copy->partition, {}, &Found::partition)) {
       unfinished_moves.insert_or_assign(copy->partition, directory.id());
       shard_logs[0]->remove_later(directory, copy->path, 0);
       continue;
@@ -208,7 +201,7 @@ Result<> LogManager::State::settle_moves(Scanned& all) {
     std::string path = runtime::join_path(directory.path(), partition_directory_name(copy->partition));
     DOHLE_TRY(shards.at(0).files().rename(copy->path, path));
     copy->path = std::move(path);
-    const auto place = std::ranges::lower_bound(all.found, copy->partition, {}, partition);
+    const auto place = std::ranges::lower_bound(all.found, copy->partition, {}, &Found::partition);
     all.found.insert(place, std::move(copy));
   }
   return {};
@@ -240,7 +233,7 @@ Result<LogManager::State::FoundList> LogManager::State::identify_part(FoundList 
     found.topic_id = id.value_or(std::nullopt);
     if (was_clean) continue;
     DOHLE_ASSIGN(found.entries, reader.list(found.path, begins_with_an_offset));
-    found.bytes_to_recover = bytes_from(*found.entries, found.recovery_point);
+    found.bytes_to_recover = bytes_from(*found.entries, found.checkpoint.recovery_point);
   }
   return part;
 }
@@ -315,10 +308,11 @@ Result<LogManager::State::FoundList> LogManager::State::drop_strays(FoundList fo
   FoundList kept;
   FoundList unidentified;
   for (auto& each : found) {
+    const LogCheckpoint& stored = each->checkpoint;
     // Records that survived a power loss without their topic id were never committed, and may be a deleted topic's.
-    const bool was_flushed = !each->topic_id && each->high_watermark > Offset(0) && options.config_for &&
+    const bool was_flushed = !each->topic_id && stored.high_watermark > Offset(0) && options.config_for &&
                              options.config_for(each->partition.topic).flush_before_ack();
-    const bool is_anonymous = !each->topic_id && each->bytes_to_recover > 0 && each->recovery_point == Offset(0) &&
+    const bool is_anonymous = !each->topic_id && each->bytes_to_recover > 0 && stored.recovery_point == Offset(0) &&
                               !was_flushed && partition_metadata_is_incomplete(shards.at(0).files(), each->path);
     if (!options.is_stray || (!is_anonymous && !options.is_stray(each->partition, each->topic_id))) {
       // A directory without a topic id waits for who knows it: get_or_create() opens it on the right shard.
@@ -341,14 +335,13 @@ Result<LogManager::State::FoundList> LogManager::State::drop_strays(FoundList fo
     DOHLE_TRY(set_aside(*each));
   }
   // A creation that failed with its directory leaves no topic id, and no records.
-  const auto partition = [](const auto& log) -> const TopicPartition& { return log->partition; };
   for (const auto& each : unidentified) {
     if (is_replicated(each->partition, options)) {
       each->slot->unidentified_replicas.insert(each->partition);
       // It has lost a file, and is opened too late for the controller to learn whether it has lost records too.
-      if (each->high_watermark > Offset(0)) each->slot->has_lost_records.store(true);
+      if (each->checkpoint.high_watermark > Offset(0)) each->slot->has_lost_records.store(true);
     }
-    const auto other = std::ranges::lower_bound(kept, each->partition, {}, partition);
+    const auto other = std::ranges::lower_bound(kept, each->partition, {}, &Found::partition);
     if (other == kept.end() || (*other)->partition != each->partition) continue;
     DOHLE_ASSIGN(const auto entries, shards.at(0).files().list(each->path, begins_with_an_offset));
     if (bytes_from(entries, Offset(-1)) > 0) return duplicate_partition((*other)->path, each->path);
@@ -369,17 +362,14 @@ LogSetup LogManager::State::setup_for(Found& found, const LogConfig& log_config,
                  .config = log_config,
                  .had_clean_shutdown = found.slot->directory->had_clean_shutdown(),
                  .journal = found.slot->directory->journal(),
-                 .recovery_point = found.recovery_point,
                  .cut_at_holes = !found.slot->recovery_points_damaged,
-                 .log_start = found.log_start,
-                 .high_watermark = found.high_watermark,
-                 .cleaned_end = found.cleaned_end,
+                 .checkpoint = found.checkpoint,
                  .checkpointed_in = found.slot->directory};
   setup.is_replicated = is_replicated(found.partition, options);
   if (found.written_down != nullptr && !setup.summary) setup.files_at_stop = found.written_down->files;
   setup.on_recovered_bytes = [this, progress, &options](std::uint64_t bytes) {
     progress->bytes_recovered.fetch_add(bytes, std::memory_order_relaxed);
-    if (shards.at(0).executor().is_current()) report(*progress, options, false);
+    report(*progress, options, false);
   };
   return setup;
 }
@@ -407,9 +397,9 @@ runtime::Task<void> LogManager::State::repair_checkpoints(State* self) {
   }
 }
 
-// On shard 0.
+// Does nothing on shards other than 0.
 void LogManager::State::report(Progress& progress, const LoadOptions& options, bool last) {
-  if (!options.on_progress) return;
+  if (!options.on_progress || !shards.at(0).executor().is_current()) return;
   const std::int64_t now = shards.at(0).clock().now().ms();
   if (!last && now - progress.reported_ms < kReportMs) return;
   progress.reported_ms = now;
@@ -418,15 +408,12 @@ void LogManager::State::report(Progress& progress, const LoadOptions& options, b
                     .bytes_recovered = progress.bytes_recovered.load(),
                     .bytes_to_recover = progress.bytes_to_recover,
                     .elapsed_ms = now - progress.began_ms};
-  const double done = seen.bytes_to_recover > 0
-                          ? static_cast<double>(seen.bytes_recovered) / static_cast<double>(seen.bytes_to_recover)
-                          : static_cast<double>(seen.partitions_done) /
-                                static_cast<double>(std::max<std::size_t>(1, seen.partitions_total));
+  const double done = seen.share_done();
   seen.finished = last;
   if (last) {
     seen.left_ms = 0;
   } else if (done > 0) {
-    seen.left_ms = static_cast<std::int64_t>(static_cast<double>(seen.elapsed_ms) * (1 - std::min(done, 1.0)) / done);
+    seen.left_ms = static_cast<std::int64_t>(static_cast<double>(seen.elapsed_ms) * (1 - done) / done);
   }
   options.on_progress(seen);
 }
@@ -446,9 +433,7 @@ class LogManager::State::Loading {
       if (auto setup = self->begin(*found)) {
         DOHLE_CO_TRY(self->end(*found, self->logs_.load(*found->slot, std::move(*setup))));
       }
-      if (self->manager_.shards.at(0).executor().is_current()) {
-        self->manager_.report(self->progress_, self->options_, false);
-      }
+      self->manager_.report(self->progress_, self->options_, false);
       co_await runtime::yield();
     }
     co_return Result<>{};
@@ -574,7 +559,7 @@ runtime::Task<Result<>> LogManager::State::load(State* self, LoadOptions options
   }
   for (const auto& directory : self->directories) {
     DOHLE_CO_TRY(directory->begin_use());
-    if (auto reserved = directory->make_reserve(self->config.reserve_bytes); !reserved) {
+    if (auto reserved = directory->commit_log().make_reserve(self->config.reserve_bytes); !reserved) {
       log::warn("storage", "no reserve in {}: {}", directory->path(), reserved.error().message);
     }
   }

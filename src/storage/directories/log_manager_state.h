@@ -24,7 +24,6 @@ class LogManager::State {
   struct Due {
     bool recovery_points = false;
     bool log_starts = false;
-    bool high_watermarks = false;
     bool at_stop = false;
   };
   // A partition directory found on disk.
@@ -33,11 +32,7 @@ class LogManager::State {
     TopicPartition partition;
     DirectorySlot* slot = nullptr;
     std::size_t directory = 0;  // index of the slot
-    // Of the checkpoints.
-    Offset recovery_point{0};
-    Offset log_start{0};
-    Offset high_watermark{0};
-    Offset cleaned_end{0};
+    LogCheckpoint checkpoint;
     const LogSummary* written_down = nullptr;  // by the last clean stop; `summary` when nothing has changed since
     std::optional<TopicId> topic_id;
     std::uint64_t bytes_to_recover = 0;
@@ -69,7 +64,7 @@ class LogManager::State {
   // Writes down what shard 0 believes the wall clock says.
   [[nodiscard]] static runtime::Task<Result<>> keep_clock(State* self);
   [[nodiscard]] static runtime::Task<Result<>> shutdown(State* self, std::int64_t broker_epoch);
-  [[nodiscard]] static runtime::Task<std::vector<ShardOffsets>> gather(State* self);
+  [[nodiscard]] static runtime::Task<std::vector<CollectedOffsets>> gather(State* self);
 
   runtime::Shards& shards;
   LogManagerConfig config;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
@@ -11,14 +12,6 @@
 #include "files/log_files.h"
 
 namespace dohle::storage {
-
-namespace {
-std::vector<LogSetup> one_of(LogSetup setup) {
-  std::vector<LogSetup> out;
-  out.push_back(std::move(setup));
-  return out;
-}
-}  // namespace
 
 ShardLogsImpl::ShardLogsImpl(runtime::Shards& shards, std::size_t id, const LogManagerConfig& config,
                              DirectorySlots& directories, PartitionNames& names)
@@ -62,10 +55,7 @@ LogDirectory* ShardLogsImpl::directory_of(const TopicPartition& partition) {
 }
 
 std::vector<Log*> ShardLogsImpl::all() {
-  std::vector<Log*> out;
-  out.reserve(logs_.size());
-  for (auto& [partition, managed] : logs_) out.push_back(managed.log.get());
-  return out;
+  return to_vector(logs_, [](const auto& entry) { return entry.second.log.get(); });
 }
 
 std::size_t ShardLogsImpl::index_of(const DirectorySlot* slot) const {
@@ -79,8 +69,7 @@ Result<DirectorySlot*> ShardLogsImpl::choose(const TopicPartition& partition, co
   const std::string name = partition_directory_name(partition);
   const auto rank = [](const DirectorySlot& slot) {
     const CommitLog& disk = slot.directory->commit_log();
-    return std::tuple(disk.is_stalled(), disk.refuses() || disk.lives_on_reserve(), slot.directory->is_cordoned(),
-                      slot.logs.load());
+    return std::tuple(disk.is_stalled(), disk.is_full(), slot.directory->is_cordoned(), slot.logs.load());
   };
   DirectorySlot* best = nullptr;
   for (const auto& slot : directories_) {
@@ -100,14 +89,9 @@ runtime::Task<Result<Log*>> ShardLogsImpl::get_or_create(TopicPartition partitio
     DOHLE_CO_TRY(log->assign_topic_id(topic_id));
     co_return log;
   }
-  switch (co_await names_.take(partition, known_at)) {
-    case PartitionNames::Taken::kYes:
-      break;
-    case PartitionNames::Taken::kSuperseded:
-      co_return nullptr;
-    case PartitionNames::Taken::kClosed:
-      co_return fail(Errc::kClosed, "the node is stopping");
-  }
+  const auto taken = co_await names_.take(partition, known_at);
+  if (taken == PartitionNames::Taken::kSuperseded) co_return nullptr;
+  if (taken == PartitionNames::Taken::kClosed) co_return fail(Errc::kClosed, "the node is stopping");
   auto created = co_await create(partition, topic_id, std::move(config), directory);
   if (!created) names_.give_back(partition);
   co_return created;
@@ -151,22 +135,24 @@ runtime::Task<Log::Opened> ShardLogsImpl::open_in(DirectorySlot* slot, LogSetup 
   // Left over from before, without a topic id or without room when it was loaded: nothing vouches for its tail.
   const bool is_left_over = shard_.files().exists(setup.path);
   if (is_left_over) {
-    const LogCheckpoint found = co_await directory.initial_checkpoint(setup.partition);
+    setup.checkpoint = co_await directory.initial_checkpoint(setup.partition);
     setup.had_clean_shutdown = false;
     setup.is_replicated =
         slot->unidentified_replicas.contains(setup.partition) || unopened_replicas_.contains(setup.partition);
-    setup.recovery_point = found.recovery_point;
     setup.cut_at_holes = !slot->recovery_points_damaged;
-    setup.log_start = found.log_start;
-    setup.high_watermark = found.high_watermark;
-    setup.cleaned_end = found.cleaned_end;
   } else {
     DOHLE_CO_TRY(co_await erase_checkpoints(&directory, setup.partition));
   }
-  auto opened = co_await Log::open_waiting(one_of(std::move(setup)), services(directory));
-  Log::Opened& log = opened.front();
-  if (log && (*log)->is_behind_checkpoints()) DOHLE_CO_TRY(co_await (*log)->lower_checkpoints());
+  DOHLE_CO_ASSIGN(auto log, co_await open_log(directory, std::move(setup)));
+  if (log->is_behind_checkpoints()) DOHLE_CO_TRY(co_await log->lower_checkpoints());
   co_return std::move(log);
+}
+
+runtime::Task<Log::Opened> ShardLogsImpl::open_log(LogDirectory& directory, LogSetup setup) {
+  std::vector<LogSetup> setups;
+  setups.push_back(std::move(setup));
+  auto opened = co_await Log::open_waiting(std::move(setups), services(directory));
+  co_return std::move(opened.front());
 }
 
 Result<> ShardLogsImpl::load(DirectorySlot& slot, LogSetup setup) {
@@ -242,8 +228,7 @@ runtime::Task<Result<>> ShardLogsImpl::retire(TopicPartition partition) {
   LogDirectory& directory = *at->second.slot->directory;
   const std::string from = at->second.log->path();
   const std::int64_t delay = at->second.log->config().file_delete_delay_ms;
-  const std::string to = runtime::join_path(
-      directory.path(), retired_directory_name(partition, DirectoryKind::kDelete, shard_.random().uuid()));
+  const std::string to = name_for(directory, partition, DirectoryKind::kDelete);
   DOHLE_CO_TRY(shard_.files().rename(from, to));
   at->second.slot->logs.fetch_sub(1);
   const auto pass = gate_.enter();
@@ -252,9 +237,7 @@ runtime::Task<Result<>> ShardLogsImpl::retire(TopicPartition partition) {
   uncleanable_.erase(partition);
   co_await log->quiesce();
   remove_later(directory, to, delay);
-  CommitSet renamed;
-  renamed.directories.push_back(directory.path());
-  DOHLE_CO_TRY(co_await directory.commit_log().commit(std::move(renamed)));
+  DOHLE_CO_TRY(co_await directory.commit_log().commit_names(directory.path()));
   co_return co_await log->erase_from_journal();
 }
 
@@ -312,15 +295,8 @@ void ShardLogsImpl::rest(Managed& managed) {
   const bool grows = managed.log->log_end() != std::exchange(managed.seen_end, managed.log->log_end());
   const bool rests = std::exchange(managed.has_grown, grows) && !grows;
   if ((rests && managed.log->grew_ahead()) || managed.log->has_expired_tail()) {
-    runtime::spawn(fit_file(this, managed.log->partition()));
+    runtime::spawn(run_logged("trim", managed.log->partition(), managed.log->fit_file()));
   }
-}
-
-runtime::Task<void> ShardLogsImpl::fit_file(ShardLogsImpl* self, TopicPartition partition) {
-  const auto pass = self->gate_.enter();
-  Log* const log = self->find(partition);
-  const auto fitted = log == nullptr ? Result<>{} : co_await log->fit_file();
-  if (!fitted) log::warn("storage", "{}: {}", partition_directory_name(partition), fitted.error().message);
 }
 
 void ShardLogsImpl::flush_due(Managed& managed, std::int64_t now_ms) {
@@ -331,15 +307,14 @@ void ShardLogsImpl::flush_due(Managed& managed, std::int64_t now_ms) {
   const std::int64_t flush_ms = managed.log->config().flush_ms;
   if (flush_ms == kMaxLong || now_ms - managed.flushed_ms < flush_ms) return;
   managed.flushed_ms = now_ms;
-  runtime::spawn(flush(this, managed.log->partition()));
+  runtime::spawn(run_logged("flush", managed.log->partition(), managed.log->commit(managed.log->log_end())));
 }
 
-runtime::Task<void> ShardLogsImpl::flush(ShardLogsImpl* self, TopicPartition partition) {
-  const auto pass = self->gate_.enter();
-  Log* log = self->find(partition);
-  if (log == nullptr) co_return;
-  const auto flushed = co_await log->commit(log->log_end());
-  if (!flushed) log::warn("storage", "flush of {}: {}", partition_directory_name(partition), flushed.error().message);
+runtime::Task<void> ShardLogsImpl::run_logged(const char* action, TopicPartition partition,
+                                              runtime::Task<Result<>> work) {
+  const auto pass = gate_.enter();
+  const auto done = co_await std::move(work);
+  if (!done) log::warn("storage", "{} of {}: {}", action, partition_directory_name(partition), done.error().message);
 }
 
 // One log after the other. Each may wait for its appends and for the disk; meanwhile logs come and go.
@@ -418,9 +393,9 @@ runtime::Task<runtime::Unit> ShardLogsImpl::drop_logs() {
   co_return runtime::Unit{};
 }
 
-std::vector<ShardOffsets> ShardLogsImpl::offsets() {
+std::vector<CollectedOffsets> ShardLogsImpl::offsets() {
   if (stopped_offsets_) return *stopped_offsets_;
-  std::vector<ShardOffsets> out(directories_.size());
+  std::vector<CollectedOffsets> out(directories_.size());
   const auto add_last = [](OffsetMap& to, const TopicPartition& partition, Offset offset) {
     to.emplace_hint(to.end(), partition, offset);
   };

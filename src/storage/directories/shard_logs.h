@@ -40,15 +40,6 @@ struct DirectorySlot {
 };
 using DirectorySlots = std::vector<std::unique_ptr<DirectorySlot>>;
 
-// The offsets of one shard's logs in one directory.
-struct ShardOffsets {
-  OffsetMap recovery_points;
-  OffsetMap log_starts;  // only those above their first segment
-  OffsetMap high_watermarks;
-  OffsetMap cleaned_ends;  // of compacted logs that have been cleaned
-  std::vector<TopicPartition> unopened;
-};
-
 class ShardLogsImpl final : public ShardLogs {
  public:
   // Everything outlives it.
@@ -100,7 +91,7 @@ class ShardLogsImpl final : public ShardLogs {
   // Then, with those directories synced or offline: what the checkpoints are to say, and no logs any more.
   [[nodiscard]] runtime::Task<runtime::Unit> drop_logs();
   // By index of the directory.
-  [[nodiscard]] std::vector<ShardOffsets> offsets();
+  [[nodiscard]] std::vector<CollectedOffsets> offsets();
   [[nodiscard]] std::vector<std::vector<DirectoryDescription::Replica>> describe();
   [[nodiscard]] runtime::Shard& shard() { return shard_; }
 
@@ -127,13 +118,17 @@ class ShardLogsImpl final : public ShardLogs {
   // Before a new log of that name appears in `directory`: its checkpoints may have entries of an earlier one.
   [[nodiscard]] static runtime::Task<Result<>> erase_checkpoints(LogDirectory* directory, TopicPartition partition);
   [[nodiscard]] runtime::Task<Log::Opened> open_in(DirectorySlot* slot, LogSetup setup);
+  // On the directory's write thread.
+  [[nodiscard]] runtime::Task<Log::Opened> open_log(LogDirectory& directory, LogSetup setup);
   [[nodiscard]] runtime::Task<Result<>> retire(TopicPartition partition);
   [[nodiscard]] Result<DirectorySlot*> choose(const TopicPartition& partition, const std::optional<Uuid>& id);
   [[nodiscard]] static runtime::Task<void> housekeeping(ShardLogsImpl* self);
   void tick();
   void rest(Managed& managed);
-  [[nodiscard]] static runtime::Task<void> fit_file(ShardLogsImpl* self, TopicPartition partition);
   void flush_due(Managed& managed, std::int64_t now_ms);
+  // Awaits `work`, which a clean stop waits for too, and logs its failure.
+  [[nodiscard]] runtime::Task<void> run_logged(const char* action, TopicPartition partition,
+                                               runtime::Task<Result<>> work);
   [[nodiscard]] static runtime::Task<void> run_retention(ShardLogsImpl* self, std::int64_t wall_ms);
   // shard_file_checks.cc
   void start_file_checks(std::int64_t now_ms);
@@ -149,7 +144,6 @@ class ShardLogsImpl final : public ShardLogs {
 
   void remove_due_directories(std::int64_t now_ms);
   void choose_closed_unsynced();
-  [[nodiscard]] static runtime::Task<void> flush(ShardLogsImpl* self, TopicPartition partition);
   [[nodiscard]] std::size_t index_of(const DirectorySlot* slot) const;
   // Paths of the log that was and of its copy, before and after.
   struct MovedNames {
@@ -184,7 +178,7 @@ class ShardLogsImpl final : public ShardLogs {
   ReplicationCheck replication_check_;
   CleanedEndQuery cleaned_end_query_;
   std::multimap<std::int64_t, DueDirectory> due_directories_;
-  std::optional<std::vector<ShardOffsets>> stopped_offsets_;  // after drop_logs()
+  std::optional<std::vector<CollectedOffsets>> stopped_offsets_;  // after drop_logs()
   std::optional<CleanerStatus> cleaner_status_;               // while it is on
   runtime::MonotonicTime cleaner_looked_;
   std::map<TopicPartition, std::uint64_t> uncleanable_;  // with their dirty bytes

@@ -12,22 +12,6 @@
 #include "files/log_files.h"
 
 namespace dohle::storage {
-namespace {
-
-std::vector<LogSetup> only(LogSetup setup) {
-  std::vector<LogSetup> out;
-  out.push_back(std::move(setup));
-  return out;
-}
-
-// Creations, renames and removals in it survive.
-runtime::Task<Result<>> commit_names(LogDirectory& directory) {
-  CommitSet changed;
-  changed.directories.push_back(directory.path());
-  co_return co_await directory.commit_log().commit(std::move(changed));
-}
-
-}  // namespace
 
 std::string ShardLogsImpl::name_for(const LogDirectory& directory, const TopicPartition& partition,
                                     DirectoryKind kind) {
@@ -52,14 +36,14 @@ runtime::Task<Result<Log*>> ShardLogsImpl::begin_move(TopicPartition partition, 
   const auto pass = gate_.enter();
   const Offset start = log->log_start();
   copies_.try_emplace(partition);  // taken
-  auto opened = co_await Log::open_waiting(only(std::move(setup)), services(*slot.directory));
-  if (!opened.front()) {
+  auto opened = co_await open_log(*slot.directory, std::move(setup));
+  if (!opened) {
     copies_.erase(partition);
-    co_return fail(opened.front().error());
+    co_return fail(opened.error());
   }
   slot.logs.fetch_add(1);
   Managed& copy = copies_[partition];
-  copy.log = std::move(*opened.front());
+  copy.log = std::move(*opened);
   copy.slot = &slot;
   // Also when that is 0: the directory's journal may tell of a log that lay here before, and hears now that it is gone.
   if (const auto begun = copy.log->truncate_fully_and_start_at(start); !begun) {
@@ -88,9 +72,9 @@ runtime::Task<void> ShardLogsImpl::cancel_move(TopicPartition partition) {
 runtime::Task<Result<>> ShardLogsImpl::exchange_names(const MovedNames& names, LogDirectory& from, LogDirectory& to) {
   auto& files = shard_.files();
   DOHLE_CO_TRY(files.rename(names.old, names.away));
-  Result<> done = co_await commit_names(from);
+  Result<> done = co_await from.commit_log().commit_names(from.path());
   if (done) done = files.rename(names.copy, names.fresh);
-  if (done) done = co_await commit_names(to);
+  if (done) done = co_await to.commit_log().commit_names(to.path());
   if (!done) restore_names(names, from);
   co_return done;
 }
@@ -114,9 +98,9 @@ runtime::Task<Result<Log*>> ShardLogsImpl::finish_move(TopicPartition partition)
                  .partition = partition,
                  .topic_id = copy.log->topic_id(),
                  .config = current.log->config(),
-                 .recovery_point = copy.log->log_end(),
-                 .log_start = copy.log->log_start(),
-                 .high_watermark = current.log->high_watermark(),
+                 .checkpoint = {.recovery_point = copy.log->log_end(),
+                                .log_start = copy.log->log_start(),
+                                .high_watermark = current.log->high_watermark()},
                  .checkpointed_in = &to};
   const MovedNames names{
       .old = current.log->path(),
@@ -124,16 +108,16 @@ runtime::Task<Result<Log*>> ShardLogsImpl::finish_move(TopicPartition partition)
       .copy = copy.log->path(),
       .fresh = setup.path};
   DOHLE_CO_TRY(co_await exchange_names(names, from, to));
-  auto opened = co_await Log::open_waiting(only(std::move(setup)), services(to));
-  if (!opened.front()) {
+  auto opened = co_await open_log(to, std::move(setup));
+  if (!opened) {
     restore_names(names, from);
-    co_return fail(opened.front().error());
+    co_return fail(opened.error());
   }
   DOHLE_MARK("storage.moved_between_directories");
   remove_later(from, names.away, current.log->config().file_delete_delay_ms);
   current.slot->logs.fetch_sub(1);
   replaced_.insert_or_assign(partition, std::move(current.log));
-  current = Managed{.log = std::move(*opened.front()), .slot = copy.slot, .flushed_ms = shard_.clock().now().ms()};
+  current = Managed{.log = std::move(*opened), .slot = copy.slot, .flushed_ms = shard_.clock().now().ms()};
   copies_.erase(partition);
   co_return current.log.get();
 }

@@ -21,12 +21,11 @@ std::uint64_t StartReserve::wanted(std::uint64_t reserve_bytes) const {
   return space ? std::min(reserve_bytes, space->total_bytes) / kPart : 0;
 }
 
-bool StartReserve::give(std::uint64_t reserve_bytes) {
+void StartReserve::give(std::uint64_t reserve_bytes) {
   const auto space = fs_.space(directory_);
-  if (!space || space->usable_bytes >= wanted(reserve_bytes) || !fs_.remove_file(path_)) return false;
+  if (!space || space->usable_bytes >= wanted(reserve_bytes) || !fs_.remove_file(path_)) return;
   DOHLE_MARK("storage.start_on_the_last_reserve");
   log::warn("storage", "log directory {} is full: starting on its reserved space", directory_);
-  return true;
 }
 
 void StartReserve::make(std::uint64_t reserve_bytes) {

@@ -13,8 +13,8 @@ namespace dohle::storage {
 class StartReserve {
  public:
   StartReserve(runtime::FileSystem& fs, const std::string& directory);
-  // At a start: gives the blocks back to the disk if it has fewer free ones. True when it did.
-  bool give(std::uint64_t reserve_bytes);
+  // At a start: gives the blocks back to the disk if it has fewer free ones.
+  void give(std::uint64_t reserve_bytes);
   // Makes it, or as much of it as there is room for, unless it is there. Blocks; not on two threads at once.
   void make(std::uint64_t reserve_bytes);
 

@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <cstring>
 #include <memory>
-#include <string_view>
 
 #include <base/crc32c.h>
-#include <base/log.h>
 #include <base/mark.h>
 #include <base/reader.h>
 #include <fmt/format.h>
 #include <runtime/live/direct_io.h>
+
+#include "files/ignoring.h"
 
 namespace dohle::storage {
 
@@ -93,8 +93,7 @@ Result<std::size_t> copy_records(const CommitRun& run, MutableBytes into) {
 
 Result<> remove_files(runtime::FileSystem& fs, const std::string& directory) {
   for (const std::size_t which : {0, 1}) {
-    auto removed = fs.remove_file(path_of(directory, which));
-    if (!removed && removed.error().code != Errc::kNotFound) return removed;
+    DOHLE_TRY(ignoring(Errc::kNotFound, fs.remove_file(path_of(directory, which))));
   }
   return fs.sync_directory(directory);
 }

@@ -2,6 +2,8 @@
 
 #include <base/log.h>
 
+#include "files/ignoring.h"
+
 namespace dohle::storage {
 
 void DelayedDeletes::add(std::vector<std::string> paths, std::int64_t due_ms) {
@@ -17,10 +19,8 @@ void DelayedDeletes::run_due(std::int64_t now_ms, runtime::FileSystem& fs, Commi
   if (due.empty()) return;
   commit_log.run_in_background([&fs, due = std::move(due)] {
     for (const auto& path : due) {
-      const auto removed = fs.remove_file(path);
-      if (!removed && removed.error().code != Errc::kNotFound) {
-        log::warn("storage", "could not remove {}: {}", path, removed.error().message);
-      }
+      const auto removed = ignoring(Errc::kNotFound, fs.remove_file(path));
+      if (!removed) log::warn("storage", "could not remove {}: {}", path, removed.error().message);
     }
   });
 }

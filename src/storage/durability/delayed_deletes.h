@@ -17,7 +17,6 @@ class DelayedDeletes {
   void add(std::vector<std::string> paths, std::int64_t due_ms);
   // Removes what is due, in the background.
   void run_due(std::int64_t now_ms, runtime::FileSystem& fs, CommitLog& commit_log);
-  [[nodiscard]] std::size_t size() const { return waiting_.size(); }
 
  private:
   std::multimap<std::int64_t, std::string> waiting_;

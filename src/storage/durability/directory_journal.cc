@@ -1,4 +1,4 @@
-#include "durability/directory_journal.h"
+#include <storage/directory_journal.h>
 
 #include <algorithm>
 #include <utility>
@@ -6,6 +6,7 @@
 
 #include <base/log.h>
 #include <base/mark.h>
+#include <storage/commit_log.h>
 
 namespace dohle::storage {
 
@@ -15,12 +16,12 @@ constexpr std::uint64_t kSmallBytes = 1U << 20U;  // what is written in no time
 }  // namespace
 
 DirectoryJournal::DirectoryJournal(std::string path, runtime::FileSystem& fs,
-                                   std::unique_ptr<runtime::IoThread> checkpoints, Directory directory)
-    : path_(std::move(path)), fs_(fs), directory_(std::move(directory)), checkpoints_(std::move(checkpoints)) {}
+                                   std::unique_ptr<runtime::IoThread> checkpoints, CommitLog& directory)
+    : path_(std::move(path)), fs_(fs), directory_(directory), checkpoints_(std::move(checkpoints)) {}
 
 runtime::Task<void> DirectoryJournal::begin(std::uint64_t file_bytes) {
   const auto begun = co_await runtime::run_on(*checkpoints_, [this, file_bytes] { return take_over(file_bytes); });
-  if (!begun) directory_.failed(begun.error());
+  if (!begun) directory_.report_failure(begun.error());
 }
 
 Result<> DirectoryJournal::take_over(std::uint64_t file_bytes) {
@@ -42,7 +43,7 @@ void DirectoryJournal::make() {
   if (file_bytes == 0 || directory_.offline() || directory_.lives_on_reserve()) return;
   auto made = CommitJournal::make(fs_, path_, file_bytes);
   if (made) return use(std::move(*made));
-  if (made.error().code == Errc::kIo) return directory_.failed(made.error());
+  if (made.error().code == Errc::kIo) return directory_.report_failure(made.error());
   log::warn("storage", "log directory {} runs without a journal: {}", path_, made.error().message);
 }
 
@@ -85,7 +86,7 @@ void DirectoryJournal::checkpoint_sealed() {
   if (!sealed) return;
   checkpoints_->post([this, sealed = std::move(*sealed)] {
     if (directory_.offline()) return;
-    if (const auto done = checkpoint(sealed); !done) directory_.failed(done.error());
+    if (const auto done = checkpoint(sealed); !done) directory_.report_failure(done.error());
   });
 }
 
@@ -103,7 +104,7 @@ runtime::Task<void> DirectoryJournal::end(runtime::IoThread& syncs) {
   for (int turn = 0; turn < 2; ++turn) {
     const auto settled =
         co_await runtime::run_on(syncs, [this] { return directory_.offline() ? Result<>{} : settle(); });
-    if (!settled) directory_.failed(settled.error());
+    if (!settled) directory_.report_failure(settled.error());
     co_await runtime::run_on(*checkpoints_, [] { return true; });
   }
 }

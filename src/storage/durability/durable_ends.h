@@ -42,7 +42,6 @@ class DurableEnds {
     Offset segment;
     std::uint64_t from = 0;
     std::uint64_t to = 0;
-    [[nodiscard]] bool is_cut() const { return from == to; }
   };
   // For a commit that is made now, with the active segment ending at `active_end`. Nothing: it is durable already.
   [[nodiscard]] std::optional<Stretch> take_stretch(Place active_end);

@@ -1,4 +1,4 @@
-#include "durability/flush_pacer.h"
+#include <storage/flush_pacer.h>
 
 #include <gtest/gtest.h>
 

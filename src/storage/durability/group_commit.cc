@@ -6,10 +6,8 @@
 namespace dohle::storage {
 
 runtime::Future<Result<>> GroupCommit::wait(Offset up_to, From from) {
-  runtime::Promise<Result<>> promise;
-  auto future = promise.future();
-  waiters_.push_back({up_to, from == From::kNextSync ? round_ + 1 : 0, std::move(promise)});
-  return future;
+  waiters_.push_back({up_to, from == From::kNextSync ? round_ + 1 : 0, {}});
+  return waiters_.back().promise.future();
 }
 
 void GroupCommit::begin_round() {
@@ -18,17 +16,11 @@ void GroupCommit::begin_round() {
 }
 
 void GroupCommit::finish_round(const Result<>& result, Offset log_end, Offset flushed_end) {
-  std::vector<Waiter> left;
   for (auto& waiter : waiters_) {
-    if (!result) {
-      waiter.promise.set(result);
-    } else if (waiter.round <= round_ && std::min(waiter.up_to, log_end) <= flushed_end) {
-      waiter.promise.set(Result<>{});
-    } else {
-      left.push_back(std::move(waiter));
-    }
+    const bool is_covered = waiter.round <= round_ && std::min(waiter.up_to, log_end) <= flushed_end;
+    if (!result || is_covered) waiter.promise.set(result);
   }
-  waiters_ = std::move(left);
+  std::erase_if(waiters_, [](const Waiter& waiter) { return waiter.promise.is_set(); });
   if (listener_) listener_(result);
 }
 

@@ -3,16 +3,16 @@
 #pragma once
 
 #include <type_traits>
+#include <utility>
 
 #include <base/result.h>
 #include <runtime/task.h>
 #include <storage/batch_scan.h>
 #include <storage/commit_log.h>
 
-namespace dohle::storage {
+#include "files/ignoring.h"
 
-// Gets what a probe has missed.
-[[nodiscard]] runtime::Task<Result<>> warm(CommitLog& directory, ColdSpot& cold);
+namespace dohle::storage {
 
 // What `look(probe)` gives once it is not kWouldBlock. `directory` outlives the call.
 template <typename F>
@@ -22,7 +22,13 @@ template <typename F>
   for (int i = 0; i < kTries; ++i) {
     auto seen = look(&cold);
     if (seen || seen.error().code != Errc::kWouldBlock) co_return seen;
-    DOHLE_CO_TRY(co_await warm(directory, cold));
+    if (cold.bytes.file) {
+      DOHLE_CO_TRY(co_await directory.warm(std::exchange(cold.bytes, {})));
+      continue;
+    }
+    // The file may have been deleted meanwhile; the next attempt then reads another one.
+    DOHLE_CO_ASSIGN(auto opened, ignoring(Errc::kNotFound, co_await directory.open(cold.path)));
+    if (opened) cold.opened = std::move(opened);
   }
   co_return look(nullptr);
 }

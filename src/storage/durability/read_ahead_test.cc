@@ -1,4 +1,4 @@
-#include "durability/read_ahead.h"
+#include <storage/read_ahead.h>
 
 #include <gtest/gtest.h>
 

@@ -7,6 +7,8 @@
 
 #include <runtime/concurrent_io.h>
 
+#include "files/ignoring.h"
+
 namespace dohle::storage {
 namespace {
 
@@ -28,9 +30,7 @@ Result<> sync_by_path(runtime::FileSystem& fs, const std::string& path) {
 }
 
 // A partition that was removed meanwhile needs no sync.
-Result<> unless_removed(Result<> synced) {
-  return !synced && synced.error().code == Errc::kNotFound ? Result<>{} : std::move(synced);
-}
+Result<> unless_removed(Result<> synced) { return ignoring(Errc::kNotFound, std::move(synced)); }
 
 }  // namespace
 

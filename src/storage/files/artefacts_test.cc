@@ -167,10 +167,11 @@ TEST(LeaderEpochCache, AssignAndTruncate) {
 }
 
 TEST(Retention, BySizeTimeAndLogStart) {
-  const std::vector<SegmentFacts> segments{
-      {Offset(0), 100, 1000}, {Offset(10), 100, 2000}, {Offset(20), 100, 3000}, {Offset(30), 50, 4000}};
-  const RetentionInput input{
-      .log_start = Offset(0), .log_end = Offset(35), .high_watermark = Offset(35), .now_ms = 10'000};
+  const std::vector<LocalSegment> segments{{Offset(0), Offset(10), 100, 1000},
+                                           {Offset(10), Offset(20), 100, 2000},
+                                           {Offset(20), Offset(30), 100, 3000},
+                                           {Offset(30), Offset(35), 50, 4000}};
+  const RetentionInput input{.log_start = Offset(0), .high_watermark = Offset(35), .now_ms = 10'000};
   LogConfig config;
   config.retention_ms = -1;
   EXPECT_EQ(plan_retention(segments, input, config).delete_count, 0U);

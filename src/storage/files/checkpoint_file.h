@@ -1,7 +1,6 @@
 // Kafka's text checkpoints: a version line, a count line, one entry a line. Replaced atomically.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <utility>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 namespace dohle::storage {
@@ -18,24 +20,13 @@ bool is_hex(char c) { return is_digit(c) || (c >= 'a' && c <= 'f'); }
 
 std::optional<Offset> parse_digits(std::string_view digits) {
   if (digits.size() != kDigits || !std::ranges::all_of(digits, is_digit)) return std::nullopt;
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  if (error != std::errc{} || end != digits.data() + digits.size()) return std::nullopt;
-  return Offset(value);
+  const auto value = parse_number<std::int64_t>(digits);
+  return value ? std::optional(Offset(*value)) : std::nullopt;
 }
 
 std::string_view suffix_of(DirectoryKind kind) {
-  switch (kind) {
-    case DirectoryKind::kLive:
-      return "";
-    case DirectoryKind::kDelete:
-      return "-delete";
-    case DirectoryKind::kFuture:
-      return "-future";
-    case DirectoryKind::kStray:
-      return "-stray";
-  }
-  return "";
+  constexpr std::array<std::string_view, 4> kSuffixes{"", "-delete", "-future", "-stray"};
+  return kSuffixes.at(std::to_underlying(kind));
 }
 
 std::unexpected<Error> not_a_partition(std::string_view name) {
@@ -83,11 +74,9 @@ Result<PartitionDirectory> parse_partition_directory(std::string_view name) {
     rest = name.substr(0, dot);
   }
   const auto dash = rest.rfind('-');
-  if (dash == std::string_view::npos || dash == 0 || dash + 1 == rest.size()) return not_a_partition(name);
-  const auto number = rest.substr(dash + 1);
-  std::int32_t partition = 0;
-  const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), partition);
-  if (error != std::errc{} || end != number.data() + number.size() || partition < 0) return not_a_partition(name);
+  if (dash == std::string_view::npos || dash == 0) return not_a_partition(name);
+  const std::int32_t partition = parse_number<std::int32_t>(rest.substr(dash + 1)).value_or(-1);
+  if (partition < 0) return not_a_partition(name);
   out.partition = {std::string(rest.substr(0, dash)), partition};
   return out;
 }

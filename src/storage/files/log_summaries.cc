@@ -1,6 +1,5 @@
 #include "files/log_summaries.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>

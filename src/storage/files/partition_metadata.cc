@@ -42,12 +42,9 @@ std::string format_partition_metadata(TopicId id) {
 
 Result<std::optional<TopicId>> read_partition_metadata(runtime::FileSystem& fs, const std::string& directory) {
   const auto text = runtime::read_file(fs, runtime::join_path(directory, kPartitionMetadataFile), 4096);
-  if (!text) {
-    if (text.error().code == Errc::kNotFound) return std::optional<TopicId>{};
-    return fail(text.error());
-  }
-  DOHLE_ASSIGN(const TopicId id, parse_partition_metadata(*text));
-  return std::optional(id);
+  if (!text && text.error().code == Errc::kNotFound) return std::nullopt;
+  if (!text) return fail(text.error());
+  return parse_partition_metadata(*text);
 }
 
 bool partition_metadata_is_incomplete(runtime::FileSystem& fs, const std::string& directory) {

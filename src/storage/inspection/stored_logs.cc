@@ -9,60 +9,45 @@
 #include "files/checkpoint_file.h"
 #include "files/clean_marker.h"
 #include "files/log_files.h"
-#include "files/partition_metadata.h"
 
 namespace dohle::storage {
 
 namespace {
 
 Result<StoredLog> describe_log(runtime::FileSystem& files, const std::string& path, TopicPartition partition) {
-  StoredLog out{.partition = std::move(partition), .path = path, .topic_id = {}, .segments = {}};
+  StoredLog out{.partition = std::move(partition), .path = path, .segments = {}};
   DOHLE_ASSIGN(const auto entries, files.list(path));
   for (const auto& entry : entries) {
     const auto base = offset_in_name(entry.name, kLogSuffix);
     if (base) out.segments.push_back({runtime::join_path(path, entry.name), *base, entry.size});
   }
-  const auto id = read_partition_metadata(files, path);
-  if (id) out.topic_id = *id;  // a damaged one is written anew by the next start
   return out;
 }
 
-// Reads until the segment ends or cannot be used from some place on.
-class SegmentReading {
- public:
-  SegmentReading(runtime::FileRef file, const StoredSegment& segment, StoredLogState& state)
-      : file_(std::move(file)), reader_(file_, 0, segment.size_bytes), segment_(segment), state_(state) {}
-
-  // False where nothing that can be used is left, and something else is.
-  Result<bool> run(const BatchVisitor& visit) {
-    while (reader_.position() < segment_.size_bytes) {
-      const std::uint64_t position = reader_.position();
-      const auto batch = reader_.next();
-      if (!batch && batch.error().code == Errc::kIo) return fail(batch.error());
-      if (!batch || !*batch || !(*batch)->crc_ok() || (*batch)->last_offset() < state_.end) {
-        DOHLE_ASSIGN(const bool is_room, BatchFileReader(file_, position, segment_.size_bytes).skip_filler());
-        DOHLE_ASSIGN(const bool goes_on, is_room ? false : reader_.skip_damage(position, state_.end));
-        bad_ = {segment_.path, position, state_.end};
-        if (!goes_on) return false;
-        state_.damage.push_back(bad_);
-        continue;
-      }
-      state_.end = (*batch)->next_offset();
-      if (is_placeholder(**batch)) state_.lost.push_back({(*batch)->base_offset(), state_.end});
-      state_.has_old_formats |= !(*batch)->is_v2();
-      if (visit) DOHLE_TRY(visit(**batch));
+// Adds the segment to `state`. Returns the place after which no batch is valid, unless that is the segment's end.
+Result<std::optional<DamagedPlace>> read_stored_segment(runtime::FileSystem& files, const StoredSegment& segment,
+                                                        const BatchVisitor& visit, StoredLogState& state) {
+  DOHLE_ASSIGN(const auto file, files.open(segment.path, runtime::OpenMode::kRead));
+  BatchFileReader reader(file, 0, segment.size_bytes);
+  while (reader.position() < segment.size_bytes) {
+    const std::uint64_t position = reader.position();
+    const auto batch = reader.next();
+    if (!batch && batch.error().code == Errc::kIo) return fail(batch.error());
+    if (!batch || !*batch || !(*batch)->crc_ok() || (*batch)->last_offset() < state.end) {
+      DOHLE_ASSIGN(const bool is_room, BatchFileReader(file, position, segment.size_bytes).skip_filler());
+      DOHLE_ASSIGN(const bool goes_on, is_room ? false : reader.skip_damage(position, state.end));
+      DamagedPlace damage{segment.path, position, state.end};
+      if (!goes_on) return damage;
+      state.damage.push_back(std::move(damage));
+      continue;
     }
-    return true;
+    state.end = (*batch)->next_offset();
+    if (is_placeholder(**batch)) state.lost.push_back({(*batch)->base_offset(), state.end});
+    state.has_old_formats |= !(*batch)->is_v2();
+    if (visit) DOHLE_TRY(visit(**batch));
   }
-  [[nodiscard]] const DamagedPlace& last_bad() const { return bad_; }
-
- private:
-  runtime::FileRef file_;
-  BatchFileReader reader_;
-  const StoredSegment& segment_;
-  StoredLogState& state_;
-  DamagedPlace bad_;
-};
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -89,10 +74,7 @@ Result<StoredDirectory> look_into(runtime::FileSystem& files, const std::string&
     }
     if (parsed->kind != DirectoryKind::kLive) continue;
     DOHLE_ASSIGN(auto log, describe_log(files, runtime::join_path(path, entry.name), std::move(parsed->partition)));
-    if (recovery_points) {
-      const auto at = recovery_points->find(log.partition);
-      if (at != recovery_points->end()) log.durable_end = at->second;
-    }
+    if (recovery_points) log.durable_end = offset_of(*recovery_points, log.partition);
     out.logs.push_back(std::move(log));
   }
   std::ranges::sort(out.logs, {}, &StoredLog::partition);
@@ -104,13 +86,11 @@ Result<StoredLogState> read_stored_log(runtime::FileSystem& files, const StoredL
   StoredLogState out;
   for (const StoredSegment& segment : log.segments) {
     out.end = std::max(out.end, segment.base);
-    DOHLE_ASSIGN(const auto file, files.open(segment.path, runtime::OpenMode::kRead));
-    SegmentReading reading(file, segment, out);
-    DOHLE_ASSIGN(const bool is_whole, reading.run(visit));
-    if (is_whole) continue;
+    DOHLE_ASSIGN(const auto bad_tail, read_stored_segment(files, segment, visit, out));
+    if (!bad_tail) continue;
     out.has_torn_end = !was_stopped_cleanly && out.end >= log.durable_end;
     if (out.has_torn_end) return out;
-    out.damage.push_back(reading.last_bad());
+    out.damage.push_back(*bad_tail);
   }
   return out;
 }

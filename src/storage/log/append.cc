@@ -50,23 +50,14 @@ records::ValidationConfig validation_config(const LogConfig& config, const Appen
           .max_compressed_record_bytes = config.max_decompressed_message_bytes};
 }
 
-std::expected<Append, AppendFailure> append_of_validated(Validation validated, LeaderEpoch epoch,
-                                                         const AppendOptions& options) {
-  if (!validated) {
-    AppendFailure failure{std::move(validated.error().error), {}};
-    for (auto& record : validated.error().record_errors) {
-      failure.record_errors.push_back({record.batch_index, std::move(record.message)});
-    }
-    return std::unexpected(std::move(failure));
-  }
-  return Append{.bytes = std::move(validated->bytes),
+Append append_of_validated(records::Validated&& validated, const AppendOptions& options) {
+  return Append{.bytes = std::move(validated.bytes),
                 .origin = options.origin,
-                .info = {.first_offset = validated->first_offset,
-                         .last_offset = validated->last_offset,
-                         .max_timestamp = validated->max_timestamp_ms,
-                         .log_append_time = validated->log_append_time_ms,
-                         .last_epoch = epoch,
-                         .record_count = validated->record_count},
+                .info = {.first_offset = validated.first_offset,
+                         .last_offset = validated.last_offset,
+                         .max_timestamp = validated.max_timestamp_ms,
+                         .log_append_time = validated.log_append_time_ms,
+                         .record_count = validated.record_count},
                 .update = {},
                 .transaction = options.transaction};
 }
@@ -95,7 +86,6 @@ Result<Append> append_of_given(const Slice& records, LeaderEpoch epoch, AppendOr
     info.first_offset = first;
     info.last_offset = batch->last_offset();
     info.max_timestamp = std::max(info.max_timestamp, batch->max_timestamp());
-    info.last_epoch = batch->leader_epoch();
     info.record_count += batch->record_count().value_or(1);
     valid_bytes = cursor.consumed();
   }

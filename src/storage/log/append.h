@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 
 #include <absl/container/inlined_vector.h>
 
@@ -28,9 +27,7 @@ struct Append {
 // What the validator is to hold a client's or a coordinator's records against.
 [[nodiscard]] records::ValidationConfig validation_config(const LogConfig& config, const AppendOptions& options,
                                                           std::int64_t now_ms, LeaderEpoch epoch, Offset next);
-using Validation = std::expected<records::Validated, records::ValidationFailure>;
-[[nodiscard]] std::expected<Append, AppendFailure> append_of_validated(Validation validated, LeaderEpoch epoch,
-                                                                       const AppendOptions& options);
+[[nodiscard]] Append append_of_validated(records::Validated&& validated, const AppendOptions& options);
 
 // Batches that bring their offsets, of a leader elsewhere or of raft. Checks what Kafka checks of them, and leaves out
 // what is not to be kept, which may be all.

@@ -28,7 +28,7 @@ Log::State::State(LogSetup log_setup, LogServices log_services)
       roll_jitter_ms(draw_roll_jitter()),
       producers(config.producer_id_expiration_ms),
       tail(services.tail_cache),
-      cleaned_end(setup.cleaned_end) {}
+      cleaned_end(setup.checkpoint.cleaned_end) {}
 
 Result<> Log::State::check_online() const {
   if (!services.commit_log.offline()) return {};
@@ -61,11 +61,6 @@ SegmentSetup Log::State::segment_setup(Offset base) {
           .base = base,
           .created_ms = services.clock.wall_ms(),
           .roll_jitter_ms = roll_jitter_ms};
-}
-
-void Log::State::move_to(OpenFiles& files) {
-  pool = &files;
-  for (auto& [base, segment] : segments) segment->move_to(files);
 }
 
 Result<ProducerState> Log::State::rebuild_producers(Offset upto, bool clean) {
@@ -154,7 +149,8 @@ runtime::Task<std::vector<Log::Opened>> Log::open_waiting(std::vector<LogSetup> 
   });
   std::vector<Opened> out;
   for (std::size_t i = 0; i < states.size(); ++i) {
-    states[i]->move_to(services.open_files);
+    states[i]->pool = &services.open_files;
+    for (auto& [base, segment] : states[i]->segments) segment->move_to(services.open_files);
     const auto done = states[i]->guard(std::move(loaded[i]));
     out.push_back(done ? Opened(std::unique_ptr<Log>(new Log(std::move(states[i])))) : fail(done.error()));
   }
@@ -162,7 +158,6 @@ runtime::Task<std::vector<Log::Opened>> Log::open_waiting(std::vector<LogSetup> 
 }
 
 void Log::note_recovery_synced() { state_->note_recovery_synced(); }
-bool Log::is_behind_checkpoints() const { return state_->is_behind_checkpoints(); }
 bool Log::has_lost_records() const { return state_->has_lost_records; }
 runtime::Task<Result<>> Log::lower_checkpoints() { return state_->lower_checkpoints(); }
 
@@ -199,23 +194,17 @@ std::uint64_t Log::size_bytes() const { return state_->size_bytes; }
 std::size_t Log::segment_count() const { return state_->segments.size(); }
 Offset Log::first_segment_base() const { return state_->segments.first().base(); }
 
-std::expected<AppendInfo, AppendFailure> Log::append_as_leader(Slice records, LeaderEpoch epoch,
-                                                               AppendOptions options) {
+AppendResult Log::append_as_leader(Slice records, LeaderEpoch epoch, AppendOptions options) {
   return state_->append_as_leader(std::move(records), epoch, options);
 }
 
-runtime::Task<std::expected<AppendInfo, AppendFailure>> Log::append_as_leader_waiting(
+runtime::Task<AppendResult> Log::append_as_leader_waiting(
     Slice records, LeaderEpoch epoch, AppendOptions options, std::function<bool()> still_wanted) {
   return state_->append_as_leader_waiting(std::move(records), epoch, options, std::move(still_wanted));
 }
 
 Result<AppendInfo> Log::append_as_follower(Slice records, LeaderEpoch current_epoch) {
   return state_->append_given(std::move(records), current_epoch, AppendOrigin::kReplication);
-}
-
-runtime::Task<Result<AppendInfo>> Log::append_as_follower_waiting(Slice records, LeaderEpoch current_epoch,
-                                                                  std::function<bool()> still_wanted) {
-  return state_->append_as_follower_waiting(std::move(records), current_epoch, std::move(still_wanted));
 }
 
 Result<ReadInfo> Log::read(Offset from, const ReadLimits& limits) {
@@ -270,13 +259,8 @@ Result<> Log::assign_epoch_start(LeaderEpoch epoch, Offset start) {
   return {};
 }
 
-Result<bool> Log::delete_records_before(Offset offset) { return state_->delete_records_before(offset); }
-Result<int> Log::delete_old_segments(std::int64_t now_ms) { return state_->delete_old_segments(now_ms); }
 runtime::Task<Result<int>> Log::delete_old_segments_waiting(std::int64_t now_ms) {
   return state_->delete_old_segments_waiting(now_ms);
-}
-runtime::Task<Result<CleaningNeed>> Log::needs_cleaning(std::int64_t now_ms) {
-  return state_->needs_cleaning(now_ms);
 }
 runtime::Task<Result<CleaningReport>> Log::clean(CleaningLimits limits, std::int64_t now_ms, runtime::StopSource& stop) {
   return state_->clean(std::move(limits), now_ms, stop);
@@ -285,18 +269,10 @@ Offset Log::cleaned_end() const { return state_->cleaned_end; }
 std::optional<Offset> Log::unverified_gap() const { return state_->unverified_gap; }
 Result<> Log::roll() {
   DOHLE_TRY(state_->check_free());
-  return state_->guard(state_->roll(state_->log_end));
-}
-Result<bool> Log::truncate_to(Offset offset) { return state_->truncate_to(offset); }
-Result<> Log::truncate_fully_and_start_at(Offset offset, std::optional<Offset> log_start) {
-  return state_->truncate_fully_and_start_at(offset, log_start);
+  return state_->guard(state_->roll());
 }
 runtime::Task<Result<bool>> Log::truncate_to_waiting(Offset offset, std::function<bool()> still_wanted) {
   return state_->truncate_to_waiting(offset, std::move(still_wanted));
-}
-runtime::Task<Result<>> Log::truncate_fully_and_start_at_waiting(Offset offset, std::optional<Offset> log_start,
-                                                                 std::function<bool()> still_wanted) {
-  return state_->truncate_fully_and_start_at_waiting(offset, log_start, std::move(still_wanted));
 }
 
 Result<std::uint64_t> Log::begin_verification(ProducerId producer, std::int16_t epoch, std::int32_t first_sequence,
@@ -307,8 +283,7 @@ Result<std::uint64_t> Log::begin_verification(ProducerId producer, std::int16_t 
 
 Result<> Log::check_producer(Bytes batch, const AppendOptions& options) const {
   ProducerUpdate update;
-  DOHLE_ASSIGN([[maybe_unused]] const ProducerBatch* duplicate,
-               state_->producers.prepare_all(batch, options.origin, update, options.transaction));
+  DOHLE_TRY(state_->producers.prepare_all(batch, options.origin, update, options.transaction));
   return {};
 }
 
@@ -331,13 +306,9 @@ void Log::write_left_behind() {
 
 bool Log::is_disk_stalled() const { return state_->services.commit_log.is_stalled(); }
 
-bool Log::is_disk_full() const {
-  return state_->services.commit_log.refuses() || state_->services.commit_log.lives_on_reserve();
-}
+bool Log::is_disk_full() const { return state_->services.commit_log.is_full(); }
 
 bool Log::grew_ahead() const { return state_->segments.active().grew_ahead(); }
-bool Log::has_expired_tail() const { return state_->has_expired_tail(); }
-runtime::Task<Result<>> Log::fit_file() { return state_->fit_file(); }
 
 void Log::delete_due_files() {
   state_->review_spares();
@@ -345,12 +316,8 @@ void Log::delete_due_files() {
   state_->deletes.run_due(due_ms, state_->services.files, state_->services.commit_log);
 }
 
-runtime::Task<Result<>> Log::close() { return state_->close(); }
 runtime::Task<Result<>> Log::close_unsynced() { return state_->close_unsynced(); }
-void Log::note_close_synced() { state_->note_close_synced(); }
 bool Log::has_to_close() const { return state_->has_to_close(); }
-
-runtime::Task<Result<>> Log::erase_from_journal() { return state_->erase_from_journal(); }
 
 runtime::Task<void> Log::quiesce() {
   state_->abandoned = true;

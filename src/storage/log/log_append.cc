@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <limits>
 
-#include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
 #include <records/validator.h>
@@ -23,14 +22,15 @@ bool keeps_working_on_a_full_disk(const TopicPartition& partition) { return part
 
 std::unexpected<AppendFailure> refuse(Error error) { return std::unexpected(AppendFailure{std::move(error), {}}); }
 
+AppendResult to_append_result(Result<AppendInfo> written) {
+  return written ? AppendResult(*written) : refuse(std::move(written.error()));
+}
+
 }  // namespace
 
-std::expected<AppendInfo, AppendFailure> Log::State::append_as_leader(Slice records, LeaderEpoch epoch,
-                                                                      AppendOptions options) {
+AppendResult Log::State::append_as_leader(Slice records, LeaderEpoch epoch, AppendOptions options) {
   if (options.origin == AppendOrigin::kRaftLeader || options.origin == AppendOrigin::kReplication) {
-    auto appended = append_given(std::move(records), epoch, options.origin);
-    if (!appended) return refuse(std::move(appended.error()));
-    return *appended;
+    return to_append_result(append_given(std::move(records), epoch, options.origin));
   }
   if (auto online = check_online(); !online) return refuse(std::move(online.error()));
   if (door.is_held() || may_block(records.size())) return refuse({Errc::kWouldBlock, "the disk may be slow"});
@@ -38,15 +38,13 @@ std::expected<AppendInfo, AppendFailure> Log::State::append_as_leader(Slice reco
                                     validation_config(config, options, services.clock.wall_ms(), epoch, log_end),
                                     &services.decompressor);
   if (!validator.advance(options.inline_bytes)) return refuse({Errc::kWouldBlock, "the batch takes long to validate"});
-  auto append = append_of_validated(validator.take_result(), epoch, options);
-  if (!append) return std::unexpected(std::move(append.error()));
-  if (auto checked = check_append(*append); !checked) return refuse(std::move(checked.error()));
-  auto written = write(*append);
-  if (!written) return refuse(std::move(written.error()));
-  return *written;
+  DOHLE_ASSIGN(auto validated, validator.take_result());
+  Append append = append_of_validated(std::move(validated), options);
+  if (auto checked = check_append(append); !checked) return refuse(std::move(checked.error()));
+  return to_append_result(write(append));
 }
 
-runtime::Task<std::expected<AppendInfo, AppendFailure>> Log::State::append_as_leader_waiting(
+runtime::Task<AppendResult> Log::State::append_as_leader_waiting(
     Slice records, LeaderEpoch epoch, AppendOptions options, std::function<bool()> still_wanted) {
   const auto self = shared_from_this();
   if (options.origin == AppendOrigin::kReplication) {
@@ -61,9 +59,7 @@ runtime::Task<std::expected<AppendInfo, AppendFailure>> Log::State::append_as_le
     }
     if (ready) ready = check_append(*append);
     if (!ready) co_return refuse(std::move(ready.error()));
-    auto written = co_await write_in_turn(*append);
-    if (!written) co_return refuse(std::move(written.error()));
-    co_return *written;
+    co_return to_append_result(co_await write_in_turn(*append));
   }
   auto rules = validation_config(config, options, services.clock.wall_ms(), epoch, Offset(0));
   rules.max_decompressed_bytes = std::numeric_limits<std::uint64_t>::max();
@@ -72,14 +68,11 @@ runtime::Task<std::expected<AppendInfo, AppendFailure>> Log::State::append_as_le
   auto validated = validator.take_result();
   const auto turn = co_await door.lock();
   if (auto ready = check_turn(still_wanted, "a batch was written"); !ready) co_return refuse(std::move(ready.error()));
-  // The log went on meanwhile.
-  if (validated) records::place_at(*validated, log_end, epoch);
-  auto append = append_of_validated(std::move(validated), epoch, options);
-  if (!append) co_return std::unexpected(std::move(append.error()));
-  if (auto checked = check_append(*append); !checked) co_return refuse(std::move(checked.error()));
-  auto written = co_await write_in_turn(*append);
-  if (!written) co_return refuse(std::move(written.error()));
-  co_return *written;
+  if (!validated) co_return std::unexpected(std::move(validated.error()));
+  records::place_at(*validated, log_end, epoch);  // the log may have grown meanwhile
+  Append append = append_of_validated(std::move(*validated), options);
+  if (auto checked = check_append(append); !checked) co_return refuse(std::move(checked.error()));
+  co_return to_append_result(co_await write_in_turn(append));
 }
 
 // Batches that bring their offsets: of a leader elsewhere, or of raft.
@@ -91,21 +84,21 @@ Result<AppendInfo> Log::State::append_given(Slice records, LeaderEpoch epoch, Ap
   return write(append);
 }
 
-runtime::Task<Result<AppendInfo>> Log::State::append_as_follower_waiting(Slice records, LeaderEpoch current_epoch,
-                                                                         std::function<bool()> still_wanted) {
-  const auto self = shared_from_this();
+runtime::Task<Result<AppendInfo>> Log::append_as_follower_waiting(Slice records, LeaderEpoch current_epoch,
+                                                                  std::function<bool()> still_wanted) {
+  const auto state = state_;
   DOHLE_CO_ASSIGN(Append append, append_of_given(records, current_epoch, AppendOrigin::kReplication));
-  const std::uint64_t cuts = journaled_log->cuts;
-  const auto turn = co_await door.lock();
-  DOHLE_CO_TRY(check_turn(still_wanted, "fetched records were written"));
-  if (journaled_log->cuts != cuts) {
+  const std::uint64_t cuts = state->journaled_log->cuts;
+  const auto turn = co_await state->door.lock();
+  DOHLE_CO_TRY(state->check_turn(still_wanted, "fetched records were written"));
+  if (state->journaled_log->cuts != cuts) {
     co_return fail(
         Errc::kOffsetOutOfRange,
-        fmt::format("the log was truncated to offset {} before fetched records were written", log_end.value()));
+        fmt::format("the log was truncated to offset {} before fetched records were written", state->log_end.value()));
   }
-  DOHLE_CO_TRY(check_given(append));
-  release_follower_pages();
-  co_return co_await write_in_turn(append);
+  DOHLE_CO_TRY(state->check_given(append));
+  state->release_follower_pages();
+  co_return co_await state->write_in_turn(append);
 }
 
 // Dirty pages cannot be dropped, and the cleaner reads a compacted log on every replica.
@@ -164,10 +157,10 @@ Result<> Log::State::check_append(Append& append) const {
 }
 
 bool Log::State::may_use_reserve(const Result<>& placed) const {
-  const bool released = !placed && placed.error().code == Errc::kNoSpace &&
-                        keeps_working_on_a_full_disk(setup.partition) && services.commit_log.release_reserve();
+  if (placed || placed.error().code != Errc::kNoSpace) return false;
+  const bool released = keeps_working_on_a_full_disk(setup.partition) && services.commit_log.release_reserve();
   if (released) DOHLE_MARK("storage.append_on_the_reserve");
-  if (!released && !placed && placed.error().code == Errc::kNoSpace) services.commit_log.note_refused();
+  if (!released) services.commit_log.note_refused();
   return released;
 }
 
@@ -276,20 +269,6 @@ void Log::State::note_epochs() {
   }
 }
 
-// What batches that are in `segment` mean for their producers.
-Result<> Log::State::apply(const ProducerUpdate& update, ProducerState& state, Segment& segment) {
-  state.apply(update);
-  for (const auto& txn : update.completed) {
-    if (txn.aborted) {
-      may_have_aborted = true;
-      DOHLE_TRY(segment.transaction_index().append(
-          {txn.producer_id, txn.first_offset, txn.last_offset, state.last_stable_offset(txn)}));
-    }
-    state.complete(txn);
-  }
-  return {};
-}
-
 Result<> Log::State::finish_append(const Append& append) {
   size_bytes += append.bytes.size();
   const std::int64_t unflushed_before = log_end - durable.flushed();
@@ -305,7 +284,15 @@ Result<> Log::State::finish_append(const Append& append) {
   } else {
     tail.clear();
   }
-  DOHLE_TRY(apply(append.update, producers, segments.active()));
+  producers.apply(append.update);
+  for (const auto& txn : append.update.completed) {
+    if (txn.aborted) {
+      may_have_aborted = true;
+      DOHLE_TRY(segments.active().transaction_index().append(
+          {txn.producer_id, txn.first_offset, txn.last_offset, producers.last_stable_offset(txn)}));
+    }
+    producers.complete(txn);
+  }
   producers.set_end(log_end);
   const std::int64_t every = config.flush_messages;
   if (every > 1 && every != kMaxLong && unflushed_before + (log_end - append.info.first_offset) >= every)

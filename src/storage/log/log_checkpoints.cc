@@ -8,9 +8,10 @@
 
 namespace dohle::storage {
 
-bool Log::State::is_behind_checkpoints() const {
-  return std::max(setup.recovery_point, setup.high_watermark) > log_end || setup.log_start > log_start ||
-         setup.cleaned_end > cleaned_end;
+bool Log::is_behind_checkpoints() const {
+  const LogCheckpoint& stored = state_->setup.checkpoint;
+  return std::max(stored.recovery_point, stored.high_watermark) > log_end() || stored.log_start > log_start() ||
+         stored.cleaned_end > cleaned_end();
 }
 
 runtime::Task<Result<>> Log::State::lower_checkpoints() {
@@ -21,11 +22,12 @@ runtime::Task<Result<>> Log::State::lower_checkpoints() {
   co_return co_await setup.checkpointed_in->lower_checkpoints(setup.partition, limits);
 }
 
-runtime::Task<Result<>> Log::State::erase_from_journal() {
-  const bool is_journaled = std::max(active_journaled_in, sealed_journaled_in) > services.commit_log.journal_cleared();
-  if (!is_journaled || !topic_id) co_return Result<>{};
-  CommitRun truncation{.log = journaled_log, .topic_id = *topic_id, .segment = Offset(0)};
-  DOHLE_CO_TRY(co_await services.commit_log.commit_run({}, std::move(truncation)));
+runtime::Task<Result<>> Log::erase_from_journal() {
+  CommitLog& commit_log = state_->services.commit_log;
+  const JournalGeneration last = std::max(state_->active_journaled_in, state_->sealed_journaled_in);
+  if (last <= commit_log.journal_cleared() || !topic_id()) co_return Result<>{};
+  CommitRun truncation{.log = state_->journaled_log, .topic_id = *topic_id(), .segment = Offset(0)};
+  DOHLE_CO_TRY(co_await commit_log.commit_run({}, std::move(truncation)));
   co_return Result<>{};
 }
 

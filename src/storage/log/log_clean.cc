@@ -3,7 +3,6 @@
 #include <chrono>
 #include <utility>
 
-#include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
 #include <runtime/io_thread.h>
@@ -26,12 +25,6 @@ Task<void> throttle(runtime::Clock& clock, runtime::MonotonicTime began, std::ui
   const auto due = std::chrono::duration<double>(static_cast<double>(bytes) / per_second);
   const auto ahead = due - (clock.now() - began);
   if (ahead.count() > 0) co_await runtime::sleep_for(std::chrono::duration_cast<runtime::Duration>(ahead), &stop);
-}
-
-std::uint64_t bytes_of(const std::vector<CleanableSegment>& segments) {
-  std::uint64_t out = 0;
-  for (const auto& segment : segments) out += segment.size;
-  return out;
 }
 
 // All segments, and the transactions that were aborted: also those whose marker lies behind what is cleaned.
@@ -97,14 +90,14 @@ Task<Result<CleaningPlan>> Log::State::plan_cleaning(std::int64_t now_ms, bool d
                                    config);
 }
 
-Task<Result<CleaningNeed>> Log::State::needs_cleaning(std::int64_t now_ms) {
-  const auto self = shared_from_this();
-  DOHLE_CO_ASSIGN(CleaningPlan plan, co_await plan_cleaning(now_ms, true));
-  if (plan.is_due(config)) {
-    co_await leave_journal();
-    DOHLE_CO_ASSIGN(plan, co_await plan_cleaning(now_ms));
+Task<Result<CleaningNeed>> Log::needs_cleaning(std::int64_t now_ms) {
+  const auto state = state_;
+  DOHLE_CO_ASSIGN(CleaningPlan plan, co_await state->plan_cleaning(now_ms, true));
+  if (plan.is_due(state->config)) {
+    co_await state->leave_journal();
+    DOHLE_CO_ASSIGN(plan, co_await state->plan_cleaning(now_ms));
   }
-  co_return CleaningNeed{.dirty_ratio = plan.dirty_ratio(), .is_due = plan.is_due(config)};
+  co_return CleaningNeed{.dirty_ratio = plan.dirty_ratio(), .is_due = plan.is_due(state->config)};
 }
 
 // Beside busy logs the journal would hold records of this one until it is full.
@@ -177,13 +170,11 @@ Task<Result<CleaningReport>> Log::State::clean(CleaningLimits limits, std::int64
       co_return report;
     }
     written += cleaning.cleaned().sizes().log;
-    report.bytes_before += bytes_of(together);
+    for (const CleanableSegment& segment : together) report.bytes_before += segment.size;
     report.bytes_after += cleaning.cleaned().sizes().log;
   }
   // Only now may a checkpoint tell of it: the names have to be durable first.
-  CommitSet names;
-  names.directories.push_back(path);
-  DOHLE_CO_TRY(co_await services.commit_log.commit(std::move(names)));
+  DOHLE_CO_TRY(co_await services.commit_log.commit_names(path));
   if (journaled_log->cuts == cuts) cleaned_end = cleaning.mapped_end();
   report.end = cleaned_end;
   co_return report;
@@ -209,7 +200,7 @@ Task<Result<bool>> Log::State::take_in_cleaned(CleanedSegment& cleaned, const st
   const auto turn = co_await door.lock();
   DOHLE_CO_TRY(check_online());
   const bool is_as_it_was = std::ranges::all_of(from, [&](const CleanableSegment& each) {
-    return segments.contains(each.base) && segments.floor(each.base)->second->size() == each.size;
+    return segments.contains(each.base) && segments.holding(each.base).size() == each.size;
   });
   if (abandoned || journaled_log->cuts != cuts || !is_as_it_was) {
     DOHLE_MARK("storage.cleaned_in_vain");
@@ -224,17 +215,9 @@ Task<Result<bool>> Log::State::take_in_cleaned(CleanedSegment& cleaned, const st
 // A crash leaves the old segments, or a log named .swap, which takes their place at the next start.
 Result<> Log::State::replace_segments(CleanedSegment& cleaned, const std::vector<CleanableSegment>& from) {
   DOHLE_TRY(cleaned.rename(kCleanedSuffix, kSwapSuffix, false));
-  std::vector<std::string> old;
   for (const CleanableSegment& each : from) {
-    const auto segment = segments.take(each.base);
-    size_bytes -= segment->size();
-    DOHLE_ASSIGN(auto paths, segment->change_suffix("", kDeletedSuffix));
-    std::ranges::move(paths, std::back_inserter(old));
-    if (each.base == cleaned.base()) continue;  // the state of producers there is what it was
-    DOHLE_ASSIGN(auto snapshot, snapshots.retire(each.base));
-    if (!snapshot.empty()) old.push_back(std::move(snapshot));
+    DOHLE_TRY(retire_segment(each.base, each.base == cleaned.base() ? Retired::kReplaced : Retired::kDiscarded));
   }
-  deletes.add(std::move(old), services.clock.now().ms() + config.file_delete_delay_ms);
   DOHLE_TRY(cleaned.rename(kSwapSuffix, "", true));
   DOHLE_ASSIGN(auto fresh, Segment::open(segment_setup(cleaned.base()), cleaned.sizes()));
   DOHLE_TRY(fresh->load_indexes(cleaned.sizes(), false));

@@ -8,7 +8,7 @@ namespace dohle::storage {
 Result<> Log::State::write_left_behind() {
   while (!left_behind.empty()) {
     if (const Offset base = *left_behind.begin(); segments.contains(base)) {
-      Segment& segment = *segments.floor(base)->second;
+      Segment& segment = segments.holding(base);
       DOHLE_TRY(guard(segment.seal()));
       DOHLE_TRY(guard(segment.collect_files(unsynced.files, true)));
     }
@@ -17,13 +17,11 @@ Result<> Log::State::write_left_behind() {
   return {};
 }
 
-runtime::Task<Result<>> Log::State::close() {
-  static_cast<void>(co_await door.lock());  // appends under way
-  auto result = co_await close_files();
-  if (!result && result.error().code == Errc::kNoSpace && services.commit_log.release_reserve()) {
-    result = co_await close_files();
-  }
-  co_await wait_idle();
+runtime::Task<Result<>> Log::close() {
+  static_cast<void>(co_await state_->door.lock());  // appends under way
+  auto result = co_await state_->close_files();
+  if (state_->services.commit_log.release_reserve_for(result)) result = co_await state_->close_files();
+  co_await state_->wait_idle();
   co_return result;
 }
 
@@ -59,9 +57,7 @@ runtime::Task<Result<>> Log::State::close_unsynced() {
   co_await wait_idle();
   if (!has_to_close()) co_return Result<>{};
   auto written = write_last();
-  if (!written && written.error().code == Errc::kNoSpace && services.commit_log.release_reserve()) {
-    written = write_last();
-  }
+  if (services.commit_log.release_reserve_for(written)) written = write_last();
   DOHLE_CO_TRY(written);
   if (auto kept = guard(write_epochs()); !kept && kept.error().code != Errc::kNoSpace) co_return kept;
   DOHLE_CO_ASSIGN(const TakenCommit taken, guard(take_commit()));
@@ -78,8 +74,8 @@ void Log::State::note_recovery_synced() {
   durable.note_all_synced(segments.active().size());
 }
 
-void Log::State::note_close_synced() {
-  if (closing_) note_durable(*std::exchange(closing_, std::nullopt), 0);
+void Log::note_close_synced() {
+  if (const auto extent = std::exchange(state_->closing_, std::nullopt)) state_->note_durable(*extent, 0);
 }
 
 }  // namespace dohle::storage

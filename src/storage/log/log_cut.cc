@@ -11,9 +11,9 @@
 
 namespace dohle::storage {
 
-Result<bool> Log::State::truncate_to(Offset offset) {
-  DOHLE_TRY(check_free());
-  return cut_to(offset, std::nullopt);
+Result<bool> Log::truncate_to(Offset offset) {
+  DOHLE_TRY(state_->check_free());
+  return state_->cut_to(offset, std::nullopt);
 }
 
 runtime::Task<Result<bool>> Log::State::truncate_to_waiting(Offset offset, std::function<bool()> still_wanted) {
@@ -51,7 +51,7 @@ runtime::Task<Result<ProducerState>> Log::State::replay_producers(Offset end) {
     DOHLE_MARK("storage.replay_from_follower_mark");
     work.start.emplace(config.producer_id_expiration_ms).load(mark->producers, mark->offset, std::nullopt);
     // The replay finds the mark through the index file. Without its newest entries the search only takes longer.
-    static_cast<void>(segments.active().offset_index().file().write_out());
+    static_cast<void>(segments.active().offset_index().file().write_out(true));
   }
   for (auto& [base, segment] : segments) work.segments.emplace_back(base, segment->size());
   ProducerReplay replay(std::move(work));
@@ -84,9 +84,8 @@ Result<bool> Log::State::cut_to(Offset offset, std::optional<ProducerState> repl
   tail.clear();
   follower_cache.reset();
   while (segments.active().base() > offset) DOHLE_TRY(guard(retire_segment(segments.active().base())));
-  auto cut = guard(segments.active().truncate_to(offset, services.clock.wall_ms()));
-  if (!cut) return fail(cut.error());
-  size_bytes -= *cut;
+  DOHLE_ASSIGN(const std::uint64_t cut, guard(segments.active().truncate_to(offset, services.clock.wall_ms())));
+  size_bytes -= cut;
   DOHLE_TRY(guard(cut_producers(offset, std::move(replayed))));
   log_end = offset;
   log_start = std::min(log_start, offset);
@@ -100,18 +99,18 @@ Result<bool> Log::State::cut_to(Offset offset, std::optional<ProducerState> repl
   return true;
 }
 
-Result<> Log::State::truncate_fully_and_start_at(Offset offset, std::optional<Offset> new_start) {
-  DOHLE_TRY(check_free());
-  return start_anew_at(offset, new_start);
+Result<> Log::truncate_fully_and_start_at(Offset offset, std::optional<Offset> log_start) {
+  DOHLE_TRY(state_->check_free());
+  return state_->start_anew_at(offset, log_start);
 }
 
-runtime::Task<Result<>> Log::State::truncate_fully_and_start_at_waiting(Offset offset, std::optional<Offset> new_start,
-                                                                        std::function<bool()> still_wanted) {
-  const auto self = shared_from_this();
-  const auto turn = co_await door.lock();
-  DOHLE_CO_TRY(check_turn(still_wanted, "the log was truncated"));
-  DOHLE_CO_TRY(start_anew_at(offset, new_start));
-  co_return co_await lower_checkpoints();
+runtime::Task<Result<>> Log::truncate_fully_and_start_at_waiting(Offset offset, std::optional<Offset> log_start,
+                                                                 std::function<bool()> still_wanted) {
+  const auto state = state_;
+  const auto turn = co_await state->door.lock();
+  DOHLE_CO_TRY(state->check_turn(still_wanted, "the log was truncated"));
+  DOHLE_CO_TRY(state->start_anew_at(offset, log_start));
+  co_return co_await state->lower_checkpoints();
 }
 
 Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_start) {
@@ -122,11 +121,8 @@ Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_star
   follower_cache.reset();
   give_up_reuse();  // the offsets in the spares may come again
   while (!segments.empty()) DOHLE_TRY(guard(retire_segment(segments.active().base())));
-  auto fresh = guard(Segment::create(segment_setup(offset)));
-  if (!fresh) return fail(fresh.error());
-  segments.add(std::move(*fresh));
+  DOHLE_TRY(guard(add_empty_segment(offset)));
   end_is_unread = false;
-  unsynced.directory = true;
   epochs.clear();
   producers.clear();
   producers.set_end(offset);

@@ -23,8 +23,7 @@ constexpr std::int64_t kLongestGapMs = 2'000;
 // The recovery point, and what the checkpoint of high watermarks adds to it: a leader counts itself into them with what
 // it has flushed.
 Offset LogLoader::durable_before() const {
-  return log_.config.flush_before_ack() ? std::max(setup_.recovery_point, setup_.high_watermark)
-                                        : setup_.recovery_point;
+  return log_.config.flush_before_ack() ? checkpointed_end() : stored_.recovery_point;
 }
 
 // True: the reader stands behind it. False: here the segment ends, or is to be cut.
@@ -55,15 +54,13 @@ Result<bool> LogLoader::is_misplaced(Segment& segment, const records::BatchView&
                                      std::uint64_t end_position) const {
   if (!batch.is_v2() || batch.base_offset() == next) return false;
   DOHLE_ASSIGN(const auto file, segment.file());
-  const auto header = BatchHeaderScanner(file, end_position, segment.size(), nullptr, true).next();
-  if (!header && header.error().code != Errc::kCorrupt) return fail(header.error());
-  const auto following = header && *header ? std::optional((*header)->base_offset) : base_after(segment);
+  DOHLE_ASSIGN(const auto header, BatchHeaderScanner(file, end_position, segment.size(), nullptr, true).next_intact());
+  const auto following = header ? std::optional(header->base_offset) : base_after(segment);
   if (following) return next < *following && *following < batch.next_offset();
   // A topic that was compacted earlier has gaps too. Unless a checkpoint covers its last batch, this is a follower that
   // was still copying them, and it fetches the batch again. In a compacted topic that is common, so the batch is kept
   // as an unverified gap.
-  const Offset known_end = std::max(setup_.recovery_point, setup_.high_watermark);
-  if (log_.config.cleanup_compact || batch.next_offset() <= known_end) return false;
+  if (log_.config.cleanup_compact || batch.next_offset() <= checkpointed_end()) return false;
   DOHLE_TRY(mark_metadata_incomplete());
   return true;
 }
@@ -75,7 +72,7 @@ bool LogLoader::is_outdated(const records::BatchView& batch) {
   if (!latest || !batch.is_v2() || batch.leader_epoch() >= latest->epoch) return false;
   const Offset before(batch.base_offset().value() - 1);
   if (before < log_.segments.first().base()) return false;
-  const auto place = log_.segments.floor(before)->second->find(before);
+  const auto place = log_.segments.holding(before).find(before);
   return place && *place && (*place)->leader_epoch > batch.leader_epoch();
 }
 
@@ -135,7 +132,7 @@ Result<> LogLoader::mark_metadata_incomplete() const {
 Result<Offset> LogLoader::find_log_end() {
   const Offset snapshot = newest_snapshot();
   log_.end_is_unread =
-      setup_.summary && !rotten_tail_ && setup_.recovery_point == snapshot && snapshot > log_.segments.active().base();
+      setup_.summary && !rotten_tail_ && stored_.recovery_point == snapshot && snapshot > log_.segments.active().base();
   return log_.end_is_unread ? snapshot : read_log_end();
 }
 
@@ -149,7 +146,7 @@ Result<Offset> LogLoader::read_log_end() {
   } else {
     auto scanned = last.read_next_offset();
     if (!scanned && scanned.error().code != Errc::kCorrupt) return scanned;
-    if (scanned && (!setup_.had_clean_shutdown || *scanned == setup_.recovery_point)) return scanned;
+    if (scanned && (!setup_.had_clean_shutdown || *scanned == stored_.recovery_point)) return scanned;
     DOHLE_ASSIGN(const SoundEnd sound, sound_end(last));
     end = end_by_witnesses(sound, last.base());
     if (end == sound.next) return end;
@@ -162,10 +159,7 @@ Result<Offset> LogLoader::read_log_end() {
   last.note_skipped_damage();
   log::error("storage", "{}: its end is damaged; the log continues at offset {} in a new segment", last.path(),
              end.value());
-  DOHLE_ASSIGN(auto fresh, Segment::create(log_.segment_setup(end)));
-  log_.segments.add(std::move(fresh));
-  log_.unsynced.directory = true;
-  log_.touched = true;
+  DOHLE_TRY(log_.add_empty_segment(end));
   return end;
 }
 
@@ -176,10 +170,10 @@ Offset LogLoader::newest_snapshot() const {
 // Either witness may have rotted as well, or be older than the log when it was another's clean stop.
 Offset LogLoader::end_by_witnesses(const SoundEnd& sound, Offset base) const {
   const Offset snapshot = newest_snapshot();
-  if (setup_.recovery_point == snapshot && snapshot > base) return snapshot;
+  if (stored_.recovery_point == snapshot && snapshot > base) return snapshot;
   if (!sound.damaged && snapshot <= sound.next) return sound.next;
   if (snapshot > sound.next) return snapshot;
-  return std::max(setup_.recovery_point, sound.next.next());
+  return std::max(stored_.recovery_point, sound.next.next());
 }
 
 // After the last batch that can be used, and whether others follow.

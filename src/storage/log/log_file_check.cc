@@ -1,7 +1,6 @@
 // Files that are removed or shortened while their log serves, and the list by which a start notices the same.
 #include <algorithm>
 #include <iterator>
-#include <map>
 #include <utility>
 
 #include <base/log.h>
@@ -142,7 +141,7 @@ runtime::Task<Result<>> Log::State::restore_files(std::function<bool()> is_curre
       epochs.set_unwritten(true);
       continue;
     }
-    DOHLE_CO_TRY(segments.floor(file.segment)->second->reopen(file));
+    DOHLE_CO_TRY(segments.holding(file.segment).reopen(file));
     if (is_log && !file.is_restored()) suspects.add(file.segment);
   }
   DOHLE_CO_TRY(recreated);

@@ -7,6 +7,7 @@
 #include <base/mark.h>
 #include <fmt/format.h>
 
+#include "files/ignoring.h"
 #include "files/log_files.h"
 #include "files/log_summaries.h"
 #include "files/partition_metadata.h"
@@ -175,7 +176,7 @@ Result<> LogLoader::load_epochs(const Entries& files) {
   log::warn("storage", "{}/{}: {}; rebuilding it from the log", log_.path, kLeaderEpochFile,
             torn ? "the file is missing or empty" : entries.error().message);
   setup_.had_clean_shutdown = false;
-  setup_.recovery_point = Offset(0);
+  stored_.recovery_point = Offset(0);
   log_.epochs.set_unwritten(true);
   return {};
 }
@@ -213,7 +214,7 @@ Result<> LogLoader::open_segments(const Entries& entries, std::map<Offset, Segme
   for (const auto& [base, of_files] : sizes) {
     DOHLE_ASSIGN(auto opened, Segment::open(log_.segment_setup(base), of_files));
     Segment& segment = log_.segments.add(std::move(opened));
-    const bool may_be_stub = of_files.log == 0 && of_files.offset_index == OffsetIndex::kEntryBytes;
+    const bool may_be_stub = of_files.log == 0 && of_files.offset_index == kOffsetIndexEntryBytes;
     auto indexes = segment.load_indexes(of_files, !setup_.had_clean_shutdown && !may_be_stub);
     if (segment.is_stub()) segment.note_skipped_damage();
     if (indexes && !has_lost_transaction_index(base, of_files)) continue;
@@ -222,14 +223,14 @@ Result<> LogLoader::open_segments(const Entries& entries, std::map<Offset, Segme
   }
   const Offset recovered_anyway = setup_.had_clean_shutdown || log_.segments.empty()
                                       ? Offset(kMaxLong)
-                                      : log_.segments.floor(setup_.recovery_point)->first;
+                                      : log_.segments.floor(stored_.recovery_point)->first;
   for (const Offset base : damaged) {
     if (base >= recovered_anyway) break;
     DOHLE_MARK("storage.sealed_index_rebuilt");
     log::warn("storage", "{}: rebuilding the indexes of the segment at offset {}", log_.path, base.value());
     std::uint64_t cut = 0;
     Offset next;
-    Segment& segment = *log_.segments.floor(base)->second;
+    Segment& segment = log_.segments.holding(base);
     DOHLE_ASSIGN(ProducerState state, log_.rebuild_producers(base, false));
     DOHLE_TRY(recover_segment(segment, state, cut, next));
   }
@@ -285,8 +286,7 @@ Result<> LogLoader::recover_batches(Segment& segment, ProducerState& state, std:
       continue;
     }
     const auto& view = **batch;
-    segment.note_recovered({.position = at, .size = view.size_bytes(), .last_offset = view.last_offset()},
-                           view.max_timestamp());
+    segment.note_recovered({view.max_timestamp(), view.last_offset()});
     if (index_next || at - indexed_at > static_cast<std::uint64_t>(log_.config.index_interval_bytes)) {
       DOHLE_TRY(segment.add_index_entry(view.last_offset(), at));
       indexed_at = at;
@@ -300,7 +300,7 @@ Result<> LogLoader::recover_batches(Segment& segment, ProducerState& state, std:
     state.set_end(next);
     if (setup_.on_recovered_bytes) setup_.on_recovered_bytes(view.size_bytes());
   }
-  const bool is_unconfirmed = setup_.is_replicated && next > std::max(setup_.recovery_point, setup_.high_watermark);
+  const bool is_unconfirmed = setup_.is_replicated && next > checkpointed_end();
   if (is_unconfirmed && !base_after(segment) && !log_.unverified_gap) log_.unverified_gap = gap;
   cut = segment.size() - valid;
   DOHLE_ASSIGN(const bool grew_ahead, BatchFileReader(file, valid, segment.size()).skip_filler());
@@ -335,9 +335,8 @@ Result<> LogLoader::finish_recovered(Segment& segment, const ProducerState& stat
 }
 
 Result<> LogLoader::write_snapshot(const ProducerState& state) {
-  const auto snapshot = log_.snapshots.write(state);
-  if (!snapshot && snapshot.error().code != Errc::kNoSpace) return std::unexpected(snapshot.error());
-  if (snapshot && *snapshot) log_.unsynced.files.push_back(*snapshot);
+  DOHLE_ASSIGN(const auto snapshot, ignoring(Errc::kNoSpace, log_.snapshots.write(state)));
+  if (snapshot) log_.unsynced.files.push_back(snapshot);
   return {};
 }
 
@@ -347,16 +346,16 @@ Result<> LogLoader::note_recovered(const records::BatchView& view, Segment& segm
       (!log_.epochs.latest() || view.leader_epoch() > log_.epochs.latest()->epoch)) {
     log_.epochs.assign(view.leader_epoch(), view.base_offset());
   }
-  if (!view.has_producer_id()) return {};
-  ProducerUpdate update;
-  DOHLE_TRY(state.prepare(view, AppendOrigin::kReplication, update));
-  return log_.apply(update, state, segment);
+  DOHLE_ASSIGN(const auto aborted, state.replay(view));
+  if (!aborted) return {};
+  log_.may_have_aborted = true;
+  return segment.transaction_index().append(*aborted);
 }
 
 Result<> LogLoader::recover_from_recovery_point() {
   const Offset clean_end = setup_.directory_was_clean ? newest_snapshot() : Offset(0);
   std::vector<Offset> unflushed;
-  for (auto at = log_.segments.floor(setup_.recovery_point); at != log_.segments.end(); ++at)
+  for (auto at = log_.segments.floor(stored_.recovery_point); at != log_.segments.end(); ++at)
     unflushed.push_back(at->first);
   // The batches tell their epochs again; a checkpoint older than the last truncation would hide some of them.
   if (!unflushed.empty()) log_.epochs.truncate_from_end(unflushed.front());
@@ -368,7 +367,7 @@ Result<> LogLoader::recover_from_recovery_point() {
     DOHLE_ASSIGN(log_.producers, log_.rebuild_producers(next, false));
   }
   for (bool whole = true; whole && good < unflushed.size(); ++good) {
-    Segment& segment = *log_.segments.floor(unflushed[good])->second;
+    Segment& segment = log_.segments.holding(unflushed[good]);
     // A power loss may take the end of one file and leave the next, or bring back what was truncated: what follows a
     // hole, or lies beside other records, was never committed.
     const bool hole = segment.base() > next && next >= durable_before();
@@ -386,11 +385,11 @@ Result<> LogLoader::recover_from_recovery_point() {
     DOHLE_TRY(recover_segment(segment, log_.producers, cut, next));
     if (may_stay) DOHLE_TRY(log_.snapshots.remove_unconfirmed(segment.base(), log_.producers));
     // A sync may have failed before the stop: what it should have written is still read, and no later sync writes it.
-    DOHLE_TRY(segment.write_again(setup_.recovery_point));
+    DOHLE_TRY(segment.write_again(stored_.recovery_point));
     // What is cut may have been room that was made ahead: where the next segment goes on there is no hole.
     whole = cut == 0 || (good + 1 < unflushed.size() && unflushed[good + 1] == next);
   }
-  const bool discards_batches = good < unflushed.size() && !log_.segments.floor(unflushed[good])->second->empty();
+  const bool discards_batches = good < unflushed.size() && !log_.segments.holding(unflushed[good]).empty();
   if (discards_batches || next < clean_end) DOHLE_TRY(mark_metadata_incomplete());
   for (std::size_t later = good; later < unflushed.size(); ++later) {
     DOHLE_MARK("storage.segment_after_a_hole");
@@ -402,7 +401,7 @@ Result<> LogLoader::recover_from_recovery_point() {
 }
 
 Result<> LogLoader::settle_offsets() {
-  log_.log_start = setup_.log_start;
+  log_.log_start = stored_.log_start;
   if (!log_.segments.empty()) {
     DOHLE_ASSIGN(log_.log_end, find_log_end());
     // No clean stop leaves that, nor does a log whose records are durable before they can be deleted.
@@ -424,18 +423,15 @@ Result<> LogLoader::settle_offsets() {
     }
   }
   if (log_.segments.empty()) {
-    DOHLE_ASSIGN(auto fresh, Segment::create(log_.segment_setup(log_.log_start)));
-    log_.segments.add(std::move(fresh));
-    log_.unsynced.directory = true;
-    log_.touched = true;
+    DOHLE_TRY(log_.add_empty_segment(log_.log_start));
     log_.log_end = log_.log_start;
   }
   if (!log_.config.tiering.enabled) log_.log_start = std::max(log_.log_start, log_.segments.first().base());
   log_.size_bytes = log_.segments.size_bytes();
   log_.epochs.truncate_from_end(log_.log_end);
   log_.epochs.truncate_from_start(log_.log_start);
-  log_.durable.set_flushed(setup_.had_clean_shutdown ? log_.log_end : std::min(setup_.recovery_point, log_.log_end));
-  log_.set_high_watermark(std::max(setup_.high_watermark, log_.local_log_start()));
+  log_.durable.set_flushed(setup_.had_clean_shutdown ? log_.log_end : std::min(stored_.recovery_point, log_.log_end));
+  log_.set_high_watermark(std::max(stored_.high_watermark, log_.local_log_start()));
   // The records that will replace the missing ones have not been compacted.
   if (log_.cleaned_end > log_.log_end) log_.cleaned_end = Offset(0);
   return {};
@@ -465,7 +461,7 @@ Result<> LogLoader::settle_recovered() {
     log_.unsynced.small_files.insert(runtime::join_path(log_.path, kLeaderEpochFile));
   }
   // Without space the next commit writes them; what the checkpoint says so far is as old as what it is about.
-  if (auto written = log_.write_epochs(); !written && written.error().code != Errc::kNoSpace) return written;
+  DOHLE_TRY(ignoring(Errc::kNoSpace, log_.write_epochs()));
   if (setup_.synced_together) return {};
   DOHLE_TRY(sync_recovered());
   log_.note_recovery_synced();

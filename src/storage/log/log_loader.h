@@ -14,7 +14,7 @@ namespace dohle::storage {
 
 class LogLoader {
  public:
-  explicit LogLoader(Log::State& log) : log_(log), setup_(log.setup) {}
+  explicit LogLoader(Log::State& log) : log_(log), setup_(log.setup), stored_(log.setup.checkpoint) {}
   [[nodiscard]] Result<> load();
   // For Log::State::end_is_unread: before something follows the end, it is looked at.
   [[nodiscard]] Result<Offset> read_log_end();
@@ -66,6 +66,7 @@ class LogLoader {
     Offset next;                  // after the batch before it
     std::int64_t timestamp = -1;  // of the batch before it
   };
+  [[nodiscard]] Offset checkpointed_end() const { return std::max(stored_.recovery_point, stored_.high_watermark); }
   [[nodiscard]] Offset durable_before() const;
   [[nodiscard]] Result<bool> pass_damage(const Segment& segment, BatchFileReader& reader, const Damage& damage);
   [[nodiscard]] std::optional<Offset> base_after(const Segment& segment) const;
@@ -88,6 +89,7 @@ class LogLoader {
 
   Log::State& log_;
   LogSetup& setup_;                                        // of it
+  LogCheckpoint& stored_;                                  // its entries in the directory's checkpoints
   std::optional<std::vector<EpochEntry>> epochs_on_disk_;  // as they were found
   // The segment, seen by recovery, whose end has rotted, and where it ended.
   struct RottenTail {

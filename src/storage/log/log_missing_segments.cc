@@ -5,7 +5,6 @@
 // its offsets and the records are repaired like any other damage. The evidence can be out of date after a crash; the
 // repair then finds that the other replicas have deleted or compacted those offsets too.
 #include <algorithm>
-#include <array>
 #include <iterator>
 #include <limits>
 #include <set>
@@ -79,7 +78,7 @@ std::set<Offset> LogLoader::find_absent_segments(const Entries& entries,
 
 Offset LogLoader::expected_log_start() const {
   const auto earliest = log_.epochs.earliest();
-  return std::max({setup_.log_start, local_start_, earliest ? earliest->start : Offset(0)});
+  return std::max({stored_.log_start, local_start_, earliest ? earliest->start : Offset(0)});
 }
 
 Result<Offset> LogLoader::scan_segment_end(Offset base, std::uint64_t size) const {
@@ -132,8 +131,7 @@ Result<> LogLoader::create_stub(Offset base, std::optional<Offset> end) const {
   DOHLE_ASSIGN(const auto index, files.open(path_of(kIndexSuffix), runtime::OpenMode::kTruncate));
   if (end) {
     const auto last = std::min<std::int64_t>(end->prev() - base, std::numeric_limits<std::int32_t>::max());
-    std::array<std::uint8_t, OffsetIndex::kEntryBytes> entry{};
-    store_be(entry.data(), static_cast<std::int32_t>(last));
+    const auto entry = OffsetIndexEntry{base + last, 0}.encode(base);
     DOHLE_TRY(index->write_at(0, Bytes(entry)));
     DOHLE_TRY(index->sync());
   }
@@ -158,10 +156,10 @@ Result<> LogLoader::find_short_segments() {
   if (!setup_.is_replicated || setup_.summary) return {};
   for (auto& [base, segment] : log_.segments) {
     const auto next = base_after(*segment);
-    if (!next || segment->is_stub() || *next <= setup_.log_start) continue;
+    if (!next || segment->is_stub() || *next <= stored_.log_start) continue;
     const std::uint64_t listed_size = listed_.contains(base) ? listed_.at(base).log : 0;
     const bool is_accounted_for = listed_size > 0 && listed_.contains(*next);
-    const bool may_have_gap = log_.config.cleanup_compact || base < setup_.cleaned_end || log_.unverified_gap;
+    const bool may_have_gap = log_.config.cleanup_compact || base < stored_.cleaned_end || log_.unverified_gap;
     if (segment->size() >= listed_size && (is_accounted_for || may_have_gap)) continue;
     const auto end = segment->read_next_offset();
     if (!end && end.error().code != Errc::kCorrupt) return fail(end.error());
@@ -176,7 +174,7 @@ Result<> LogLoader::find_short_segments() {
 
 // Damage inside the log is repaired, but nothing says how far a lost end reached.
 void LogLoader::find_lost_end() {
-  Offset durable_end = std::min(setup_.high_watermark, durable_before());
+  Offset durable_end = std::min(stored_.high_watermark, durable_before());
   if (!setup_.had_clean_shutdown) {
     for (auto at = listed_.begin(); at != listed_.end() && std::next(at) != listed_.end(); ++at) {
       if (at->second.log > 0) durable_end = std::max(durable_end, std::next(at)->first);

@@ -40,9 +40,8 @@ Result<> probe_range(const runtime::FileRef& file, std::uint64_t position, std::
 // batch, or reaches beyond `segment_end`.
 Result<> check_batch_after_gap(Segment& segment, const BatchPlace& batch, Offset segment_end, Probe probe) {
   DOHLE_ASSIGN(const auto file, segment.file(probe));
-  const auto following = BatchHeaderScanner(file, batch.end(), segment.size(), probe, true).next();
-  if (!following && following.error().code != Errc::kCorrupt) return fail(following.error());
-  const Offset limit = following && *following ? std::min((*following)->base_offset, segment_end) : segment_end;
+  DOHLE_ASSIGN(const auto following, BatchHeaderScanner(file, batch.end(), segment.size(), probe, true).next_intact());
+  const Offset limit = following ? std::min(following->base_offset, segment_end) : segment_end;
   if (batch.last_offset < limit) return {};
   return fail(Errc::kCorrupt,
               fmt::format("{}: the batch at position {} overlaps the next one", segment.path(), batch.position));
@@ -63,17 +62,14 @@ Result<ReadInfo> LogReader::read_records(Offset from, const ReadLimits& limits) 
     return fail(Errc::kOffsetOutOfRange, fmt::format("offset {} is not in [{}, {}]", from.value(),
                                                      log_.local_log_start().value(), log_.log_end.value()));
   }
-  ReadInfo info{.log_start = log_.log_start, .log_end = log_.log_end};
+  ReadInfo info;
   const Offset upper = std::min(limits.upper_bound, log_.log_end);
   if (from >= upper) return info;
   const bool tell_aborted = limits.tell_aborted && log_.may_have_aborted;
   if (auto found =
           log_.tail.may_lend() ? log_.tail.read(from, upper, limits.max_bytes, limits.min_one_batch) : std::nullopt) {
-    info.records = std::move(found->fragments);
-    info.bytes = found->bytes;
-    info.has_more = found->has_more;
-    if (tell_aborted) info.aborted = aborted_between(from, upper);
-    return info;
+    if (tell_aborted) found->aborted = aborted_between(from, upper);
+    return std::move(*found);
   }
   for (auto at = log_.segments.floor(from); at != log_.segments.end(); ++at) {
     Segment& segment = *at->second;
@@ -190,29 +186,26 @@ Result<std::optional<TimestampOffset>> LogReader::offset_for_timestamp(std::int6
   for (auto& [base, segment] : log_.segments) {
     // Kafka takes the time of the file for a segment without times, as of format 0. A copy or a recovery changes that,
     // and the segment would hide all behind it.
-    DOHLE_ASSIGN(const TimeEntry largest, segment->max_timestamp(probe_));
+    DOHLE_ASSIGN(const TimeIndexEntry largest, segment->max_timestamp(probe_));
     if (largest.timestamp < timestamp) continue;
-    LeaderEpoch epoch = kNoLeaderEpoch;
-    DOHLE_ASSIGN(const auto found, segment->find_by_timestamp(timestamp, log_.log_start, &epoch, probe_));
+    DOHLE_ASSIGN(const auto found, segment->find_by_timestamp(timestamp, log_.log_start, probe_));
     // The largest timestamp may be that of a batch without records, such as a mirror's gap.
-    if (!found && segment->base() >= log_.log_start) continue;
-    if (!found) return std::optional<TimestampOffset>{};
-    return TimestampOffset{found->timestamp, found->offset, epoch};
+    if (found || segment->base() < log_.log_start) return found;
   }
   return std::optional<TimestampOffset>{};
 }
 
 Result<std::optional<TimestampOffset>> LogReader::offset_of_max_timestamp() {
   Segment* best = nullptr;
-  TimeEntry largest;
+  TimeIndexEntry largest;
   for (auto& [base, segment] : log_.segments) {
-    DOHLE_ASSIGN(const TimeEntry max, segment->max_timestamp(probe_));
+    DOHLE_ASSIGN(const TimeIndexEntry max, segment->max_timestamp(probe_));
     if (best != nullptr && max.timestamp <= largest.timestamp) continue;
     best = segment.get();
     largest = max;
   }
   if (best == nullptr || best->empty()) return std::optional<TimestampOffset>{};
-  DOHLE_ASSIGN(const OffsetPosition start, best->offset_index().lookup(largest.offset, probe_));
+  DOHLE_ASSIGN(const OffsetIndexEntry start, best->offset_index().lookup(largest.offset, probe_));
   DOHLE_ASSIGN(const auto file, best->file(probe_));
   BatchHeaderScanner scanner(file, start.position, best->size(), probe_);
   for (;;) {

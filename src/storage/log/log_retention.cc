@@ -12,14 +12,14 @@
 
 namespace dohle::storage {
 
-Result<bool> Log::State::delete_records_before(Offset offset) {
-  DOHLE_TRY(check_online());
-  if (offset > high_watermark) {
+Result<bool> Log::delete_records_before(Offset offset) {
+  DOHLE_TRY(state_->check_online());
+  if (offset > high_watermark()) {
     return fail(Errc::kOffsetOutOfRange,
-                fmt::format("offset {} is above the high watermark {}", offset.value(), high_watermark.value()));
+                fmt::format("offset {} is above the high watermark {}", offset.value(), high_watermark().value()));
   }
-  if (offset <= log_start) return false;
-  advance_log_start(offset);
+  if (offset <= log_start()) return false;
+  state_->advance_log_start(offset);
   return true;
 }
 
@@ -31,26 +31,30 @@ void Log::State::advance_log_start(Offset offset) {
 }
 
 // Takes the segment and its producer snapshot out of the log: renamed now, removed later.
-Result<> Log::State::retire_segment(Offset base, bool is_expired) {
+Result<> Log::State::retire_segment(Offset base, Retired reason) {
   auto segment = segments.take(base);
   DOHLE_CHECK(segment != nullptr);
   size_bytes -= segment->size();
-  DOHLE_ASSIGN(auto paths, segment->change_suffix("", kDeletedSuffix));
-  DOHLE_ASSIGN(auto snapshot, snapshots.retire(base));
-  if (!snapshot.empty()) paths.push_back(std::move(snapshot));
+  DOHLE_ASSIGN(auto paths, segment->rename_to_deleted());
+  if (reason != Retired::kReplaced) {
+    DOHLE_ASSIGN(auto snapshot, snapshots.retire(base));
+    if (!snapshot.empty()) paths.push_back(std::move(snapshot));
+  }
   // Otherwise a power loss would bring the file back beside what takes its place.
   unsynced.directory = true;
-  if (is_expired) keep_as_spare(*segment, paths);
+  if (reason == Retired::kExpired) keep_as_spare(*segment, paths);
   deletes.add(std::move(paths), services.clock.now().ms() + config.file_delete_delay_ms);
   return {};
 }
 
-Result<std::vector<SegmentFacts>> Log::State::describe_segments(Probe probe) {
-  std::vector<SegmentFacts> facts;
+Result<std::vector<LocalSegment>> Log::State::describe_segments(Probe probe) {
+  std::vector<LocalSegment> facts;
   facts.reserve(segments.size());
   for (auto& [base, segment] : segments) {
     DOHLE_ASSIGN(const std::int64_t timestamp, segment->retention_timestamp(probe));
+    if (!facts.empty()) facts.back().end = base;
     facts.push_back({.base = base,
+                     .end = log_end,
                      .size = segment->size(),
                      .largest_timestamp = timestamp,
                      .is_damaged = suspects.by_base.contains(base)});
@@ -61,10 +65,10 @@ Result<std::vector<SegmentFacts>> Log::State::describe_segments(Probe probe) {
   return facts;
 }
 
-Result<int> Log::State::delete_old_segments(std::int64_t now_ms) {
-  DOHLE_TRY(check_free());
-  DOHLE_ASSIGN(const auto facts, describe_segments(nullptr));
-  return delete_by_plan(facts, plan_deletion(facts, now_ms));
+Result<int> Log::delete_old_segments(std::int64_t now_ms) {
+  DOHLE_TRY(state_->check_free());
+  DOHLE_ASSIGN(const auto facts, state_->describe_segments(nullptr));
+  return state_->delete_by_plan(facts, state_->plan_deletion(facts, now_ms));
 }
 
 runtime::Task<Result<int>> Log::State::delete_old_segments_waiting(std::int64_t now_ms) {
@@ -88,23 +92,22 @@ runtime::Task<Result<int>> Log::State::delete_old_segments_waiting(std::int64_t 
   co_return delete_by_plan(*facts, plan);
 }
 
-RetentionPlan Log::State::plan_deletion(const std::vector<SegmentFacts>& facts, std::int64_t now_ms) const {
-  const RetentionInput input{
-      .log_start = log_start, .log_end = log_end, .high_watermark = high_watermark, .now_ms = now_ms};
+RetentionPlan Log::State::plan_deletion(const std::vector<LocalSegment>& facts, std::int64_t now_ms) const {
+  const RetentionInput input{.log_start = log_start, .high_watermark = high_watermark, .now_ms = now_ms};
   if (!config.tiering.enabled) return plan_retention(facts, input, config);
   // The producer snapshot and the leader epochs that replace a segment are durable once its end is.
   return plan_tiered_retention(facts, input, config, std::min(tiered_end, durable.flushed()));
 }
 
-Result<int> Log::State::delete_by_plan(const std::vector<SegmentFacts>& facts, const RetentionPlan& plan) {
-  if (plan.rolls) DOHLE_TRY(guard(roll(log_end)));
+Result<int> Log::State::delete_by_plan(const std::vector<LocalSegment>& facts, const RetentionPlan& plan) {
+  if (plan.rolls) DOHLE_TRY(guard(roll()));
   if (plan.delete_count == 0) return 0;
   // The whole log goes: something empty must stay behind, at the log end.
-  if (plan.delete_count == segments.size()) DOHLE_TRY(guard(roll(log_end)));
+  if (plan.delete_count == segments.size()) DOHLE_TRY(guard(roll()));
   for (std::size_t i = 0; i < plan.delete_count; ++i) {
     DOHLE_MARK("storage.old_segment_deleted");
     log::info("storage", "{}: deleting the segment at offset {}: {}", path, facts[i].base.value(), plan.reason);
-    DOHLE_TRY(guard(retire_segment(facts[i].base, true)));
+    DOHLE_TRY(guard(retire_segment(facts[i].base, Retired::kExpired)));
   }
   const std::size_t expired_count = plan.delete_count - plan.tiered_count;
   if (expired_count > 0) advance_log_start(plan.tiered_count > 0 ? facts[expired_count].base : segments.first().base());

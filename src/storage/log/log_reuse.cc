@@ -88,12 +88,12 @@ void Log::State::review_spares() {
 }
 
 // Also shortly before segment.ms has passed, so that the roll need not wait for the tail's removal.
-bool Log::State::has_expired_tail() {
+bool Log::has_expired_tail() const {
   constexpr std::int64_t kRollMarginMs = 2'000;
-  if (!segments.active().has_stale_tail() || services.commit_log.offline()) return false;
-  const std::int64_t now_ms = services.clock.now().ms();
-  return !may_reuse_files() || now_ms >= spares->stale_tail_expires_ms() ||
-         now_ms - spares->started_ms() + kRollMarginMs >= config.segment_ms - config.segment_jitter_ms;
+  if (!state_->segments.active().has_stale_tail() || state_->services.commit_log.offline()) return false;
+  const std::int64_t now_ms = state_->services.clock.now().ms();
+  return !state_->may_reuse_files() || now_ms >= state_->spares->stale_tail_expires_ms() ||
+         now_ms - state_->spares->started_ms() + kRollMarginMs >= config().segment_ms - config().segment_jitter_ms;
 }
 
 }  // namespace dohle::storage

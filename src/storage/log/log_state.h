@@ -57,27 +57,22 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   void set_high_watermark(Offset offset);
   [[nodiscard]] Offset last_stable_offset() const;
   [[nodiscard]] SegmentSetup segment_setup(Offset base);
-  void move_to(OpenFiles& files);
   [[nodiscard]] DurableEnds::Place active_end() { return {segments.active().base(), segments.active().size()}; }
   // As the snapshots and the log tell. `clean`: the log was stopped cleanly at `upto`.
   [[nodiscard]] Result<ProducerState> rebuild_producers(Offset upto, bool clean);
 
   // log_append.cc
-  [[nodiscard]] std::expected<AppendInfo, AppendFailure> append_as_leader(Slice records, LeaderEpoch epoch,
-                                                                          AppendOptions options);
-  [[nodiscard]] runtime::Task<std::expected<AppendInfo, AppendFailure>> append_as_leader_waiting(
+  [[nodiscard]] AppendResult append_as_leader(Slice records, LeaderEpoch epoch, AppendOptions options);
+  [[nodiscard]] runtime::Task<AppendResult> append_as_leader_waiting(
       Slice records, LeaderEpoch epoch, AppendOptions options, std::function<bool()> still_wanted);
   [[nodiscard]] Result<AppendInfo> append_given(Slice records, LeaderEpoch epoch, AppendOrigin origin);
-  [[nodiscard]] runtime::Task<Result<AppendInfo>> append_as_follower_waiting(Slice records, LeaderEpoch current_epoch,
-                                                                             std::function<bool()> still_wanted);
-  // What batches that are in `segment` mean for their producers.
-  [[nodiscard]] Result<> apply(const ProducerUpdate& update, ProducerState& state, Segment& segment);
 
   // log_write.cc
-  [[nodiscard]] Result<> roll(Offset expected_next);
+  [[nodiscard]] Result<> roll();
+  // Makes a new segment the active one without sealing its predecessor.
+  [[nodiscard]] Result<> add_empty_segment(Offset base);
   [[nodiscard]] Result<> write_epochs();
   [[nodiscard]] Result<> write_partition_metadata();
-  [[nodiscard]] runtime::Task<Result<>> fit_file();
 
   // log_commit.cc
   [[nodiscard]] runtime::Task<Result<>> commit(Offset up_to);
@@ -85,25 +80,24 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   [[nodiscard]] runtime::Task<void> wait_idle();
 
   // log_close.cc
-  [[nodiscard]] runtime::Task<Result<>> close();
   [[nodiscard]] bool has_to_close() const;
   [[nodiscard]] runtime::Task<Result<>> close_unsynced();
-  void note_close_synced();
   void note_recovery_synced();
   // What a full disk kept from the files of sealed segments.
   [[nodiscard]] Result<> write_left_behind();
 
   // log_retention.cc
-  [[nodiscard]] Result<bool> delete_records_before(Offset offset);
-  [[nodiscard]] Result<int> delete_old_segments(std::int64_t now_ms);
   [[nodiscard]] runtime::Task<Result<int>> delete_old_segments_waiting(std::int64_t now_ms);
-  // `is_expired`: by retention, so that all later segments have higher offsets.
-  [[nodiscard]] Result<> retire_segment(Offset base, bool is_expired = false);
+  enum class Retired : std::uint8_t {
+    kDiscarded,
+    kExpired,   // by retention, so that all later segments have higher offsets
+    kReplaced,  // by a segment with the same base offset, which keeps the producer snapshot
+  };
+  [[nodiscard]] Result<> retire_segment(Offset base, Retired reason = Retired::kDiscarded);
   void advance_log_start(Offset offset);
 
   // log_reuse.cc
   void review_spares();
-  [[nodiscard]] bool has_expired_tail();
 
   // tiered_log.cc; with the door held.
   [[nodiscard]] runtime::Task<Result<>> save_local_start(Offset start);
@@ -111,15 +105,12 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   // log_clean.cc
   // `despite_journal`: what could be cleaned if the journal held nothing.
   [[nodiscard]] runtime::Task<Result<CleaningPlan>> plan_cleaning(std::int64_t now_ms, bool despite_journal = false);
-  [[nodiscard]] runtime::Task<Result<CleaningNeed>> needs_cleaning(std::int64_t now_ms);
   [[nodiscard]] runtime::Task<void> leave_journal();
   [[nodiscard]] runtime::Task<Result<CleaningReport>> clean(CleaningLimits limits, std::int64_t now_ms,
                                                             runtime::StopSource& stop);
 
   // log_checkpoints.cc
-  [[nodiscard]] bool is_behind_checkpoints() const;
   [[nodiscard]] runtime::Task<Result<>> lower_checkpoints();
-  [[nodiscard]] runtime::Task<Result<>> erase_from_journal();
 
   // log_file_check.cc
   struct SegmentLayout {
@@ -132,12 +123,7 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   [[nodiscard]] runtime::Task<Result<>> check_files(std::function<bool()> is_current);
 
   // log_cut.cc
-  [[nodiscard]] Result<bool> truncate_to(Offset offset);
   [[nodiscard]] runtime::Task<Result<bool>> truncate_to_waiting(Offset offset, std::function<bool()> still_wanted);
-  [[nodiscard]] Result<> truncate_fully_and_start_at(Offset offset, std::optional<Offset> new_start);
-  [[nodiscard]] runtime::Task<Result<>> truncate_fully_and_start_at_waiting(Offset offset,
-                                                                            std::optional<Offset> new_start,
-                                                                            std::function<bool()> still_wanted);
 
   LogSetup setup;
   // With the truncations so far: a sync that one overtook proves nothing.
@@ -205,6 +191,7 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   void collect_damage();
 
  private:
+  friend class Log;
   friend class LogRepair;
   friend class TieredLog;
 
@@ -269,9 +256,9 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   std::optional<DurableEnds::Extent> closing_;  // written by close_unsynced()
 
   // log_retention.cc
-  [[nodiscard]] Result<std::vector<SegmentFacts>> describe_segments(Probe probe);
-  [[nodiscard]] RetentionPlan plan_deletion(const std::vector<SegmentFacts>& facts, std::int64_t now_ms) const;
-  [[nodiscard]] Result<int> delete_by_plan(const std::vector<SegmentFacts>& facts, const RetentionPlan& plan);
+  [[nodiscard]] Result<std::vector<LocalSegment>> describe_segments(Probe probe);
+  [[nodiscard]] RetentionPlan plan_deletion(const std::vector<LocalSegment>& facts, std::int64_t now_ms) const;
+  [[nodiscard]] Result<int> delete_by_plan(const std::vector<LocalSegment>& facts, const RetentionPlan& plan);
 
   // log_clean.cc
   [[nodiscard]] Result<std::vector<CleanableSegment>> describe_cleanable(Probe probe);

@@ -11,8 +11,19 @@
 
 namespace dohle::storage {
 
-Result<> Log::State::roll(Offset expected_next) {
-  DOHLE_ASSIGN(const auto roll, prepare_roll(expected_next, nullptr));
+Result<> Log::State::add_empty_segment(Offset base) {
+  auto segment = Segment::to_create(segment_setup(base));
+  SegmentFiles files = segment->prepare_create();
+  DOHLE_TRY(files.run(services.files));
+  segment->finish_create(files);
+  segments.add(std::move(segment));
+  unsynced.directory = true;
+  touched = true;
+  return {};
+}
+
+Result<> Log::State::roll() {
+  DOHLE_ASSIGN(const auto roll, prepare_roll(log_end, nullptr));
   if (!roll) return {};
   auto rolled = roll->run(services.files);
   finish_roll(*roll);
@@ -105,19 +116,20 @@ Result<> Log::State::write_partition_metadata() {
   return written;
 }
 
-runtime::Task<Result<>> Log::State::fit_file() {
-  const auto self = shared_from_this();
-  const auto turn = co_await door.lock();
-  DOHLE_CO_TRY(check_online());
-  if (abandoned) co_return Result<>{};
-  co_return co_await fit_file_in_turn();
+runtime::Task<Result<>> Log::fit_file() {
+  const auto state = state_;
+  const auto turn = co_await state->door.lock();
+  DOHLE_CO_TRY(state->check_online());
+  if (state->abandoned) co_return Result<>{};
+  co_return co_await state->fit_file_in_turn();
 }
 
 runtime::Task<Result<>> Log::State::fit_file_in_turn() {
   Segment& segment = segments.active();
-  SegmentFit fit = segment.prepare_fit();
-  auto done = co_await runtime::run_on(services.commit_log.writes(), [&] { return fit.run(services.files); });
-  segment.finish_fit(fit);
+  WorkFile file = segment.prepare_fit();
+  const auto fit = [&, size = segment.size()] { return file.truncate(services.files, size); };
+  auto done = co_await runtime::run_on(services.commit_log.writes(), fit);
+  segment.finish_fit(file, done.has_value());
   co_return guard(std::move(done));
 }
 

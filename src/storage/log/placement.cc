@@ -18,7 +18,7 @@ Result<> write_all(Placement& placement, runtime::FileSystem& fs) {
     auto rolled = placement.roll->run(fs);
     SegmentWrite& write = placement.write;
     write.log.file = placement.roll->files.log.file;
-    write.allocated = write.asked = write.stale_end = placement.roll->files.stale_end;
+    write.tail.allocated = write.tail.asked = write.tail.stale_end = placement.roll->files.stale_end;
     DOHLE_TRY(std::move(rolled));
   }
   if (placement.epochs) DOHLE_TRY(placement.epochs->run(fs));

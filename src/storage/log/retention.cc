@@ -6,18 +6,14 @@ namespace dohle::storage {
 
 namespace {
 
-Offset end_of(const std::vector<SegmentFacts>& segments, std::size_t n, const RetentionInput& input) {
-  return n + 1 < segments.size() ? segments[n + 1].base : input.log_end;
-}
-
-bool may_go(const std::vector<SegmentFacts>& segments, std::size_t n, const RetentionInput& input) {
+bool may_go(const std::vector<LocalSegment>& segments, std::size_t n, const RetentionInput& input) {
   const bool last = n + 1 == segments.size();
-  return input.high_watermark >= end_of(segments, n, input) && !(last && segments[n].size == 0);
+  return input.high_watermark >= segments[n].end && !(last && segments[n].size == 0);
 }
 
 }  // namespace
 
-RetentionPlan plan_retention(const std::vector<SegmentFacts>& segments, const RetentionInput& input,
+RetentionPlan plan_retention(const std::vector<LocalSegment>& segments, const RetentionInput& input,
                              const LogConfig& config) {
   RetentionPlan plan;
   const auto extend = [&](std::string_view reason, auto&& condition) {
@@ -49,14 +45,14 @@ RetentionPlan plan_retention(const std::vector<SegmentFacts>& segments, const Re
   return plan;
 }
 
-RetentionPlan plan_tiered_retention(const std::vector<SegmentFacts>& segments, const RetentionInput& input,
+RetentionPlan plan_tiered_retention(const std::vector<LocalSegment>& segments, const RetentionInput& input,
                                     const LogConfig& config, Offset tiered_end) {
   LogConfig rules = config;
   rules.cleanup_delete = config.cleanup_delete && segments.front().base <= input.log_start;
   RetentionPlan plan = plan_retention(segments, input, rules);
 
   std::vector rest(segments.begin() + static_cast<std::ptrdiff_t>(plan.delete_count), segments.end());
-  for (SegmentFacts& each : rest) each.largest_timestamp = each.modified_ms.value_or(each.largest_timestamp);
+  for (LocalSegment& each : rest) each.largest_timestamp = each.modified_ms.value_or(each.largest_timestamp);
   rules.cleanup_delete = true;
   rules.retention_ms = config.tiering.local_retention_ms;
   rules.retention_bytes = config.tiering.local_retention_bytes;

@@ -14,11 +14,6 @@ Slice to_keep(const Slice& bytes) {
   return copy ? Slice::copy_of(bytes.bytes()) : bytes;
 }
 
-void TailCachePool::set_limit(std::uint64_t bytes) {
-  limit_bytes_ = bytes;
-  shrink();
-}
-
 void TailCachePool::add_youngest(CachedBatch& batch) {
   batch.older = std::exchange(youngest_, &batch);
   (batch.older != nullptr ? batch.older->younger : oldest_) = &batch;
@@ -73,21 +68,21 @@ std::size_t TailCache::first_ending_at_or_after(Offset offset) const {
   return static_cast<std::size_t>(at - entries_->begin());
 }
 
-std::optional<TailCache::Found> TailCache::read(Offset from, Offset upper, std::uint64_t max_bytes, bool min_one) {
+std::optional<ReadInfo> TailCache::read(Offset from, Offset upper, std::uint64_t max_bytes, bool min_one) {
   if (!entries_) return std::nullopt;
   const auto& entries = *entries_;
   if (from < entries.front().base || from > entries.back().last) return std::nullopt;
   ++reads_;
-  Found found;
+  ReadInfo found;
   for (std::size_t i = first_ending_at_or_after(from); i < entries.size(); ++i) {
     const CachedBatch& entry = entries[i];
     if (entry.last >= upper) break;
     const bool fits = found.bytes + entry.bytes.size() <= max_bytes;
-    if (!fits && !(min_one && found.fragments.empty())) {
+    if (!fits && !(min_one && found.records.empty())) {
       found.has_more = true;
       break;
     }
-    found.fragments.emplace_back(entry.bytes);
+    found.records.emplace_back(entry.bytes);
     found.bytes += entry.bytes.size();
   }
   return found;

@@ -7,14 +7,13 @@
 #include <deque>
 #include <memory>
 #include <optional>
-#include <vector>
 
 #include <base/buffer.h>
 #include <base/ids.h>
 #include <runtime/buffer_gauge.h>
-#include <runtime/fragment.h>
 
 #include <storage/batch_scan.h>
+#include <storage/log_types.h>
 
 namespace dohle::storage {
 
@@ -45,7 +44,6 @@ class TailCachePool {
   TailCachePool(const TailCachePool&) = delete;
   TailCachePool& operator=(const TailCachePool&) = delete;
   [[nodiscard]] std::uint64_t used_bytes() const { return used_bytes_; }
-  void set_limit(std::uint64_t bytes);
   // What is lent to readers lives until the slowest of them has taken it, however long the cache has dropped it. False
   // when the node's buffers are nearly full.
   [[nodiscard]] bool may_lend() const { return !buffers_ || !buffers_->is_nearly_full(); }
@@ -84,12 +82,7 @@ class TailCache {
   }
   // Batches from the one that holds `from` on, ending at or below `upper`, within max_bytes; the first one whole in any
   // case when `min_one`. Nothing when `from` is not here. `has_more`: one below `upper` did not fit.
-  struct Found {
-    runtime::Fragments fragments;
-    std::uint64_t bytes = 0;
-    bool has_more = false;
-  };
-  [[nodiscard]] std::optional<Found> read(Offset from, Offset upper, std::uint64_t max_bytes, bool min_one);
+  [[nodiscard]] std::optional<ReadInfo> read(Offset from, Offset upper, std::uint64_t max_bytes, bool min_one);
   // Where the batch that begins at exactly `offset` lies.
   struct Position {
     Offset segment_base;

@@ -38,7 +38,7 @@ TEST_F(TailCacheTest, TheOldestBatchOfTheShardGoesFirst) {
   EXPECT_TRUE(b.read(Offset(1), Offset(10), 1000, true));
   b.clear();
   EXPECT_EQ(pool.used_bytes(), 300U + kBeside);
-  pool.set_limit(0);
+  append(b, 2, 5000);  // larger than the pool, so everything is evicted
   EXPECT_EQ(pool.used_bytes(), 0U);
   EXPECT_EQ(a.batches(), 0U);
 }
@@ -74,7 +74,7 @@ TEST_F(TailCacheTest, ManyDropsKeepTheOrder) {
     append(cache, 2 * i, 100);
     const auto found = cache.read(Offset(2 * i), Offset(10'000), 100, true);
     ASSERT_TRUE(found);
-    ASSERT_EQ(std::get<Slice>(found->fragments[0]).bytes()[0], static_cast<std::uint8_t>(2 * i));
+    ASSERT_EQ(std::get<Slice>(found->records[0]).bytes()[0], static_cast<std::uint8_t>(2 * i));
   }
   EXPECT_EQ(cache.batches(), 10U);
 }

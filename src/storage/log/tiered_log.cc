@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
 #include <runtime/io_thread.h>
@@ -50,17 +49,11 @@ Offset TieredLog::active_segment_base() const { return state_->segments.active()
 
 Task<Result<std::vector<LocalSegment>>> TieredLog::segments() const {
   const auto log = state_;
-  const auto describe = [&log](Probe probe) -> Result<std::vector<SegmentFacts>> {
+  const auto describe = [&log](Probe probe) -> Result<std::vector<LocalSegment>> {
     if (log->abandoned) return fail(Errc::kClosed, "the log was removed");
     return log->describe_segments(probe);
   };
-  DOHLE_CO_ASSIGN(const auto facts, co_await look_until_warm(log->services.commit_log, describe));
-  std::vector<LocalSegment> out;
-  for (const SegmentFacts& each : facts) {
-    if (!out.empty()) out.back().end = each.base;
-    out.push_back({each.base, log->log_end, each.size, each.largest_timestamp, each.modified_ms});
-  }
-  co_return out;
+  co_return co_await look_until_warm(log->services.commit_log, describe);
 }
 
 Result<> TieredLog::check_closed_segment(Offset base) const {
@@ -91,7 +84,7 @@ Task<Result<runtime::FileRange>> TieredLog::open_segment(Offset base) const {
 Result<std::string> TieredLog::transaction_index(Offset base) const {
   DOHLE_TRY(check_closed_segment(base));
   std::string out;
-  for (const AbortedTxn& txn : state_->segments.floor(base)->second->transaction_index().entries()) {
+  for (const AbortedTxn& txn : state_->segments.holding(base).transaction_index().entries()) {
     out += as_text(encode_transaction(txn));
   }
   return out;

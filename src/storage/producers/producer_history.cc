@@ -72,7 +72,7 @@ Result<> ProducerHistory::recall_from(Segment& segment, std::uint64_t position, 
 // Where a batch begins that lies at or a little before `position`.
 Result<std::uint64_t> ProducerHistory::batch_boundary(Segment& segment, std::uint64_t position) {
   if (position == 0) return 0;
-  DOHLE_ASSIGN(const OffsetPosition last, segment.offset_index().last());
+  DOHLE_ASSIGN(const OffsetIndexEntry last, segment.offset_index().last());
   std::int64_t low = segment.base().value();
   std::int64_t high = std::max(last.offset, segment.base()).value() + 1;
   std::uint64_t found = 0;
@@ -100,12 +100,7 @@ Result<> ProducerHistory::replay_into(ProducerState& state, Segment& segment, Of
       [&](const records::BatchView& batch) -> Result<bool> {
         if (batch.last_offset() >= upto) return false;  // a truncation removes the whole batch
         if (batch.last_offset() < from) return true;
-        if (batch.has_producer_id()) {
-          ProducerUpdate update;
-          DOHLE_TRY(state.prepare(batch, AppendOrigin::kReplication, update));
-          state.apply(update);
-          for (const auto& txn : update.completed) state.complete(txn);
-        }
+        DOHLE_TRY(state.replay(batch));
         state.set_end(batch.next_offset());
         bytes_left -= std::min<std::uint64_t>(bytes_left, batch.size_bytes());
         return bytes_left > 0;

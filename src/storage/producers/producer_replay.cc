@@ -12,7 +12,7 @@ Result<> ProducerReplay::open_segments() {
     Segment& segment = segments_.add(std::move(opened));
     // The index only shortens searches. Its file may lack the newest entries, or be absent on a full disk.
     const auto bytes = setup_.files.file_size(runtime::join_path(setup_.directory, file_name(base, kIndexSuffix)));
-    if (bytes) DOHLE_TRY(segment.offset_index().load(*bytes - *bytes % OffsetIndex::kEntryBytes, false));
+    if (bytes) DOHLE_TRY(segment.offset_index().load(*bytes - *bytes % kOffsetIndexEntryBytes, false));
   }
   return {};
 }

@@ -3,6 +3,7 @@
 #include <base/log.h>
 #include <base/mark.h>
 
+#include "files/ignoring.h"
 #include "files/log_files.h"
 
 namespace dohle::storage {
@@ -28,9 +29,7 @@ void ProducerSnapshotFiles::forget_removed_by(const ProducerSnapshotFiles& copy)
 
 Result<> ProducerSnapshotFiles::remove(Offset offset) {
   forget(offset);
-  auto removed = fs_.remove_file(path(offset));
-  if (!removed && removed.error().code != Errc::kNotFound) return removed;
-  return {};
+  return ignoring(Errc::kNotFound, fs_.remove_file(path(offset)));
 }
 
 Result<> ProducerSnapshotFiles::remove_strays(const std::set<Offset>& segment_bases) {

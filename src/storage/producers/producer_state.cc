@@ -4,6 +4,7 @@
 #include <atomic>
 #include <limits>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <records/control.h>
 #include <records/reader.h>
@@ -33,11 +34,10 @@ Result<> check_sequence(const records::BatchView& batch, const ProducerEntry& en
               fmt::format("producer {} sent sequence number {} after {}", batch.producer_id().value(), first, last));
 }
 
-Result<> check_epoch(const records::BatchView& batch, const ProducerEntry& entry, AppendOrigin origin) {
-  if (batch.producer_epoch() >= entry.epoch || origin == AppendOrigin::kReplication) return {};
+Result<> check_epoch(ProducerId id, std::int16_t epoch, const ProducerEntry& entry, AppendOrigin origin) {
+  if (epoch >= entry.epoch || origin == AppendOrigin::kReplication) return {};
   return fail(Errc::kInvalidProducerEpoch,
-              fmt::format("producer {} has epoch {}, the last one seen is {}", batch.producer_id().value(),
-                          batch.producer_epoch(), entry.epoch));
+              fmt::format("producer {} has epoch {}, the last one seen is {}", id.value(), epoch, entry.epoch));
 }
 
 // Since transaction.version 2 the end of a transaction has a higher epoch than its records. A marker with theirs is a
@@ -117,10 +117,7 @@ ProducerInfo describe_producer(ProducerId id, const ProducerEntry& entry) {
           .current_txn_first_offset = entry.txn_first_offset.value_or(kNoOffset)};
 }
 
-const ProducerEntry* ProducerState::find(ProducerId id) const {
-  const auto at = producers_.find(id);
-  return at == producers_.end() ? nullptr : &at->second;
-}
+const ProducerEntry* ProducerState::find(ProducerId id) const { return find_or_null(producers_, id); }
 
 Result<> ProducerState::prepare(const records::BatchView& batch, AppendOrigin origin, ProducerUpdate& update,
                                 const TransactionCheck& check) const {
@@ -140,7 +137,9 @@ Result<> ProducerState::prepare(const records::BatchView& batch, AppendOrigin or
 Result<> ProducerState::check_open(const records::BatchView& batch, const TransactionCheck& check) const {
   const auto* entry = find(batch.producer_id());
   if (entry != nullptr && entry->txn_first_offset && entry->epoch == batch.producer_epoch()) return {};
-  if (entry != nullptr) DOHLE_TRY(check_epoch(batch, *entry, AppendOrigin::kClient));
+  if (entry != nullptr) {
+    DOHLE_TRY(check_epoch(batch.producer_id(), batch.producer_epoch(), *entry, AppendOrigin::kClient));
+  }
   const auto verification = verifications_.find(batch.producer_id());
   if (verification != verifications_.end() && verification->second.guard == check.guard) return {};
   return fail(Errc::kInvalidRequest, "Record was not part of an ongoing transaction");
@@ -160,10 +159,7 @@ Result<> ProducerState::check_first_sequence(const records::BatchView& batch, co
 Result<std::uint64_t> ProducerState::begin_verification(ProducerId id, std::int16_t epoch, std::int32_t first_sequence,
                                                         bool raises_epoch, std::int64_t now_ms) {
   if (const auto* entry = find(id)) {
-    if (epoch < entry->epoch) {
-      return fail(Errc::kInvalidProducerEpoch,
-                  fmt::format("producer {} has epoch {}, the last one seen is {}", id.value(), epoch, entry->epoch));
-    }
+    DOHLE_TRY(check_epoch(id, epoch, *entry, AppendOrigin::kClient));
     if (entry->txn_first_offset && entry->epoch == epoch) return 0;
   }
   auto [at, fresh] = verifications_.try_emplace(id);
@@ -187,7 +183,7 @@ Result<std::uint64_t> ProducerState::begin_verification(ProducerId id, std::int1
 
 Result<> ProducerState::prepare_data(const records::BatchView& batch, AppendOrigin origin, ProducerEntry& entry,
                                      ProducerUpdate& update) const {
-  DOHLE_TRY(check_epoch(batch, entry, origin));
+  DOHLE_TRY(check_epoch(batch.producer_id(), batch.producer_epoch(), entry, origin));
   if (origin == AppendOrigin::kClient) {
     DOHLE_TRY(check_first_sequence(batch, entry));
     DOHLE_TRY(check_sequence(batch, entry));
@@ -213,7 +209,7 @@ Result<> ProducerState::prepare_marker(const records::BatchView& batch, AppendOr
   DOHLE_ASSIGN(const auto type, records::decode_control_key(record.key.value_or(Bytes{})));
   if (type != records::ControlType::kAbort && type != records::ControlType::kCommit) return {};
   DOHLE_ASSIGN(const auto marker, records::decode_end_transaction_marker(record.value.value_or(Bytes{})));
-  DOHLE_TRY(check_epoch(batch, entry, origin));
+  DOHLE_TRY(check_epoch(batch.producer_id(), batch.producer_epoch(), entry, origin));
   if (origin != AppendOrigin::kReplication) DOHLE_TRY(check_marker_epoch(batch, entry, check));
   if (entry.coordinator_epoch > marker.coordinator_epoch && origin != AppendOrigin::kReplication) {
     return fail(Errc::kFencedEpoch, fmt::format("transaction coordinator epoch {} is older than {}",
@@ -271,7 +267,19 @@ Offset ProducerState::last_stable_offset(const CompletedTxn& txn) const {
 
 void ProducerState::complete(const CompletedTxn& txn) {
   ongoing_.erase(txn.first_offset);
-  unreplicated_.insert_or_assign(txn.first_offset, Ended{txn.producer_id, txn.last_offset});
+  unreplicated_.insert_or_assign(txn.first_offset, txn.last_offset);
+}
+
+Result<std::optional<AbortedTxn>> ProducerState::replay(const records::BatchView& batch) {
+  if (!batch.has_producer_id()) return std::nullopt;
+  ProducerUpdate update;
+  DOHLE_TRY(prepare(batch, AppendOrigin::kReplication, update));
+  apply(update);
+  if (update.completed.empty()) return std::nullopt;
+  const CompletedTxn& txn = update.completed.front();
+  const AbortedTxn entry{txn.producer_id, txn.first_offset, txn.last_offset, last_stable_offset(txn)};
+  complete(txn);
+  return txn.aborted ? std::optional(entry) : std::nullopt;
 }
 
 std::optional<Offset> ProducerState::first_unstable_offset() const {
@@ -282,20 +290,12 @@ std::optional<Offset> ProducerState::first_unstable_offset() const {
 }
 
 void ProducerState::on_high_watermark(Offset high_watermark) {
-  std::erase_if(unreplicated_, [&](const auto& txn) { return txn.second.last_offset < high_watermark; });
+  std::erase_if(unreplicated_, [&](const auto& txn) { return txn.second < high_watermark; });
 }
 
 void ProducerState::on_log_start(Offset log_start) {
-  std::erase_if(unreplicated_, [&](const auto& txn) { return txn.second.last_offset < log_start; });
+  std::erase_if(unreplicated_, [&](const auto& txn) { return txn.second < log_start; });
   end_ = std::max(end_, log_start);
-}
-
-void ProducerState::clear() {
-  producers_.clear();
-  verifications_.clear();
-  ongoing_.clear();
-  unreplicated_.clear();
-  end_ = Offset(0);
 }
 
 void ProducerState::load(const std::map<ProducerId, ProducerEntry>& producers, Offset end,

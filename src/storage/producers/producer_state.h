@@ -111,6 +111,8 @@ class ProducerState {
   // Where the log's last stable offset will stand once `txn` is complete; call before complete().
   [[nodiscard]] Offset last_stable_offset(const CompletedTxn& txn) const;
   void complete(const CompletedTxn& txn);
+  // All of these steps for a batch that is already in the log. Returns the transaction that it aborts, if any.
+  [[nodiscard]] Result<std::optional<AbortedTxn>> replay(const records::BatchView& batch);
 
   // The first offset of an open transaction, or of one whose end is above the high watermark.
   [[nodiscard]] std::optional<Offset> first_unstable_offset() const;
@@ -120,7 +122,7 @@ class ProducerState {
   // State reflects everything below this offset.
   [[nodiscard]] Offset end() const { return end_; }
   void set_end(Offset end) { end_ = end; }
-  void clear();
+  void clear() { *this = ProducerState(expiration_ms_); }
   // Completes the windows of loaded producers with what the log tells of the time before end(). Nothing else changes.
   void recall(const std::map<ProducerId, ProducerEntry>& read);
   // Leaves out what has expired by `now_ms`, if that is given.
@@ -142,11 +144,7 @@ class ProducerState {
   std::map<ProducerId, ProducerEntry> producers_;
   std::map<ProducerId, Verification> verifications_;
   std::map<Offset, ProducerId> ongoing_;  // open transactions by first offset
-  struct Ended {
-    ProducerId producer_id;
-    Offset last_offset;
-  };
-  std::map<Offset, Ended> unreplicated_;  // ended, but the marker is not below the high watermark yet
+  std::map<Offset, Offset> unreplicated_;  // first to last offset, until the marker is below the high watermark
   Offset end_{0};
 };
 

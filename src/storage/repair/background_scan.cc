@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <utility>
 #include <vector>
 
 #include <base/log.h>
@@ -74,7 +73,7 @@ runtime::Task<Result<ScannedSegment>> LogRepair::scan_slowly(Offset from, double
   const Offset base = log_->segments.floor(from)->first;
   SegmentScan scan = scan_of(base);
   const ScannedSegment out{.end = scan.setup().offsets.end, .bytes = scan.setup().size};
-  const std::vector<AbortedTxn> aborted = log_->segments.floor(base)->second->transaction_index().entries();
+  const std::vector<AbortedTxn> aborted = log_->segments.holding(base).transaction_index().entries();
   const std::uint64_t cuts = log_->journaled_log->cuts;
   AbortedTxnCheck transactions(aborted);
   Result<bool> is_valid = true;
@@ -119,7 +118,7 @@ runtime::Task<Result<>> LogRepair::rebuild_transaction_index(const SegmentScan::
   const auto no_rewrite = co_await log_->rewriting.lock();
   const Offset base = scanned.offsets.first;
   if (!log_->segments.contains(base) || cuts != log_->journaled_log->cuts) co_return Result<>{};
-  Segment& segment = *log_->segments.floor(base)->second;
+  Segment& segment = log_->segments.holding(base);
   if (segment.size() < scanned.size || segment.transaction_index().entries() != entries) co_return Result<>{};
   log::warn("storage", "{}: the transaction index does not match the batches; rebuilding it", scanned.path);
   co_return co_await replay_producers(base);

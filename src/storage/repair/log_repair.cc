@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <iterator>
 #include <limits>
-#include <set>
 #include <string>
 
 #include <base/mark.h>
-#include <runtime/io_thread.h>
 
 #include "files/log_files.h"
 
@@ -19,32 +17,12 @@ namespace {
 
 std::unexpected<Error> changed_during_repair() { return fail(Errc::kWouldBlock, "the log changed during the repair"); }
 
-Result<> replay_for_producers(const records::BatchView& batch, ProducerState& state, std::vector<AbortedTxn>& aborted) {
-  if (!batch.has_producer_id()) return {};
-  ProducerUpdate update;
-  DOHLE_TRY(state.prepare(batch, AppendOrigin::kReplication, update));
-  state.apply(update);
-  for (const CompletedTxn& txn : update.completed) {
-    if (txn.aborted) {
-      aborted.push_back({txn.producer_id, txn.first_offset, txn.last_offset, state.last_stable_offset(txn)});
-    }
-    state.complete(txn);
-  }
-  return {};
-}
-
 bool has_transactional_batch(Bytes batches) {
   records::BatchCursor cursor(batches);
   for (auto batch = cursor.next(); batch && *batch; batch = cursor.next()) {
     if ((*batch)->is_transactional()) return true;
   }
   return false;
-}
-
-Task<Result<std::vector<DamagedRange>>> run_find_damage(LogRepair repair) { co_return co_await repair.find_damage(); }
-
-Task<Result<RepairReport>> run_repair(LogRepair repair, Offset base, ReplacementSource source) {
-  co_return co_await repair.repair_segment(base, std::move(source));
 }
 
 }  // namespace
@@ -75,11 +53,13 @@ void Log::set_damage_listener(std::function<void()> listener) { state_->suspects
 bool Log::take_repaired() { return std::exchange(state_->suspects.was_repaired, false); }
 
 Task<Result<std::vector<DamagedRange>>> Log::find_damage(runtime::StopSource& stop) {
-  return run_find_damage(LogRepair(state_, stop));
+  LogRepair repair(state_, stop);
+  co_return co_await repair.find_damage();
 }
 
 Task<Result<RepairReport>> Log::repair_segment(Offset base, ReplacementSource source, runtime::StopSource& stop) {
-  return run_repair(LogRepair(state_, stop), base, std::move(source));
+  LogRepair repair(state_, stop);
+  co_return co_await repair.repair_segment(base, std::move(source));
 }
 
 Result<> LogRepair::check_wanted() const {
@@ -173,7 +153,7 @@ Task<Result<RepairReport>> LogRepair::repair_segment(Offset base, ReplacementSou
   SegmentScan scan = scan_of(base);
   const std::vector<CleanableSegment> old{{.base = base, .size = scan.setup().size}};
   CleanedSegment repaired(log_->services.files, log_->path, base, log_->config.index_interval_bytes);
-  repaired.add_aborted(log_->segments.floor(base)->second->transaction_index().entries());
+  repaired.add_aborted(log_->segments.holding(base).transaction_index().entries());
   Result<> done = co_await rewrite(scan, repaired);
   if (done) {
     const auto taken = co_await log_->take_in_cleaned(repaired, old, cuts);
@@ -192,9 +172,7 @@ Task<Result<RepairReport>> LogRepair::repair_segment(Offset base, ReplacementSou
   producers_are_stale |= changes_producers_;
   if (producers_are_stale) DOHLE_CO_TRY(co_await replay_producers(base));
   log_->suspects.by_base.erase(base);
-  CommitSet names;
-  names.directories.push_back(log_->path);
-  DOHLE_CO_TRY(co_await log_->services.commit_log.commit(std::move(names)));
+  DOHLE_CO_TRY(co_await log_->services.commit_log.commit_names(log_->path));
   co_return std::move(report_);
 }
 
@@ -207,7 +185,7 @@ Task<Result<>> LogRepair::seal(Offset base) {
       DOHLE_CO_TRY(co_await log_->fit_file_in_turn());  // off the shard
       DOHLE_CO_TRY(check_wanted());
     }
-    if (log_->segments.active().base() == base) DOHLE_CO_TRY(log_->guard(log_->roll(log_->log_end)));
+    if (log_->segments.active().base() == base) DOHLE_CO_TRY(log_->guard(log_->roll()));
     if (log_->segments.active().base() <= base) co_return changed_during_repair();
   }
   DOHLE_CO_TRY(co_await log_->commit(log_->log_end));
@@ -281,8 +259,10 @@ Task<Result<>> LogRepair::replay_producers(Offset base) {
   if (!log_->segments.contains(base)) co_return Result<>{};
   DOHLE_CO_ASSIGN(ProducerState state, log_->guard(log_->rebuild_producers(base, false)));
   std::vector<AbortedTxn> aborted;
-  const SegmentScan::Visitor replay = [&](const records::BatchView& batch) {
-    return replay_for_producers(batch, state, aborted);
+  const SegmentScan::Visitor replay = [&](const records::BatchView& batch) -> Result<> {
+    DOHLE_ASSIGN(const auto txn, state.replay(batch));
+    if (txn) aborted.push_back(*txn);
+    return {};
   };
   for (auto at = log_->segments.floor(base); at != log_->segments.end(); ++at) {
     SegmentScan scan = scan_of(at->first);

@@ -37,9 +37,7 @@ Result<std::optional<records::BatchView>> SegmentScan::next_valid(BatchFileReade
 }
 
 Result<std::optional<BatchPlace>> SegmentScan::header_at(std::uint64_t position) const {
-  auto header = BatchHeaderScanner(file_, position, setup_.size, nullptr, true).next();
-  if (!header && header.error().code == Errc::kCorrupt) return std::nullopt;
-  return header;
+  return BatchHeaderScanner(file_, position, setup_.size, nullptr, true).next_intact();
 }
 
 Result<DamagedBytes> SegmentScan::skip_damage(BatchFileReader& reader) {

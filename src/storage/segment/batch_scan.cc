@@ -4,6 +4,7 @@
 #include <cstring>
 #include <limits>
 
+#include "files/ignoring.h"
 #include "segment/open_files.h"
 #include "segment/reused_file.h"
 
@@ -40,26 +41,22 @@ std::size_t header_bytes(std::int8_t magic) {
 
 }  // namespace
 
-Result<Bytes> BatchHeaderScanner::peek(std::size_t bytes) {
+Result<Bytes> FileCursor::peek(std::size_t bytes, std::size_t min_read) {
   const std::size_t wanted = std::min<std::uint64_t>(bytes, end_ - position_);
-  const bool inside = position_ >= buffer_at_ && position_ + wanted <= buffer_at_ + buffer_.size();
-  if (!inside) {
-    buffer_.resize(std::min<std::uint64_t>(std::max(large_batches_ ? 0 : kLargeBatch, wanted), end_ - position_));
-    auto got = read_some(file_, position_, buffer_, probe_);
-    if (!got) {
-      buffer_.clear();
-      return fail(got.error());
-    }
-    buffer_.resize(*got);
+  if (position_ < buffer_at_ || position_ + wanted > buffer_at_ + filled_) {
+    const std::size_t window = std::min<std::uint64_t>(std::max(min_read, wanted), end_ - position_);
+    if (buffer_.size() < window) buffer_.resize(window);
+    filled_ = 0;  // a failed read may overwrite part of the buffer
+    DOHLE_ASSIGN(filled_, read_some(file_, position_, MutableBytes(buffer_).first(window), probe_));
     buffer_at_ = position_;
   }
   const std::size_t skip = position_ - buffer_at_;
-  return Bytes(buffer_).subspan(skip, std::min(wanted, buffer_.size() - skip));
+  return Bytes(buffer_).subspan(skip, std::min(wanted, filled_ - skip));
 }
 
 Result<std::optional<BatchPlace>> BatchHeaderScanner::next() {
   if (position_ >= end_) return std::optional<BatchPlace>{};
-  DOHLE_ASSIGN(Bytes header, peek(records::kBatchHeaderBytes));
+  DOHLE_ASSIGN(Bytes header, peek(records::kBatchHeaderBytes, large_batches_ ? 0 : kLargeBatch));
   DOHLE_ASSIGN(const auto prefix, records::peek(header));
   if (!prefix || prefix->size_bytes > end_ - position_) return std::optional<BatchPlace>{};
   if (prefix->size_bytes < header_bytes(prefix->magic) || header.size() < header_bytes(prefix->magic)) {
@@ -72,25 +69,15 @@ Result<std::optional<BatchPlace>> BatchHeaderScanner::next() {
   return std::optional(place);
 }
 
-Result<Bytes> BatchFileReader::peek(std::size_t bytes) {
-  const std::size_t wanted = std::min<std::uint64_t>(bytes, end_ - position_);
-  if (position_ < buffer_at_ || position_ + wanted > buffer_at_ + filled_) {
-    const std::size_t window = std::min<std::uint64_t>(std::max(kWholeWindow, wanted), end_ - position_);
-    if (buffer_.size() < window) buffer_.resize(window);
-    DOHLE_ASSIGN(filled_, read_some(file_, position_, MutableBytes(buffer_).first(window), probe_));
-    buffer_at_ = position_;
-  }
-  const std::size_t skip = position_ - buffer_at_;
-  return Bytes(buffer_).subspan(skip, std::min(wanted, filled_ - skip));
-}
+Result<std::optional<BatchPlace>> BatchHeaderScanner::next_intact() { return ignoring(Errc::kCorrupt, next()); }
 
 Result<std::optional<records::BatchView>> BatchFileReader::next() {
   using None = std::optional<records::BatchView>;
   if (position_ >= end_) return None{};
-  DOHLE_ASSIGN(Bytes start, peek(records::kPrefixBytes));
+  DOHLE_ASSIGN(Bytes start, peek(records::kPrefixBytes, kWholeWindow));
   DOHLE_ASSIGN(const auto prefix, records::peek(start));
   if (!prefix || prefix->size_bytes > end_ - position_) return None{};
-  DOHLE_ASSIGN(Bytes whole, peek(prefix->size_bytes));
+  DOHLE_ASSIGN(Bytes whole, peek(prefix->size_bytes, kWholeWindow));
   if (whole.size() < prefix->size_bytes) return None{};
   DOHLE_ASSIGN(const auto batch, records::BatchView::parse(whole));
   position_ += prefix->size_bytes;
@@ -98,16 +85,14 @@ Result<std::optional<records::BatchView>> BatchFileReader::next() {
 }
 
 Result<std::optional<records::BatchView>> BatchFileReader::next_sound() {
-  auto batch = next();
-  if (!batch && batch.error().code != Errc::kCorrupt) return batch;
-  if (!batch || !*batch || !(*batch)->crc_ok()) return std::optional<records::BatchView>{};
-  return batch;
+  DOHLE_ASSIGN(const auto batch, ignoring(Errc::kCorrupt, next()));
+  return batch && batch->crc_ok() ? batch : std::nullopt;
 }
 
 Result<bool> BatchFileReader::skip_damage(std::uint64_t damaged_at, Offset at_least) {
   position_ = damaged_at + 1;
   while (position_ + records::kBatchHeaderBytes <= end_) {
-    DOHLE_ASSIGN(const Bytes window, peek(kWholeWindow));
+    DOHLE_ASSIGN(const Bytes window, peek(kWholeWindow, kWholeWindow));
     if (window.size() < records::kBatchHeaderBytes) break;
     // Few bytes are the magic of a batch, so that most of the file is looked at once and quickly.
     const std::size_t starts = window.size() - records::kBatchHeaderBytes + 1;
@@ -134,10 +119,10 @@ Result<bool> BatchFileReader::skip_damage(std::uint64_t damaged_at, Offset at_le
 
 Result<bool> BatchFileReader::skip_filler() {
   if (position_ >= end_) return true;
-  DOHLE_ASSIGN(const Bytes start, peek(records::kLogOverhead));
+  DOHLE_ASSIGN(const Bytes start, peek(records::kLogOverhead, kWholeWindow));
   if (starts_with_end_marker(start)) position_ = end_;
   while (position_ < end_) {
-    DOHLE_ASSIGN(const Bytes window, peek(kWholeWindow));
+    DOHLE_ASSIGN(const Bytes window, peek(kWholeWindow, kWholeWindow));
     if (window.empty()) break;
     const auto other =
         std::ranges::find_if(window, [](std::uint8_t byte) { return byte != runtime::File::kAhead && byte != 0; });
@@ -154,11 +139,10 @@ Result<bool> BatchFileReader::sound_from(std::uint64_t position, Offset at_least
   Offset next = std::max(at_least, batch->next_offset());
   BatchHeaderScanner others(file_, first.position(), end_, probe_);
   for (int i = 0; i < kChainLength; ++i) {
-    const auto place = others.next();
-    if (!place && place.error().code != Errc::kCorrupt) return fail(place.error());
-    if (!place || !*place) return BatchFileReader(file_, others.position(), end_, probe_).skip_filler();
-    if ((*place)->base_offset < next) return false;
-    next = (*place)->last_offset.next();
+    DOHLE_ASSIGN(const auto place, others.next_intact());
+    if (!place) return BatchFileReader(file_, others.position(), end_, probe_).skip_filler();
+    if (place->base_offset < next) return false;
+    next = place->last_offset.next();
   }
   return true;
 }

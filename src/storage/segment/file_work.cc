@@ -27,6 +27,11 @@ Result<> WorkFile::open(runtime::FileSystem& fs) {
   return {};
 }
 
+Result<> WorkFile::truncate(runtime::FileSystem& fs, std::uint64_t size) {
+  DOHLE_TRY(open(fs));
+  return file->truncate(size);
+}
+
 Result<> IndexWrite::run(runtime::FileSystem& fs) {
   if (entries.empty()) return {};
   DOHLE_TRY(file.open(fs));
@@ -37,41 +42,41 @@ Result<> IndexWrite::run(runtime::FileSystem& fs) {
 
 Result<> SegmentWrite::reserve() {
   const std::uint64_t needed = size + bytes.size();
-  if (needed <= asked) return {};
+  if (needed <= tail.asked) return {};
   const std::uint64_t step =
       std::max<std::uint64_t>(bytes.size(), follows_large ? kMaxStep : std::clamp(size, kMinStep, kMaxStep));
   auto reserved = log.file->allocate(size, step);
   if (!reserved && reserved.error().code == Errc::kNoSpace && step > bytes.size()) {
     reserved = log.file->allocate(size, bytes.size());
-    if (reserved) allocated = asked = needed;
+    if (reserved) tail.allocated = tail.asked = needed;
     return reserved;
   }
   if (!reserved && reserved.error().code != Errc::kUnsupported) return reserved;
-  asked = size + step;
-  if (reserved) allocated = asked;
+  tail.asked = size + step;
+  if (reserved) tail.allocated = tail.asked;
   return {};
 }
 
 Result<> SegmentWrite::write() {
-  if (size < stale_end) return append_over_stale(*log.file, size, bytes, stale_end);
+  if (size < tail.stale_end) return append_over_stale(*log.file, size, bytes, tail.stale_end);
   if (exact) return log.file->write_at(size, bytes);
-  DOHLE_ASSIGN(const std::uint64_t reaches, log.file->append_at(size, bytes, allocated));
-  length = std::max(length, reaches);
+  DOHLE_ASSIGN(const std::uint64_t reaches, log.file->append_at(size, bytes, tail.allocated));
+  tail.length = std::max(tail.length, reaches);
   return {};
 }
 
 Result<> SegmentWrite::run(runtime::FileSystem& fs) {
   DOHLE_TRY(log.open(fs));
-  if (tail_unknown) {
+  if (tail.is_unknown) {
     DOHLE_TRY(log.file->truncate(size));
-    tail_unknown = false;
-    allocated = asked = stale_end = size;
+    tail.is_unknown = false;
+    tail.allocated = tail.asked = tail.stale_end = size;
   }
   DOHLE_TRY(reserve());
   if (auto written = write(); !written) {
     DOHLE_MARK("storage.failed_write_cut");
-    tail_unknown = !log.file->truncate(size).has_value();
-    allocated = asked = stale_end = size;
+    tail.is_unknown = !log.file->truncate(size).has_value();
+    tail.allocated = tail.asked = tail.stale_end = size;
     return written;
   }
   DOHLE_TRY(offset_index.run(fs));
@@ -87,13 +92,6 @@ Result<> SegmentSeal::run(runtime::FileSystem& fs) {
   DOHLE_TRY(time_index.run(fs));
   DOHLE_TRY(offset_index.run(fs));
   if (cut) DOHLE_TRY(log.file->truncate(size));
-  done = true;
-  return {};
-}
-
-Result<> SegmentFit::run(runtime::FileSystem& fs) {
-  DOHLE_TRY(log.open(fs));
-  DOHLE_TRY(log.file->truncate(size));
   done = true;
   return {};
 }

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include <base/bytes.h>
@@ -18,6 +17,7 @@ struct WorkFile {
   const std::string* path = nullptr;  // of its LazyFile
   runtime::FileRef file;
   [[nodiscard]] Result<> open(runtime::FileSystem& fs);
+  [[nodiscard]] Result<> truncate(runtime::FileSystem& fs, std::uint64_t size);
 };
 
 // Entries that an index has in memory only. A full disk leaves them there, unless all must go.
@@ -30,6 +30,16 @@ struct IndexWrite {
   [[nodiscard]] Result<> run(runtime::FileSystem& fs);
 };
 
+// What a segment's file has beyond its last batch.
+struct FileTail {
+  std::uint64_t length = 0;     // of the file, which may continue with filler
+  std::uint64_t allocated = 0;  // blocks are allocated up to here
+  std::uint64_t asked = 0;      // and were requested up to here: not every file system provides them
+  std::uint64_t stale_end = 0;  // a reused file has the data of its previous segment up to here
+  bool is_unknown = false;      // a failed write could not be truncated
+  void end_at(std::uint64_t size) { length = allocated = asked = stale_end = size; }
+};
+
 // Bytes for the end of a segment, and what its indexes have gathered. Blocks are there before bytes are written: a full
 // disk is an answer, not a torn batch; what a failed write left is cut off.
 struct SegmentWrite {
@@ -37,14 +47,10 @@ struct SegmentWrite {
   IndexWrite offset_index;
   IndexWrite time_index;
   Bytes bytes;
-  std::uint64_t size = 0;       // of the segment; after it what is written
-  std::uint64_t length = 0;     // of the file, which may go on with filler
-  bool exact = false;           // it may not
-  std::uint64_t allocated = 0;  // blocks are there up to here
-  std::uint64_t asked = 0;      // and were asked for up to here: not every file system gives them
-  std::uint64_t stale_end = 0;  // a reused file has the data of its previous segment up to here
-  bool follows_large = false;   // a segment that was: this one will be, too
-  bool tail_unknown = false;    // a failed write could not be cut off
+  std::uint64_t size = 0;  // of the segment; after it what is written
+  FileTail tail;
+  bool exact = false;          // the file may not continue with filler
+  bool follows_large = false;  // a segment that was: this one will be, too
   bool done = false;
   [[nodiscard]] Result<> run(runtime::FileSystem& fs);
 
@@ -60,14 +66,6 @@ struct SegmentSeal {
   IndexWrite time_index;
   std::uint64_t size = 0;
   bool cut = false;
-  bool done = false;
-  [[nodiscard]] Result<> run(runtime::FileSystem& fs);
-};
-
-// No appends for the moment: the file ends with its last batch.
-struct SegmentFit {
-  WorkFile log;
-  std::uint64_t size = 0;
   bool done = false;
   [[nodiscard]] Result<> run(runtime::FileSystem& fs);
 };

@@ -28,11 +28,11 @@ TEST(SegmentWrite, AFileThatWasClosedGrowsAheadIntoTheBlocksItHas) {
   EXPECT_EQ(append(), 1U);
   EXPECT_EQ(append(), 0U);
   EXPECT_TRUE(write.log.file->truncate(write.size));
-  EXPECT_TRUE(write.log.file->allocate(write.size, write.allocated - write.size));
-  write.length = write.size;
+  EXPECT_TRUE(write.log.file->allocate(write.size, write.tail.allocated - write.size));
+  write.tail.length = write.size;
   write.log.file = nullptr;
   EXPECT_EQ(append(), 0U);
-  EXPECT_GT(write.length, write.size);
+  EXPECT_GT(write.tail.length, write.size);
 }
 
 TEST(SegmentWrite, AFileSystemWithoutReservationsTakesTheBytesAllTheSame) {
@@ -46,7 +46,7 @@ TEST(SegmentWrite, AFileSystemWithoutReservationsTakesTheBytesAllTheSame) {
   for (int i = 0; i < 2; ++i) {
     EXPECT_TRUE(write.run(files));
     write.size += write.bytes.size();
-    EXPECT_EQ(write.length, write.size);
+    EXPECT_EQ(write.tail.length, write.size);
   }
   EXPECT_EQ(runtime::read_file(files, path).value(), "batchbatch");
 }

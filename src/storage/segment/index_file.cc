@@ -75,15 +75,8 @@ Result<> IndexFile::truncate(std::size_t entries) {
   return {};
 }
 
-Result<> IndexFile::write_out() {
-  IndexWrite write = prepare_write(true);
-  auto written = write.run(fs_);
-  finish_write(write);
-  return written;
-}
-
-Result<> IndexFile::write_block() {
-  IndexWrite write = prepare_write(false);
+Result<> IndexFile::write_out(bool all) {
+  IndexWrite write = prepare_write(all);
   auto written = write.run(fs_);
   finish_write(write);
   return written;

@@ -25,24 +25,18 @@ class IndexFile {
   [[nodiscard]] Result<> reset();
 
   [[nodiscard]] std::size_t entries() const { return entries_; }
-  [[nodiscard]] std::uint64_t size_bytes() const { return entries_ * entry_bytes_; }
   [[nodiscard]] std::uint64_t written_bytes() const { return written() * entry_bytes_; }
   // In memory.
   void append(Bytes entry);
   // Entries from `n` on, as many as fit into `into` and lie together: at least one. Says how many.
   [[nodiscard]] Result<std::size_t> read(std::size_t n, MutableBytes into, Probe probe) const;
   [[nodiscard]] Result<> truncate(std::size_t entries);
-  // Writes what is pending.
-  [[nodiscard]] Result<> write_out();
-  // The same once it fills a block; a full disk leaves it in memory.
-  [[nodiscard]] Result<> write_block();
+  // Writes what is pending. Without `all`, only once that fills a block, and a full disk leaves it in memory.
+  [[nodiscard]] Result<> write_out(bool all);
   // For whoever writes elsewhere: what is pending, if it fills a block or `all`.
   [[nodiscard]] IndexWrite prepare_write(bool all);
   void finish_write(const IndexWrite& write);
-  // For the commit set; write_out() first.
-  [[nodiscard]] Result<runtime::FileRef> file() const { return file_.get(true); }
   [[nodiscard]] LazyFile& lazy() { return file_; }
-  [[nodiscard]] const LazyFile& lazy() const { return file_; }
   [[nodiscard]] const std::string& path() const { return file_.path(); }
 
  private:

@@ -1,7 +1,6 @@
 #include "segment/offset_index.h"
 
 #include <algorithm>
-#include <array>
 #include <limits>
 #include <ranges>
 
@@ -10,8 +9,19 @@
 
 namespace dohle::storage {
 
+OffsetIndexEntry::Raw OffsetIndexEntry::encode(Offset base) const {
+  Raw raw{};
+  store_be(raw.data(), static_cast<std::int32_t>(offset - base));
+  store_be(raw.data() + 4, position);
+  return raw;
+}
+
+OffsetIndexEntry OffsetIndexEntry::decode(const std::uint8_t* raw, Offset base) {
+  return {base + load_be<std::int32_t>(raw), load_be<std::uint32_t>(raw + 4)};
+}
+
 OffsetIndex::OffsetIndex(runtime::FileSystem& fs, OpenFiles& pool, std::string path, Offset base)
-    : file_(fs, pool, std::move(path), kEntryBytes), base_(base), known_offset_(base) {}
+    : file_(fs, pool, std::move(path), kOffsetIndexEntryBytes), base_(base), known_offset_(base) {}
 
 Result<> OffsetIndex::load(std::uint64_t file_bytes, bool verify) {
   DOHLE_TRY(file_.load(file_bytes));
@@ -28,29 +38,22 @@ Result<> OffsetIndex::load(std::uint64_t file_bytes, bool verify) {
 void OffsetIndex::append(Offset offset, std::uint32_t position) {
   const std::int64_t relative = offset - base_;
   DOHLE_CHECK(relative >= 0 && relative <= std::numeric_limits<std::int32_t>::max());
-  std::array<std::uint8_t, kEntryBytes> raw{};
-  store_be(raw.data(), static_cast<std::int32_t>(relative));
-  store_be(raw.data() + 4, position);
-  file_.append(raw);
+  file_.append(OffsetIndexEntry{offset, position}.encode(base_));
 }
 
-OffsetPosition OffsetIndex::decode(const std::uint8_t* entry) const {
-  return {base_ + load_be<std::int32_t>(entry), load_be<std::uint32_t>(entry + 4)};
-}
-
-Result<OffsetPosition> OffsetIndex::entry(std::size_t n, Probe probe) const {
-  std::array<std::uint8_t, kEntryBytes> raw{};
+Result<OffsetIndexEntry> OffsetIndex::entry(std::size_t n, Probe probe) const {
+  OffsetIndexEntry::Raw raw{};
   DOHLE_TRY(file_.read(n, raw, probe));
-  return decode(raw.data());
+  return OffsetIndexEntry::decode(raw.data(), base_);
 }
 
-Result<OffsetPosition> OffsetIndex::last(Probe probe) const {
-  if (file_.entries() == 0) return OffsetPosition{base_, 0};
+Result<OffsetIndexEntry> OffsetIndex::last(Probe probe) const {
+  if (file_.entries() == 0) return OffsetIndexEntry{base_, 0};
   return entry(file_.entries() - 1, probe);
 }
 
-OffsetPosition OffsetIndex::in(const Window& window, std::size_t n) const {
-  return decode(window.raw.data() + (n - window.first) * kEntryBytes);
+OffsetIndexEntry OffsetIndex::in(const Window& window, std::size_t n) const {
+  return OffsetIndexEntry::decode(window.raw.data() + (n - window.first) * kOffsetIndexEntryBytes, base_);
 }
 
 Result<> OffsetIndex::read(std::size_t from, Window& window, Probe probe) const {
@@ -90,7 +93,7 @@ Result<OffsetIndex::Around> OffsetIndex::find(Offset target, Window& window, Pro
   return found;
 }
 
-Result<OffsetPosition> OffsetIndex::lookup(Offset target, Probe probe) const {
+Result<OffsetIndexEntry> OffsetIndex::lookup(Offset target, Probe probe) const {
   Window window;
   DOHLE_ASSIGN(const Around found, find(target, window, probe));
   return found.last;
@@ -102,7 +105,7 @@ Result<std::optional<std::uint32_t>> OffsetIndex::batch_before(std::uint64_t pos
   while (window.count > 0) {
     const std::size_t end = window.first + window.count;
     for (std::size_t n = window.first; n < end; ++n) {
-      const OffsetPosition at = in(window, n);
+      const OffsetIndexEntry at = in(window, n);
       if (at.position > position) return before;
       before = at.position;
     }
@@ -116,7 +119,7 @@ Result<std::optional<Offset>> OffsetIndex::offset_behind(std::uint64_t position,
   while (window.count > 0) {
     const std::size_t end = window.first + window.count;
     for (std::size_t n = window.first; n < end; ++n) {
-      if (const OffsetPosition at = in(window, n); at.position >= position) return at.offset;
+      if (const OffsetIndexEntry at = in(window, n); at.position >= position) return at.offset;
     }
     if (end == file_.entries()) break;
     DOHLE_TRY(read(end, window, probe));
@@ -131,7 +134,7 @@ Result<> OffsetIndex::truncate_to(Offset offset) {
 }
 
 bool OffsetIndex::is_full(std::int32_t max_index_bytes) const {
-  return file_.entries() >= static_cast<std::size_t>(max_index_bytes) / kEntryBytes;
+  return file_.entries() >= static_cast<std::size_t>(max_index_bytes) / kOffsetIndexEntryBytes;
 }
 
 }  // namespace dohle::storage

@@ -9,32 +9,27 @@
 
 #include <base/ids.h>
 #include <base/result.h>
+#include <storage/index_entries.h>
 
 #include "segment/index_file.h"
 
 namespace dohle::storage {
 
-struct OffsetPosition {
-  Offset offset;
-  std::uint32_t position = 0;
-};
-
 class OffsetIndex {
  public:
-  static constexpr std::size_t kEntryBytes = 8;
   static constexpr std::size_t kEntriesAtOnce = 128;
   // Entries that were read together, around an offset that was looked for.
   struct Window {
     std::size_t first = 0;
     std::size_t count = 0;
-    std::array<std::uint8_t, kEntriesAtOnce * kEntryBytes> raw;  // NOLINT: read into
+    std::array<std::uint8_t, kEntriesAtOnce * kOffsetIndexEntryBytes> raw;  // NOLINT: read into
   };
   // The last entry at or below an offset (the segment's start when there is none), and the one behind it if that was
   // read too.
   struct Around {
     std::size_t count = 0;  // of entries at or below the offset
-    OffsetPosition last;
-    std::optional<OffsetPosition> next;
+    OffsetIndexEntry last;
+    std::optional<OffsetIndexEntry> next;
   };
   OffsetIndex(runtime::FileSystem& fs, OpenFiles& pool, std::string path, Offset base);
 
@@ -42,9 +37,9 @@ class OffsetIndex {
   [[nodiscard]] Result<> load(std::uint64_t file_bytes, bool verify);
   void append(Offset offset, std::uint32_t position);
   [[nodiscard]] Result<Around> find(Offset target, Window& window, Probe probe = nullptr) const;
-  [[nodiscard]] Result<OffsetPosition> lookup(Offset target, Probe probe = nullptr) const;
-  [[nodiscard]] Result<OffsetPosition> entry(std::size_t n, Probe probe = nullptr) const;
-  [[nodiscard]] Result<OffsetPosition> last(Probe probe = nullptr) const;  // the segment's start when empty
+  [[nodiscard]] Result<OffsetIndexEntry> lookup(Offset target, Probe probe = nullptr) const;
+  [[nodiscard]] Result<OffsetIndexEntry> entry(std::size_t n, Probe probe = nullptr) const;
+  [[nodiscard]] Result<OffsetIndexEntry> last(Probe probe = nullptr) const;  // the segment's start when empty
   // Where the last batch begins that has an entry and lies at or before `position`. That is in `window` or behind.
   [[nodiscard]] Result<std::optional<std::uint32_t>> batch_before(std::uint64_t position, Window& window,
                                                                   Probe probe = nullptr) const;
@@ -56,13 +51,11 @@ class OffsetIndex {
   [[nodiscard]] Result<> truncate_to(Offset offset);
   [[nodiscard]] bool is_full(std::int32_t max_index_bytes) const;
   [[nodiscard]] IndexFile& file() { return file_; }
-  [[nodiscard]] const IndexFile& file() const { return file_; }
 
  private:
   [[nodiscard]] std::size_t guess(Offset target) const;
   [[nodiscard]] Result<> read(std::size_t from, Window& window, Probe probe) const;
-  [[nodiscard]] OffsetPosition decode(const std::uint8_t* entry) const;
-  [[nodiscard]] OffsetPosition in(const Window& window, std::size_t n) const;
+  [[nodiscard]] OffsetIndexEntry in(const Window& window, std::size_t n) const;
   IndexFile file_;
   Offset base_;
   // An entry near the last offset that was looked for: others lie in proportion, more or less.

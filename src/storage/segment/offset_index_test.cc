@@ -13,9 +13,9 @@ namespace {
 constexpr Offset kBase{1000};
 
 // Entries of batches that are small for a while, and then large.
-std::vector<OffsetPosition> uneven_entries(std::size_t count, std::mt19937_64& random) {
-  std::vector<OffsetPosition> entries;
-  OffsetPosition at{kBase, 0};
+std::vector<OffsetIndexEntry> uneven_entries(std::size_t count, std::mt19937_64& random) {
+  std::vector<OffsetIndexEntry> entries;
+  OffsetIndexEntry at{kBase, 0};
   std::int64_t records = 1;
   for (std::size_t i = 0; i < count; ++i) {
     if (random() % 100 == 0) records = 1 << random() % 12;
@@ -31,12 +31,12 @@ class OffsetIndexTest : public ::testing::TestWithParam<std::size_t> {
   OffsetIndexTest() {
     for (const auto& entry : entries) {
       index.append(entry.offset, entry.position);
-      if (random() % 500 == 0) EXPECT_TRUE(index.file().write_out());  // the rest is in memory
+      if (random() % 500 == 0) EXPECT_TRUE(index.file().write_out(true));  // the rest is in memory
     }
   }
   // Of the entries at or below `offset`.
   [[nodiscard]] std::size_t count_below(Offset offset) const {
-    return static_cast<std::size_t>(std::ranges::upper_bound(entries, offset, {}, &OffsetPosition::offset) -
+    return static_cast<std::size_t>(std::ranges::upper_bound(entries, offset, {}, &OffsetIndexEntry::offset) -
                                     entries.begin());
   }
 
@@ -45,7 +45,7 @@ class OffsetIndexTest : public ::testing::TestWithParam<std::size_t> {
   OpenFiles pool{10};
   OffsetIndex index{shards.at(0).files(), pool, "/index", kBase};
   std::mt19937_64 random{GetParam()};
-  std::vector<OffsetPosition> entries = uneven_entries(GetParam(), random);
+  std::vector<OffsetIndexEntry> entries = uneven_entries(GetParam(), random);
 };
 
 TEST_P(OffsetIndexTest, FindsWhatItHoldsInAnyOrder) {
@@ -60,7 +60,7 @@ TEST_P(OffsetIndexTest, FindsWhatItHoldsInAnyOrder) {
     if (found.next) EXPECT_EQ(found.next->offset, entries.at(count).offset);
     const std::uint64_t end = found.last.position + random() % 10'000'000;
     const auto before = index.batch_before(end, window).value();
-    const auto behind = std::ranges::upper_bound(entries, end, {}, &OffsetPosition::position);
+    const auto behind = std::ranges::upper_bound(entries, end, {}, &OffsetIndexEntry::position);
     if (before) EXPECT_EQ(*before, (behind - 1)->position);
     if (!before) EXPECT_TRUE(behind == entries.begin() || (behind - 1)->position <= found.last.position);
   }
@@ -72,7 +72,7 @@ TEST_P(OffsetIndexTest, SearchesTakeOneReadWhereBatchesAreAlike) {
   for (std::size_t i = 0; i < 10'000; ++i) {
     alike.append(kBase + static_cast<std::int64_t>(100 * i + 99), static_cast<std::uint32_t>(100'000 * i));
   }
-  ASSERT_TRUE(alike.file().write_out());
+  ASSERT_TRUE(alike.file().write_out(true));
   constexpr std::uint64_t kSearches = 1000;
   const std::uint64_t before = shards.files().count(runtime::FileOperation::kRead);
   for (std::uint64_t i = 0; i < kSearches; ++i) {

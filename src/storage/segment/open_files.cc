@@ -33,8 +33,6 @@ void OpenFiles::make_room() {
   files_.back()->drop();
 }
 
-void OpenFiles::forget(LazyFile& file) { files_.erase(file.place_); }
-
 Result<runtime::FileRef> LazyFile::get(bool create) {
   if (!file_) {
     DOHLE_ASSIGN(auto opened, fs_.open(path_, create ? runtime::OpenMode::kCreate : runtime::OpenMode::kReadWrite));
@@ -76,7 +74,7 @@ void LazyFile::move_to(OpenFiles& pool) {
 
 void LazyFile::drop() {
   if (!file_) return;
-  pool_->forget(*this);
+  pool_->files_.erase(place_);
   file_.reset();
 }
 

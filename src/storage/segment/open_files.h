@@ -33,7 +33,6 @@ class OpenFiles {
  private:
   friend class LazyFile;
   void add(LazyFile& file);
-  void forget(LazyFile& file);
   void make_room();
   std::size_t capacity_;
   std::function<bool()> is_short_of_descriptors_;

@@ -29,6 +29,15 @@ std::int64_t max_segment_ms(const LogConfig& config) {
   return config.segment_ms;
 }
 
+// The larger of `max` and the timestamps of the remaining batches, up to the first corrupt header.
+Result<TimeIndexEntry> max_timestamp_in(BatchHeaderScanner scanner, TimeIndexEntry max) {
+  for (;;) {
+    DOHLE_ASSIGN(const auto batch, scanner.next_intact());
+    if (!batch) return max;
+    if (batch->max_timestamp > max.timestamp) max = {batch->max_timestamp, batch->last_offset};
+  }
+}
+
 }  // namespace
 
 Segment::Segment(const SegmentSetup& setup)
@@ -41,21 +50,13 @@ Segment::Segment(const SegmentSetup& setup)
       txn_index_(setup.files, setup.pool, path_of(setup, kTxnIndexSuffix)),
       files_(setup.files) {}
 
-Result<std::unique_ptr<Segment>> Segment::create(const SegmentSetup& setup) {
-  auto segment = to_create(setup);
-  SegmentFiles files = segment->prepare_create();
-  DOHLE_TRY(files.run(setup.files));
-  segment->finish_create(files);
-  return segment;
-}
-
 std::unique_ptr<Segment> Segment::to_create(const SegmentSetup& setup) {
   std::unique_ptr<Segment> segment(new Segment(setup));
-  segment->max_timestamp_ = TimeEntry{-1, setup.base};
+  segment->max_timestamp_ = TimeIndexEntry{-1, setup.base};
   return segment;
 }
 
-SegmentFiles Segment::prepare_create() const {
+SegmentFiles Segment::prepare_create() {
   return {.log = {&log_.path(), nullptr},
           .offset_index = {&index_.file().path(), nullptr},
           .time_index = {&time_index_.file().path(), nullptr},
@@ -74,7 +75,7 @@ Result<std::unique_ptr<Segment>> Segment::open(const SegmentSetup& setup, const 
   if (segment->size_ > std::numeric_limits<std::int32_t>::max()) {
     return fail(Errc::kCorrupt, fmt::format("{} is larger than a segment can be", segment->log_.path()));
   }
-  segment->allocated_ = segment->asked_ = segment->size_;
+  segment->tail_.allocated = segment->tail_.asked = segment->size_;
   return segment;
 }
 
@@ -98,11 +99,7 @@ Result<SegmentWrite> Segment::prepare_append(Bytes bytes, Probe probe) {
                       .time_index = time_index_.file().prepare_write(false),
                       .bytes = bytes,
                       .size = size_,
-                      .length = length_,
-                      .allocated = allocated_,
-                      .asked = asked_,
-                      .stale_end = stale_end_,
-                      .tail_unknown = tail_unknown_};
+                      .tail = tail_};
 }
 
 void Segment::finish_append(const SegmentWrite& write, std::span<const BatchPlace> batches,
@@ -110,18 +107,14 @@ void Segment::finish_append(const SegmentWrite& write, std::span<const BatchPlac
   log_.adopt(write.log.file);
   index_.file().finish_write(write.offset_index);
   time_index_.file().finish_write(write.time_index);
-  length_ = write.length;
-  allocated_ = write.allocated;
-  asked_ = write.asked;
-  stale_end_ = write.stale_end;
-  tail_unknown_ = write.tail_unknown;
+  tail_ = write.tail;
   if (!write.done) return;
   if (!first_timestamp_ && size_ == 0 && !batches.empty()) first_timestamp_ = batches.front().max_timestamp;
   std::uint64_t position = size_;
   size_ += write.bytes.size();
   for (const auto& batch : batches) {
     if (batch.max_timestamp > max_timestamp_->timestamp)
-      max_timestamp_ = TimeEntry{batch.max_timestamp, batch.last_offset};
+      max_timestamp_ = TimeIndexEntry{batch.max_timestamp, batch.last_offset};
     if (bytes_since_index_entry_ > static_cast<std::uint64_t>(index_interval_bytes)) {
       index_.append(batch.last_offset, static_cast<std::uint32_t>(position));
       DOHLE_CHECK(time_index_.maybe_append(max_timestamp_->timestamp, max_timestamp_->offset).has_value());
@@ -144,19 +137,17 @@ void Segment::note_split_header(std::uint64_t position) {
 Result<> Segment::add_index_entry(Offset offset, std::uint64_t position) {
   if (std::exchange(time_entry_is_doubtful_, false)) DOHLE_TRY(time_index_.reset());
   index_.append(offset, static_cast<std::uint32_t>(position));
-  DOHLE_ASSIGN(const TimeEntry max, max_timestamp());
+  DOHLE_ASSIGN(const TimeIndexEntry max, max_timestamp());
   DOHLE_TRY(time_index_.maybe_append(max.timestamp, max.offset));
-  DOHLE_TRY(index_.file().write_block());
-  return time_index_.file().write_block();
+  DOHLE_TRY(index_.file().write_out(false));
+  return time_index_.file().write_out(false);
 }
 
 Result<std::int64_t> Segment::first_batch_timestamp(Probe probe) {
   if (!first_timestamp_ && size_ > 0) {
     DOHLE_ASSIGN(const auto file, log_.get(probe));
-    BatchHeaderScanner scanner(file, 0, size_, probe);
-    const auto first = scanner.next();
-    if (!first && first.error().code != Errc::kCorrupt) return fail(first.error());
-    first_timestamp_ = first && *first ? (*first)->max_timestamp : -1;
+    DOHLE_ASSIGN(const auto first, BatchHeaderScanner(file, 0, size_, probe).next_intact());
+    first_timestamp_ = first ? first->max_timestamp : -1;
   }
   return first_timestamp_.value_or(-1);
 }
@@ -187,12 +178,13 @@ Result<std::optional<BatchPlace>> Segment::find(Offset offset, OffsetIndex::Wind
   DOHLE_ASSIGN(const auto file, log_.get(probe));
   std::optional<BatchPlace> before;
   for (;;) {
-    const auto batch = scanner.next();
-    if (!batch && batch.error().code != Errc::kCorrupt) return fail(batch.error());
-    const bool at_end = batch && !*batch && scanner.position() == size_;
-    bool follows = at_end || (batch && *batch && (!before || may_follow(*before, **batch)));
-    if (follows && before && before->last_offset < offset && (at_end || offset < (*batch)->base_offset)) {
-      DOHLE_ASSIGN(follows, is_sound(file, *before, probe));
+    DOHLE_ASSIGN(const auto batch, scanner.next_intact());
+    const bool at_end = !batch && scanner.position() == size_;
+    bool follows = at_end || (batch && (!before || may_follow(*before, *batch)));
+    if (follows && before && before->last_offset < offset && (at_end || offset < batch->base_offset)) {
+      // Offsets are missing after the batch: compaction removed them, or its length is corrupt and hides whole batches.
+      DOHLE_ASSIGN(const auto sound, BatchFileReader(file, before->position, before->end(), probe).next_sound());
+      follows = sound.has_value();
     }
     if (at_end && follows) return std::optional<BatchPlace>{};
     if (!follows) {
@@ -200,18 +192,16 @@ Result<std::optional<BatchPlace>> Segment::find(Offset offset, OffsetIndex::Wind
       auto behind = place_behind(file, before, scanner.position(), probe);
       if (at_end && !behind && behind.error().code == Errc::kCorrupt) return std::optional<BatchPlace>{};
       DOHLE_ASSIGN(before, std::move(behind));
-      const bool hid_nothing = batch && *batch && before->position == (*batch)->position;
+      const bool hid_nothing = batch && before->position == batch->position;
       if (before->base_offset > offset && !hid_nothing) return damaged_at(scanner.position());
       scanner = BatchHeaderScanner(file, before->end(), size_, probe);
     } else {
-      before = *batch;
+      before = batch;
     }
     if (before->base_offset < offset && before->last_offset >= offset) {
       // Unless its header has rotted: a batch that ends behind the beginning of the next may hide it.
-      const auto behind = BatchHeaderScanner(file, scanner.position(), size_, probe).next();
-      if (!behind && behind.error().code != Errc::kCorrupt) return fail(behind.error());
-      if (behind && *behind && may_follow(*before, **behind) && (*behind)->base_offset <= offset) continue;
-      return before;
+      DOHLE_ASSIGN(const auto behind, BatchHeaderScanner(file, scanner.position(), size_, probe).next_intact());
+      if (behind && may_follow(*before, *behind) && behind->base_offset <= offset) continue;
     }
     if (before->last_offset >= offset) return before;
   }
@@ -221,13 +211,6 @@ Result<std::optional<BatchPlace>> Segment::find(Offset offset, OffsetIndex::Wind
 bool Segment::may_follow(const BatchPlace& before, const BatchPlace& batch) const {
   return batch.base_offset > before.base_offset &&
          batch.base_offset - base_ <= std::numeric_limits<std::int32_t>::max();
-}
-
-// Offsets are missing behind a batch: they were compacted away, or its length has rotted and swallows whole batches.
-Result<bool> Segment::is_sound(const runtime::FileRef& file, const BatchPlace& place, Probe probe) {
-  BatchFileReader reader(file, place.position, place.end(), probe);
-  DOHLE_ASSIGN(const auto batch, reader.next_sound());
-  return batch.has_value();
 }
 
 // The next batch that can be used, behind one that cannot be followed: its own length may be what has rotted.
@@ -251,7 +234,7 @@ std::unexpected<Error> Segment::damaged_at(std::uint64_t position) const {
 // point anywhere, and the search begins with the segment then.
 Result<BatchHeaderScanner> Segment::scan_towards(Offset offset, OffsetIndex::Window& window, Probe probe) {
   DOHLE_ASSIGN(const OffsetIndex::Around around, index_.find(offset, window, probe));
-  const OffsetPosition entry = around.last;
+  const OffsetIndexEntry entry = around.last;
   DOHLE_ASSIGN(const auto file, log_.get(probe));
   if (around.next && around.next->position - entry.position >= 2 * BatchHeaderScanner::kLargeBatch) {
     // Entries this far apart are those of large batches, which have one each; a reader goes on where one begins.
@@ -262,10 +245,9 @@ Result<BatchHeaderScanner> Segment::scan_towards(Offset offset, OffsetIndex::Win
   }
   BatchHeaderScanner scanner(file, entry.position, size_, probe);
   if (entry.position == 0) return scanner;
-  const auto there = scanner.next();
-  if (!there && there.error().code != Errc::kCorrupt) return fail(there.error());
+  DOHLE_ASSIGN(const auto there, scanner.next_intact());
   scanner.go_to(entry.position);
-  if (there && *there && (*there)->base_offset >= base_ && (*there)->base_offset <= offset) return scanner;
+  if (there && there->base_offset >= base_ && there->base_offset <= offset) return scanner;
   DOHLE_MARK("storage.index_entry_refused");
   scanner.go_to(0);
   if (std::exchange(index_damage_told_, true)) return scanner;
@@ -276,24 +258,21 @@ Result<BatchHeaderScanner> Segment::scan_towards(Offset offset, OffsetIndex::Win
 
 Result<Offset> Segment::read_next_offset() {
   if (size_ == 0) return base_;
-  DOHLE_ASSIGN(const OffsetPosition last, index_.last());
+  DOHLE_ASSIGN(const OffsetIndexEntry last, index_.last());
   OffsetIndex::Window window;
   DOHLE_ASSIGN(BatchHeaderScanner scanner, scan_towards(std::max(last.offset, base_), window));
   Offset next = base_;
   for (;;) {
-    const auto batch = scanner.next();
-    if (!batch && batch.error().code != Errc::kCorrupt) return fail(batch.error());
-    if (!batch || (!*batch && scanner.position() < size_)) {
-      return fail(Errc::kCorrupt, fmt::format("no complete batch at position {}", scanner.position()));
-    }
-    if (!*batch) return next;
-    next = (*batch)->last_offset.next();
+    DOHLE_ASSIGN(const auto batch, scanner.next_intact());
+    if (!batch && scanner.position() < size_) return damaged_at(scanner.position());
+    if (!batch) return next;
+    next = batch->last_offset.next();
   }
 }
 
 Result<Offset> Segment::indexed_end(Offset limit, Probe probe) {
-  DOHLE_ASSIGN(const OffsetPosition by_offset, index_.last(probe));
-  DOHLE_ASSIGN(const TimeEntry by_time, time_index_.last(probe));
+  DOHLE_ASSIGN(const OffsetIndexEntry by_offset, index_.last(probe));
+  DOHLE_ASSIGN(const TimeIndexEntry by_time, time_index_.last(probe));
   Offset end = base_;
   if (index_.file().entries() > 0 && by_offset.offset < limit) end = std::max(end, by_offset.offset.next());
   if (by_time.timestamp > 0 && by_time.offset < limit) end = std::max(end, by_time.offset.next());
@@ -313,7 +292,7 @@ Result<> Segment::check_tail(Offset limit, Probe probe) {
 
 Result<> Segment::note_missing_tail(Offset end) {
   if (end.prev() - base_ > std::numeric_limits<std::int32_t>::max()) return {};
-  DOHLE_ASSIGN(const OffsetPosition last, index_.last());
+  DOHLE_ASSIGN(const OffsetIndexEntry last, index_.last());
   const bool is_known = index_.file().entries() > 0 && last.offset >= end.prev();
   if (!is_known) index_.append(end.prev(), static_cast<std::uint32_t>(size_));
   note_skipped_damage();
@@ -338,11 +317,11 @@ void Segment::list_files(std::vector<ExpectedFile>& into, bool with_descriptors)
 }
 
 Result<> Segment::reopen(const ExpectedFile& file) {
-  for (LazyFile* each : {&log_, &index_.file().lazy(), &time_index_.file().lazy(), &txn_index_.lazy()}) {
+  for (LazyFile* each : all_files()) {
     if (each->path() == file.path) each->drop();
   }
   if (file.path == log_.path()) split_headers_.reset();
-  tail_unknown_ |= file.path == log_.path() && allocated_ > size_;  // the blocks beyond its end are gone
+  tail_.is_unknown |= file.path == log_.path() && tail_.allocated > size_;  // the blocks beyond its end are gone
   if (file.is_restored()) return {};
   if (file.path == index_.file().path()) return index_.file().reset();
   if (file.path == time_index_.file().path()) return time_index_.reset();
@@ -352,65 +331,54 @@ Result<> Segment::reopen(const ExpectedFile& file) {
 
 // A time index that has lost entries looks valid, and would let retention delete the segment early. So the last batches
 // are consulted too.
-Result<TimeEntry> Segment::max_timestamp(Probe probe) {
+Result<TimeIndexEntry> Segment::max_timestamp(Probe probe) {
   if (max_timestamp_) return *max_timestamp_;
-  DOHLE_ASSIGN(TimeEntry max, time_index_.last(probe));
+  DOHLE_ASSIGN(TimeIndexEntry max, time_index_.last(probe));
   if (size_ == 0) return max_timestamp_.emplace(max);
   OffsetIndex::Window window;
   const auto last = index_.last(probe);
   if (!last && last.error().code != Errc::kCorrupt) return fail(last.error());
   auto tail = scan_towards(last ? std::max(last->offset, base_) : base_, window, probe);
   if (!tail && tail.error().code != Errc::kCorrupt && tail.error().code != Errc::kNotFound) return fail(tail.error());
-  while (tail) {
-    const auto batch = tail->next();
-    if (!batch && batch.error().code != Errc::kCorrupt) return fail(batch.error());
-    if (!batch || !*batch) break;
-    if ((*batch)->max_timestamp > max.timestamp) max = {(*batch)->max_timestamp, (*batch)->last_offset};
+  if (tail) {
+    DOHLE_ASSIGN(max, max_timestamp_in(std::move(*tail), max));
   }
   return max_timestamp_.emplace(max);
 }
 
 Result<std::int64_t> Segment::retention_timestamp(Probe probe) {
-  DOHLE_ASSIGN(const TimeEntry max, max_timestamp(probe));
+  DOHLE_ASSIGN(const TimeIndexEntry max, max_timestamp(probe));
   if (max.timestamp >= 0) return max.timestamp;
   return files_.modified_ms(log_.path());
 }
 
-Result<TimeEntry> Segment::scan_max_timestamp() {
-  DOHLE_ASSIGN(TimeEntry max, time_index_.last());
+Result<TimeIndexEntry> Segment::scan_max_timestamp() {
+  DOHLE_ASSIGN(TimeIndexEntry max, time_index_.last());
   // Both indexes get their entries together: the time index covers all batches before the last offset index entry.
-  DOHLE_ASSIGN(const OffsetPosition start, max.timestamp >= 0 ? index_.last() : index_.lookup(max.offset));
+  DOHLE_ASSIGN(const OffsetIndexEntry start, max.timestamp >= 0 ? index_.last() : index_.lookup(max.offset));
   DOHLE_ASSIGN(const auto file, log_.get());
-  BatchHeaderScanner scanner(file, start.position, size_);
-  for (;;) {
-    const auto batch = scanner.next();
-    if (!batch && batch.error().code != Errc::kCorrupt) return fail(batch.error());
-    if (!batch || !*batch) return max;
-    if ((*batch)->max_timestamp > max.timestamp) max = {(*batch)->max_timestamp, (*batch)->last_offset};
-  }
+  return max_timestamp_in(BatchHeaderScanner(file, start.position, size_), max);
 }
 
-Result<std::optional<TimeEntry>> Segment::find_by_timestamp(std::int64_t timestamp, Offset from, LeaderEpoch* epoch,
-                                                            Probe probe) {
-  DOHLE_ASSIGN(const TimeEntry lower, time_index_.lookup(timestamp, probe));
+Result<std::optional<TimestampOffset>> Segment::find_by_timestamp(std::int64_t timestamp, Offset from, Probe probe) {
+  DOHLE_ASSIGN(const TimeIndexEntry lower, time_index_.lookup(timestamp, probe));
   OffsetIndex::Window window;
   DOHLE_ASSIGN(BatchHeaderScanner scanner, scan_towards(std::max(lower.offset, from), window, probe));
   DOHLE_ASSIGN(const auto file, log_.get(probe));
   for (;;) {
     DOHLE_ASSIGN(const auto place, scanner.next());
-    if (!place) return std::optional<TimeEntry>{};
+    if (!place) return std::nullopt;
     if (place->max_timestamp < timestamp || place->last_offset < from) continue;
     BatchFileReader reader(file, place->position, place->end(), probe);
     DOHLE_ASSIGN(const auto batch, reader.next());
-    if (!batch) return std::optional<TimeEntry>{};
+    if (!batch) return std::nullopt;
     records::RecordReader records(*batch);
     for (;;) {
       DOHLE_ASSIGN(const bool more, records.next());
       if (!more) break;
       const auto& record = records.record();
       if (record.timestamp_ms < timestamp || record.offset < from) continue;
-      if (epoch != nullptr) *epoch = place->leader_epoch;
-      return std::optional(TimeEntry{record.timestamp_ms, record.offset});
+      return TimestampOffset{record.timestamp_ms, record.offset, place->leader_epoch};
     }
   }
 }
@@ -419,7 +387,7 @@ Result<std::optional<TimeEntry>> Segment::find_by_timestamp(std::int64_t timesta
 Result<std::optional<BatchPlace>> Segment::find_truncation(Offset offset) {
   auto found = find(offset);
   if (found || found.error().code != Errc::kCorrupt) return found;
-  DOHLE_ASSIGN(const OffsetPosition start, index_.lookup(offset.prev()));
+  DOHLE_ASSIGN(const OffsetIndexEntry start, index_.lookup(offset.prev()));
   DOHLE_TRY(each_sound_batch(
       *this, start.position,
       [offset](const records::BatchView& batch) { return Result<bool>(batch.base_offset() < offset); },
@@ -451,21 +419,22 @@ Result<std::uint64_t> Segment::truncate_to(Offset offset, std::int64_t now_ms) {
 Result<> Segment::cut_to(std::uint64_t bytes) {
   DOHLE_ASSIGN(const auto file, log_.get());
   DOHLE_TRY(file->truncate(bytes));
-  size_ = length_ = allocated_ = asked_ = stale_end_ = bytes;
+  size_ = bytes;
+  tail_.end_at(size_);
   return {};
 }
 
-void Segment::finish_fit(const SegmentFit& fit) {
-  log_.adopt(fit.log.file);
-  if (fit.done) length_ = allocated_ = asked_ = stale_end_ = size_;
+void Segment::finish_fit(const WorkFile& file, bool is_done) {
+  log_.adopt(file.file);
+  if (is_done) tail_.end_at(size_);
 }
 
 Result<> Segment::put_back(std::uint64_t position, Bytes bytes) {
   DOHLE_ASSIGN(const auto file, log_.get());
   DOHLE_TRY(file->write_at(position, bytes));
   size_ = std::max(size_, position + bytes.size());
-  allocated_ = std::max(allocated_, size_);
-  asked_ = std::max(asked_, size_);
+  tail_.allocated = std::max(tail_.allocated, size_);
+  tail_.asked = std::max(tail_.asked, size_);
   return {};
 }
 
@@ -495,13 +464,13 @@ Result<> Segment::seal() {
 Result<SegmentSeal> Segment::prepare_seal(Probe probe) {
   DOHLE_TRY(txn_index_.flush());
   DOHLE_TRY(time_index_.last(probe));
-  DOHLE_ASSIGN(const TimeEntry max, max_timestamp(probe));
+  DOHLE_ASSIGN(const TimeIndexEntry max, max_timestamp(probe));
   DOHLE_TRY(time_index_.maybe_append(max.timestamp, max.offset));
   SegmentSeal seal{.log = log_.for_work(),
                    .offset_index = index_.file().prepare_write(true),
                    .time_index = time_index_.file().prepare_write(true),
                    .size = size_,
-                   .cut = allocated_ > size_ || tail_unknown_};
+                   .cut = tail_.allocated > size_ || tail_.is_unknown};
   // Open all the same: they are to be synced.
   if (seal.offset_index.entries.empty()) seal.offset_index.file = index_.file().lazy().for_work();
   if (seal.time_index.entries.empty()) seal.time_index.file = time_index_.file().lazy().for_work();
@@ -513,8 +482,8 @@ void Segment::finish_seal(const SegmentSeal& seal) {
   index_.file().finish_write(seal.offset_index);
   time_index_.file().finish_write(seal.time_index);
   if (!seal.done || !seal.cut) return;
-  length_ = allocated_ = asked_ = stale_end_ = size_;
-  tail_unknown_ = false;
+  tail_.end_at(size_);
+  tail_.is_unknown = false;
 }
 
 runtime::FileRef Segment::transaction_file() {
@@ -526,10 +495,10 @@ Result<> Segment::collect_files(std::vector<runtime::FileRef>& into, bool indexe
   DOHLE_ASSIGN(auto log_file, log_.get());
   into.push_back(std::move(log_file));
   if (!indexes) return {};
-  DOHLE_ASSIGN(auto index_file, index_.file().file());
-  into.push_back(std::move(index_file));
-  DOHLE_ASSIGN(auto time_file, time_index_.file().file());
-  into.push_back(std::move(time_file));
+  for (IndexFile* index : {&index_.file(), &time_index_.file()}) {
+    DOHLE_ASSIGN(auto file, index->lazy().get(true));
+    into.push_back(std::move(file));
+  }
   if (txn_index_.exists()) {
     DOHLE_ASSIGN(auto txn_file, txn_index_.lazy().get());
     into.push_back(std::move(txn_file));
@@ -537,12 +506,10 @@ Result<> Segment::collect_files(std::vector<runtime::FileRef>& into, bool indexe
   return {};
 }
 
-Result<std::vector<std::string>> Segment::change_suffix(std::string_view from, std::string_view to) {
+Result<std::vector<std::string>> Segment::rename_to_deleted() {
   std::vector<std::string> renamed;
-  for (LazyFile* file : {&log_, &index_.file().lazy(), &time_index_.file().lazy(), &txn_index_.lazy()}) {
-    std::string path = file->path();
-    path.resize(path.size() - from.size());
-    path.append(to);
+  for (LazyFile* file : all_files()) {
+    std::string path = file->path() + std::string(kDeletedSuffix);
     auto done = file->rename(path);
     if (!done && done.error().code == Errc::kNotFound) continue;
     if (!done) return fail(done.error());
@@ -551,14 +518,16 @@ Result<std::vector<std::string>> Segment::change_suffix(std::string_view from, s
   return renamed;
 }
 
+std::array<LazyFile*, 4> Segment::all_files() {
+  return {&log_, &index_.file().lazy(), &time_index_.file().lazy(), &txn_index_.lazy()};
+}
+
 void Segment::move_to(OpenFiles& pool) {
-  for (LazyFile* file : {&log_, &index_.file().lazy(), &time_index_.file().lazy(), &txn_index_.lazy()}) {
-    file->move_to(pool);
-  }
+  for (LazyFile* file : all_files()) file->move_to(pool);
 }
 
 Result<> Segment::reset_indexes() {
-  max_timestamp_ = TimeEntry{-1, base_};
+  max_timestamp_ = TimeIndexEntry{-1, base_};
   DOHLE_TRY(index_.file().reset());
   time_entry_is_doubtful_ = time_index_.file().entries() == 1;
   if (!time_entry_is_doubtful_) DOHLE_TRY(time_index_.reset());
@@ -571,10 +540,8 @@ Result<> Segment::settle_time_index() {
   return there && *there == max_timestamp_ ? Result<>{} : time_index_.reset();
 }
 
-void Segment::note_recovered(const BatchPlace& batch, std::int64_t max_timestamp) {
-  if (!max_timestamp_ || max_timestamp > max_timestamp_->timestamp) {
-    max_timestamp_ = TimeEntry{max_timestamp, batch.last_offset};
-  }
+void Segment::note_recovered(const TimeIndexEntry& batch) {
+  if (!max_timestamp_ || batch.timestamp > max_timestamp_->timestamp) max_timestamp_ = batch;
 }
 
 }  // namespace dohle::storage

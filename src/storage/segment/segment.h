@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -17,6 +18,7 @@
 #include <storage/log_config.h>
 
 #include <storage/batch_scan.h>
+#include <storage/log_types.h>
 
 #include "segment/file_work.h"
 #include "segment/offset_index.h"
@@ -64,11 +66,9 @@ struct RollQuestion {
 
 class Segment {
  public:
-  // A new, empty segment; files that lie there already are emptied.
-  [[nodiscard]] static Result<std::unique_ptr<Segment>> create(const SegmentSetup& setup);
-  // The same for whoever makes the files elsewhere: not to be used before finish_create().
+  // A new, empty segment; existing files are emptied. It must not be used before finish_create().
   [[nodiscard]] static std::unique_ptr<Segment> to_create(const SegmentSetup& setup);
-  [[nodiscard]] SegmentFiles prepare_create() const;
+  [[nodiscard]] SegmentFiles prepare_create();
   void finish_create(const SegmentFiles& files);
   // An existing one, as it is: reads nothing. Missing or damaged indexes show in load_indexes().
   [[nodiscard]] static Result<std::unique_ptr<Segment>> open(const SegmentSetup& setup, const SegmentSizes& sizes);
@@ -84,7 +84,7 @@ class Segment {
   // file system may have to read from the disk for it.
   [[nodiscard]] bool grows_by_much(std::uint64_t bytes, std::int32_t segment_bytes) const {
     constexpr std::uint64_t kMuch = 1U << 20U;
-    return size_ >= kMuch && size_ + bytes > std::min(asked_, static_cast<std::uint64_t>(segment_bytes));
+    return size_ >= kMuch && size_ + bytes > std::min(tail_.asked, static_cast<std::uint64_t>(segment_bytes));
   }
   // An append is prepared, run, and finished however it went. `batches` describe its bytes, one after the other. All or
   // nothing: a short write is cut off.
@@ -114,14 +114,14 @@ class Segment {
   // One of those was found missing or short. An index whose content is lost is emptied, or written again from memory.
   [[nodiscard]] Result<> reopen(const ExpectedFile& file);
   // The largest timestamp and its batch's last offset; (-1, base) when there is none.
-  [[nodiscard]] Result<TimeEntry> max_timestamp(Probe probe = nullptr);
+  [[nodiscard]] Result<TimeIndexEntry> max_timestamp(Probe probe = nullptr);
   // For retention: the file's time of change when no record has a timestamp.
   [[nodiscard]] Result<std::int64_t> retention_timestamp(Probe probe = nullptr);
   // -1 when it has none, or the segment no batch.
   [[nodiscard]] Result<std::int64_t> first_batch_timestamp(Probe probe);
   // The first record at or after both; nothing when there is none.
-  [[nodiscard]] Result<std::optional<TimeEntry>> find_by_timestamp(std::int64_t timestamp, Offset from,
-                                                                   LeaderEpoch* epoch, Probe probe = nullptr);
+  [[nodiscard]] Result<std::optional<TimestampOffset>> find_by_timestamp(std::int64_t timestamp, Offset from,
+                                                                         Probe probe);
   [[nodiscard]] Result<runtime::FileRef> file(Probe probe = nullptr) { return log_.get(probe); }
 
   // Cuts what begins at or above `offset`; returns the bytes cut.
@@ -132,22 +132,23 @@ class Segment {
   [[nodiscard]] Result<SegmentSeal> prepare_seal(Probe probe = nullptr);
   void finish_seal(const SegmentSeal& seal);
   // The file goes on beyond the last batch, for small appends to come.
-  [[nodiscard]] bool grew_ahead() const { return length_ > size_; }
+  [[nodiscard]] bool grew_ahead() const { return tail_.length > size_; }
   // The file is a reused one, and still has data of its previous segment.
-  [[nodiscard]] bool has_stale_tail() const { return stale_end_ > size_; }
+  [[nodiscard]] bool has_stale_tail() const { return tail_.stale_end > size_; }
   // For a new segment whose file may be reused later, which needs the positions for scrub_for_reuse().
   void track_split_headers() { split_headers_ = std::make_unique<std::vector<std::uint32_t>>(); }
   // Null if they are not known, or if there are so many that reuse does not pay.
   [[nodiscard]] std::unique_ptr<std::vector<std::uint32_t>> take_split_headers() { return std::move(split_headers_); }
-  [[nodiscard]] SegmentFit prepare_fit() { return {.log = log_.for_work(), .size = size_}; }
-  void finish_fit(const SegmentFit& fit);
+  // For a caller that truncates the file to size() on another thread.
+  [[nodiscard]] WorkFile prepare_fit() { return log_.for_work(); }
+  void finish_fit(const WorkFile& file, bool is_done);
   // Of the transaction index, when there is one.
   [[nodiscard]] runtime::FileRef transaction_file();
   // Files to sync so that data, or with `indexes` everything, is durable.
   [[nodiscard]] Result<> collect_files(std::vector<runtime::FileRef>& into, bool indexes);
 
-  // Renames all files from one suffix to another; absent ones are skipped. Returns the new paths.
-  [[nodiscard]] Result<std::vector<std::string>> change_suffix(std::string_view from, std::string_view to);
+  // Renames all files to .deleted; absent ones are skipped. Returns the new paths.
+  [[nodiscard]] Result<std::vector<std::string>> rename_to_deleted();
   void move_to(OpenFiles& pool);
 
   [[nodiscard]] OffsetIndex& offset_index() { return index_; }
@@ -163,7 +164,7 @@ class Segment {
   // At the end of that. The one entry that a clean stop left of a small segment stays when it is right: to free its
   // block takes longer than all else of such a recovery.
   [[nodiscard]] Result<> settle_time_index();
-  void note_recovered(const BatchPlace& batch, std::int64_t max_timestamp);
+  void note_recovered(const TimeIndexEntry& batch);
   [[nodiscard]] Result<> add_index_entry(Offset offset, std::uint64_t position);
   [[nodiscard]] Result<> cut_to(std::uint64_t bytes);
   // These bytes at `position`, which is no further than the end.
@@ -173,7 +174,7 @@ class Segment {
 
  private:
   [[nodiscard]] bool may_follow(const BatchPlace& before, const BatchPlace& batch) const;
-  [[nodiscard]] static Result<bool> is_sound(const runtime::FileRef& file, const BatchPlace& place, Probe probe);
+  [[nodiscard]] std::array<LazyFile*, 4> all_files();
   [[nodiscard]] Result<BatchPlace> place_behind(const runtime::FileRef& file, const std::optional<BatchPlace>& before,
                                                 std::uint64_t position, Probe probe);
   [[nodiscard]] std::unexpected<Error> damaged_at(std::uint64_t position) const;
@@ -181,18 +182,14 @@ class Segment {
                                                         Probe probe = nullptr);
   Segment(const SegmentSetup& setup);
   void note_split_header(std::uint64_t position);
-  [[nodiscard]] Result<TimeEntry> scan_max_timestamp();
+  [[nodiscard]] Result<TimeIndexEntry> scan_max_timestamp();
   [[nodiscard]] Result<std::optional<BatchPlace>> find_truncation(Offset offset);
 
   // First what each append looks at: side by side.
   Offset base_;
   std::uint64_t size_ = 0;
-  std::uint64_t length_ = 0;     // of the file, if filler follows
-  std::uint64_t allocated_ = 0;  // blocks are there up to here
-  std::uint64_t asked_ = 0;      // and were asked for up to here
-  std::uint64_t stale_end_ = 0;  // see SegmentWrite
+  FileTail tail_;
   std::unique_ptr<std::vector<std::uint32_t>> split_headers_;
-  bool tail_unknown_ = false;    // a failed write could not be cut off
   bool index_damage_told_ = false;
   bool skipped_damage_ = false;
   bool time_entry_is_doubtful_ = false;  // between reset_indexes() and settle_time_index()
@@ -200,7 +197,7 @@ class Segment {
   std::int64_t created_ms_;
   std::int64_t roll_jitter_ms_;
   std::optional<std::int64_t> first_timestamp_;
-  std::optional<TimeEntry> max_timestamp_;  // nothing: not read yet
+  std::optional<TimeIndexEntry> max_timestamp_;  // nothing: not read yet
   LazyFile log_;
   OffsetIndex index_;
   TimeIndex time_index_;

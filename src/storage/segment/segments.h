@@ -42,6 +42,7 @@ class Segments {
     auto after = map_.upper_bound(offset);
     return after == map_.begin() ? after : std::prev(after);
   }
+  [[nodiscard]] Segment& holding(Offset offset) { return *floor(offset)->second; }
   [[nodiscard]] Map::iterator begin() { return map_.begin(); }
   [[nodiscard]] Map::iterator end() { return map_.end(); }
   [[nodiscard]] std::set<Offset> bases() const {

@@ -1,6 +1,5 @@
 #include "segment/time_index.h"
 
-#include <array>
 #include <limits>
 
 #include <base/check.h>
@@ -8,8 +7,19 @@
 
 namespace dohle::storage {
 
+TimeIndexEntry::Raw TimeIndexEntry::encode(Offset base) const {
+  Raw raw{};
+  store_be(raw.data(), timestamp);
+  store_be(raw.data() + 8, static_cast<std::int32_t>(offset - base));
+  return raw;
+}
+
+TimeIndexEntry TimeIndexEntry::decode(const std::uint8_t* raw, Offset base) {
+  return {load_be<std::int64_t>(raw), base + load_be<std::int32_t>(raw + 8)};
+}
+
 TimeIndex::TimeIndex(runtime::FileSystem& fs, OpenFiles& pool, std::string path, Offset base)
-    : file_(fs, pool, std::move(path), kEntryBytes), base_(base) {}
+    : file_(fs, pool, std::move(path), kTimeIndexEntryBytes), base_(base) {}
 
 Result<> TimeIndex::load(std::uint64_t file_bytes, bool verify) {
   last_.reset();
@@ -33,32 +43,29 @@ Result<> TimeIndex::maybe_append(std::int64_t timestamp, Offset offset) {
   if (timestamp <= tail.timestamp) return {};
   const std::int64_t relative = offset - base_;
   DOHLE_CHECK(relative >= 0 && relative <= std::numeric_limits<std::int32_t>::max());
-  std::array<std::uint8_t, kEntryBytes> raw{};
-  store_be(raw.data(), timestamp);
-  store_be(raw.data() + 8, static_cast<std::int32_t>(relative));
-  file_.append(raw);
-  last_ = TimeEntry{timestamp, offset};
+  last_ = TimeIndexEntry{timestamp, offset};
+  file_.append(last_->encode(base_));
   return {};
 }
 
-Result<TimeEntry> TimeIndex::entry(std::size_t n, Probe probe) const {
-  std::array<std::uint8_t, kEntryBytes> raw{};
+Result<TimeIndexEntry> TimeIndex::entry(std::size_t n, Probe probe) const {
+  TimeIndexEntry::Raw raw{};
   DOHLE_TRY(file_.read(n, raw, probe));
-  return TimeEntry{load_be<std::int64_t>(raw.data()), base_ + load_be<std::int32_t>(raw.data() + 8)};
+  return TimeIndexEntry::decode(raw.data(), base_);
 }
 
-Result<TimeEntry> TimeIndex::last(Probe probe) const {
-  if (file_.entries() == 0) return TimeEntry{-1, base_};
+Result<TimeIndexEntry> TimeIndex::last(Probe probe) const {
+  if (file_.entries() == 0) return TimeIndexEntry{-1, base_};
   if (!last_) {
     DOHLE_ASSIGN(last_, entry(file_.entries() - 1, probe));
   }
   return *last_;
 }
 
-Result<TimeEntry> TimeIndex::lookup(std::int64_t timestamp, Probe probe) const {
+Result<TimeIndexEntry> TimeIndex::lookup(std::int64_t timestamp, Probe probe) const {
   std::size_t low = 0;
   std::size_t high = file_.entries();
-  TimeEntry best{-1, base_};
+  TimeIndexEntry best{-1, base_};
   while (low < high) {
     const std::size_t middle = low + (high - low) / 2;
     DOHLE_ASSIGN(const auto at, entry(middle, probe));
@@ -89,7 +96,7 @@ Result<> TimeIndex::truncate_to(Offset offset) {
 }
 
 bool TimeIndex::is_full(std::int32_t max_index_bytes) const {
-  return file_.entries() + 1 >= static_cast<std::size_t>(max_index_bytes) / kEntryBytes;
+  return file_.entries() + 1 >= static_cast<std::size_t>(max_index_bytes) / kTimeIndexEntryBytes;
 }
 
 }  // namespace dohle::storage

@@ -27,16 +27,6 @@ Result<std::vector<AbortedTxn>> read_transaction_index(Bytes content) {
   return out;
 }
 
-Result<std::vector<AbortedTxn>> parse_transaction_index(Bytes content, Offset base) {
-  DOHLE_ASSIGN(auto out, read_transaction_index(content));
-  Offset low = base;
-  for (const AbortedTxn& txn : out) {
-    if (txn.last_offset < low) return fail(Errc::kCorrupt, "offsets decrease");
-    low = txn.last_offset.next();
-  }
-  return out;
-}
-
 TransactionIndex::TransactionIndex(runtime::FileSystem& fs, OpenFiles& pool, std::string path)
     : fs_(fs), file_(fs, pool, std::move(path)) {}
 
@@ -46,8 +36,13 @@ Result<> TransactionIndex::load(Offset base) {
   exists_ = fs_.exists(file_.path());
   if (!exists_) return {};
   DOHLE_ASSIGN(const std::string content, runtime::read_file(fs_, file_.path(), 1U << 30U));
-  auto entries = parse_transaction_index(as_bytes(content), base);
+  auto entries = read_transaction_index(as_bytes(content));
   if (!entries) return fail(Errc::kCorrupt, fmt::format("{}: {}", file_.path(), entries.error().message));
+  Offset low = base;
+  for (const AbortedTxn& txn : *entries) {
+    if (txn.last_offset < low) return fail(Errc::kCorrupt, file_.path() + ": offsets decrease");
+    low = txn.last_offset.next();
+  }
   entries_ = std::move(*entries);
   return {};
 }

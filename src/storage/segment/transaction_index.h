@@ -9,18 +9,13 @@
 
 #include <base/ids.h>
 #include <base/result.h>
+#include <storage/index_entries.h>
 
 #include "segment/open_files.h"
 
 namespace dohle::storage {
 
-struct AbortedTxn {
-  ProducerId producer_id;
-  Offset first_offset;
-  Offset last_offset;
-  Offset last_stable_offset;
-  friend bool operator==(const AbortedTxn&, const AbortedTxn&) = default;
-};
+using AbortedTxn = TransactionIndexEntry;
 
 class TransactionIndex {
  public:
@@ -43,7 +38,6 @@ class TransactionIndex {
   [[nodiscard]] std::uint64_t written_bytes() const { return (entries_.size() - unwritten_) * kEntryBytes; }
   [[nodiscard]] bool exists() const { return exists_; }
   [[nodiscard]] LazyFile& lazy() { return file_; }
-  [[nodiscard]] const LazyFile& lazy() const { return file_; }
 
  private:
   runtime::FileSystem& fs_;
@@ -54,8 +48,7 @@ class TransactionIndex {
 };
 
 [[nodiscard]] std::array<std::uint8_t, TransactionIndex::kEntryBytes> encode_transaction(const AbortedTxn& txn);
-// kCorrupt for a cut entry or an unknown version; the second one also for offsets that go back or lie below `base`.
+// kCorrupt for a cut entry or an unknown version.
 [[nodiscard]] Result<std::vector<AbortedTxn>> read_transaction_index(Bytes content);
-[[nodiscard]] Result<std::vector<AbortedTxn>> parse_transaction_index(Bytes content, Offset base);
 
 }  // namespace dohle::storage

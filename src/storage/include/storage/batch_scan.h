@@ -36,42 +36,54 @@ struct BatchPlace {
   [[nodiscard]] std::uint64_t end() const { return position + size; }
 };
 
+// A position in a range of a file, with a read buffer.
+class FileCursor {
+ public:
+  FileCursor(runtime::FileRef file, std::uint64_t position, std::uint64_t end, Probe probe = nullptr)
+      : file_(std::move(file)), position_(position), end_(end), probe_(probe) {}
+  [[nodiscard]] std::uint64_t position() const { return position_; }  // after the last batch
+
+ protected:
+  // Returns `bytes` from position_, or fewer at the end. If they are not buffered, reads at least `min_read`.
+  [[nodiscard]] Result<Bytes> peek(std::size_t bytes, std::size_t min_read);
+  runtime::FileRef file_;
+  std::uint64_t position_;
+  std::uint64_t end_;
+  Probe probe_;
+
+ private:
+  std::vector<std::uint8_t> buffer_;
+  std::uint64_t buffer_at_ = 0;
+  std::size_t filled_ = 0;
+};
+
 // Headers of [position, end). A batch that reaches beyond `end` ends the walk.
-class BatchHeaderScanner {
+class BatchHeaderScanner : public FileCursor {
  public:
   // Up to here several headers are read at once.
   static constexpr std::size_t kLargeBatch = 4096;
   BatchHeaderScanner(runtime::FileRef file, std::uint64_t position, std::uint64_t end, Probe probe = nullptr,
                      bool large_batches = false)
-      : file_(std::move(file)), position_(position), end_(end), probe_(probe), large_batches_(large_batches) {}
+      : FileCursor(std::move(file), position, end, probe), large_batches_(large_batches) {}
   // Nothing at the end. kCorrupt where the file cannot be walked further.
   [[nodiscard]] Result<std::optional<BatchPlace>> next();
-  [[nodiscard]] std::uint64_t position() const { return position_; }  // after the last batch
+  // The same, but nothing instead of kCorrupt.
+  [[nodiscard]] Result<std::optional<BatchPlace>> next_intact();
   void go_to(std::uint64_t position) { position_ = position; }
 
  private:
-  // Makes at least `bytes` from position_ available, if the range has them.
-  [[nodiscard]] Result<Bytes> peek(std::size_t bytes);
-  runtime::FileRef file_;
-  std::uint64_t position_;
-  std::uint64_t end_;
-  Probe probe_;
-  std::vector<std::uint8_t> buffer_;
-  std::uint64_t buffer_at_ = 0;
   bool large_batches_;  // the next header is not in the same read
 };
 
 // Whole batches of [position, end), from a buffer of one MiB or of the largest batch.
-class BatchFileReader {
+class BatchFileReader : public FileCursor {
  public:
-  BatchFileReader(runtime::FileRef file, std::uint64_t position, std::uint64_t end, Probe probe = nullptr)
-      : file_(std::move(file)), position_(position), end_(end), probe_(probe) {}
+  using FileCursor::FileCursor;
   // Valid until the next call. Nothing at the end, or where less than a batch is left (position() says where); kCorrupt
   // where the file cannot be walked further. The CRC is the caller's business.
   [[nodiscard]] Result<std::optional<records::BatchView>> next();
   // The same where the batch matches its checksum, and nothing where it does not or there is none. Fails with the file.
   [[nodiscard]] Result<std::optional<records::BatchView>> next_sound();
-  [[nodiscard]] std::uint64_t position() const { return position_; }  // after the last batch
   // From a batch at `damaged_at` that cannot be used to the next that can, with an offset of at least `at_least`: one
   // that matches its checksum and is followed by others up to the end, so that a batch inside a record's value is not
   // taken for one of the log's. False, at the end of the range, when there is none.
@@ -81,15 +93,7 @@ class BatchFileReader {
   [[nodiscard]] Result<bool> skip_filler();
 
  private:
-  [[nodiscard]] Result<Bytes> peek(std::size_t bytes);
   [[nodiscard]] Result<bool> sound_from(std::uint64_t position, Offset at_least) const;
-  runtime::FileRef file_;
-  std::uint64_t position_;
-  std::uint64_t end_;
-  Probe probe_;
-  std::vector<std::uint8_t> buffer_;
-  std::uint64_t buffer_at_ = 0;
-  std::size_t filled_ = 0;
 };
 
 }  // namespace dohle::storage

@@ -1,6 +1,7 @@
 // The contents of a log directory's offset checkpoints, and the interface through which a log lowers its entries.
 #pragma once
 
+#include <array>
 #include <map>
 #include <optional>
 #include <vector>
@@ -30,20 +31,21 @@ struct LogCheckpoint {
   Offset cleaned_end{0};
 };
 
-struct DirectoryCheckpoints {
+struct CheckpointOffsets {
   OffsetMap recovery_points;
-  OffsetMap log_starts;
+  OffsetMap log_starts;  // only those above their first segment
   OffsetMap high_watermarks;
   OffsetMap cleaned_ends;  // of compacted logs
+  [[nodiscard]] auto by_file() { return std::array{&recovery_points, &log_starts, &high_watermarks, &cleaned_ends}; }
+};
+
+struct DirectoryCheckpoints : CheckpointOffsets {
   bool recovery_points_damaged = false;
 };
 
-// The next content of the checkpoints. Without a map, a file keeps its entries.
-struct CollectedOffsets {
-  std::optional<OffsetMap> recovery_points;
-  std::optional<OffsetMap> log_starts;
-  std::optional<OffsetMap> high_watermarks;
-  std::optional<OffsetMap> cleaned_ends;
+// The next content of the checkpoints.
+struct CollectedOffsets : CheckpointOffsets {
+  std::array<bool, 4> is_due{};          // in the order of by_file(); a file that is not due keeps its entries
   std::vector<TopicPartition> unopened;  // these keep the entries that they had at startup
 };
 

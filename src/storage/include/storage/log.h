@@ -27,8 +27,6 @@
 
 namespace dohle::storage {
 
-struct LogSummary;
-
 struct LogSetup {
   std::string path;  // <log dir>/<topic>-<partition>; created when absent
   TopicPartition partition;
@@ -40,15 +38,12 @@ struct LogSetup {
   std::vector<runtime::DirectoryEntry> files_at_stop;  // what a clean stop left there, if that has changed since
   bool is_replicated = false;  // missing segments can be repaired, so every sign of one counts
   LogConfig config;
-  bool had_clean_shutdown = true;                  // false: recover from recovery_point
+  bool had_clean_shutdown = true;                  // false: recover from the recovery point
   std::shared_ptr<const JournalContents> journal;  // of its directory, after an unclean stop
-  Offset recovery_point{0};
   // In the part that is recovered, what follows a missing segment was never committed and goes. Not when the recovery
   // point is unknown: the hole may be old and compaction's.
   bool cut_at_holes = true;
-  Offset log_start{0};       // from log-start-offset-checkpoint
-  Offset high_watermark{0};  // from replication-offset-checkpoint
-  Offset cleaned_end{0};     // from cleaner-offset-checkpoint
+  LogCheckpoint checkpoint;
   // Has those checkpoints, and outlives the log; null: none.
   CheckpointStore* checkpointed_in = nullptr;
   std::function<void(std::uint64_t bytes)> on_recovered_bytes;  // progress, may be empty
@@ -109,12 +104,11 @@ class Log {
   // Validates as Kafka does, assigns offsets and `epoch`, rolls when due, writes. All or nothing. kWouldBlock, and
   // nothing has changed, where it has to wait: for a slow disk, for an append that waits already, or after
   // inline_bytes.
-  [[nodiscard]] std::expected<AppendInfo, AppendFailure> append_as_leader(Slice records, LeaderEpoch epoch,
-                                                                          AppendOptions options = {});
+  [[nodiscard]] AppendResult append_as_leader(Slice records, LeaderEpoch epoch, AppendOptions options = {});
   // The same for what has to wait, while the rest of the shard goes on: validates in slices, then takes its turn at the
   // log, and writes on the directory's write thread while that is slow. Until then nothing of it can be seen. When its
   // turn comes it asks `still_wanted`, and fails with kNotLeader when not.
-  [[nodiscard]] runtime::Task<std::expected<AppendInfo, AppendFailure>> append_as_leader_waiting(
+  [[nodiscard]] runtime::Task<AppendResult> append_as_leader_waiting(
       Slice records, LeaderEpoch epoch, AppendOptions options, std::function<bool()> still_wanted);
   // Batches with the offsets and epochs of the leader. Batches of an epoch above `current_epoch` are left out
   // (KAFKA-18723). kWouldBlock, and nothing has changed, where it has to wait: for a slow disk, for retention, or for

@@ -2,6 +2,7 @@
 // the threads that sync and read, the offline state. Once offline it stays so.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -9,18 +10,23 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <base/ids.h>
 #include <base/result.h>
 #include <base/uuid.h>
 #include <runtime/shard.h>
+#include <runtime/sync.h>
 #include <storage/checkpoints.h>
 #include <storage/commit_log.h>
 #include <storage/incarnations.h>
 #include <storage/meta_properties.h>
 
 namespace dohle::storage {
+
+class CheckpointLedger;
+class StartReserve;
 
 class LogDirectory final : public CheckpointStore {
  public:
@@ -30,54 +36,46 @@ class LogDirectory final : public CheckpointStore {
                                                                   std::size_t owner_shard);
   ~LogDirectory() override;
 
-  [[nodiscard]] const std::string& path() const;
-  [[nodiscard]] std::size_t owner_shard() const;
-  [[nodiscard]] const std::optional<MetaProperties>& meta() const;
+  [[nodiscard]] const std::string& path() const { return path_; }
+  [[nodiscard]] std::size_t owner_shard() const { return owner_.id(); }
+  [[nodiscard]] const std::optional<MetaProperties>& meta() const { return meta_; }
   [[nodiscard]] Result<> write_meta(const MetaProperties& meta);
   [[nodiscard]] Uuid id() const;  // directory.id; zero when none
 
-  [[nodiscard]] bool had_clean_shutdown() const;
+  [[nodiscard]] bool had_clean_shutdown() const { return clean_; }
   // The broker epoch in the clean marker: -1 when there was none or it was of an old release.
-  [[nodiscard]] std::int64_t previous_broker_epoch() const;
+  [[nodiscard]] std::int64_t previous_broker_epoch() const { return broker_epoch_; }
 
   // Its .dohle-incarnations; nothing without one, and empty if that is damaged. These three are for a start, on shard 0.
-  [[nodiscard]] const std::optional<Incarnations>& incarnations() const;
+  [[nodiscard]] const std::optional<Incarnations>& incarnations() const { return incarnations_; }
   // A failure is logged: the next start then takes the directory for an earlier copy, which is safe.
   [[nodiscard]] runtime::Task<void> write_incarnations(Incarnations incarnations);
   // Writes Incarnations::has_lost_records if it changes.
   [[nodiscard]] runtime::Task<void> set_lost_records(bool has_lost_records);
 
   // What the journal knows after an unclean stop; null otherwise, and once it begins anew.
-  [[nodiscard]] std::shared_ptr<const JournalContents> journal() const;
+  [[nodiscard]] std::shared_ptr<const JournalContents> journal() const { return journal_; }
   // Once all logs are durable in their own files, before any is used: what the journal knows is forgotten, and commits
   // may go to it. `file_bytes`: of each of its two files; 0: there is none.
   [[nodiscard]] runtime::Task<void> begin_journal(std::uint64_t file_bytes);
-  // From any shard: syncs what the journal holds, so that a recovery has less to read.
-  void settle_journal();
-  // Before a stop, when nothing is committed any more: the journal holds nothing afterwards.
-  [[nodiscard]] runtime::Task<void> end_journal();
 
   // Removes the clean marker: from here on a crash means recovery. Blocks.
   [[nodiscard]] Result<> begin_use();
-  // Keeps this many bytes of blocks in a file of their own, for when the disk is full. Blocks; zero: none.
-  [[nodiscard]] Result<> make_reserve(std::uint64_t bytes);
-  // Now and then while the disk is full, off the shards: the reserve again, and word that there is space.
-  void look_for_space(std::uint64_t reserve_bytes);
   // Before anything is opened: a start on a full disk writes too, and takes the reserve for it.
   void make_room_to_start(std::uint64_t bytes);
   // Off the shards, now and then: a little that no other use of the disk gets, for the next start on a full one.
   void keep_room_to_start(std::uint64_t bytes);
   // From any shard.
-  [[nodiscard]] DirectoryCounts counts() const;
+  [[nodiscard]] DirectoryCounts counts() const { return commit_log_.counts(); }
 
   // Usable from every shard.
-  [[nodiscard]] CommitLog& commit_log();
+  [[nodiscard]] CommitLog& commit_log() { return commit_log_; }
 
   // cordoned.log.dirs: new logs go to other directories if possible. From any shard.
-  void set_cordoned(bool is_cordoned);
-  [[nodiscard]] bool is_cordoned() const;
+  void set_cordoned(bool is_cordoned) { is_cordoned_ = is_cordoned; }
+  [[nodiscard]] bool is_cordoned() const { return is_cordoned_; }
 
-  [[nodiscard]] bool offline() const;
+  [[nodiscard]] bool offline() const { return commit_log_.offline(); }
   // Every callback is called on the owner shard, once, when the directory fails.
   void on_offline(std::function<void(const Error&)> callback);
   // On the owner shard: nobody is told any more.
@@ -102,15 +100,37 @@ class LogDirectory final : public CheckpointStore {
   [[nodiscard]] runtime::Task<void> sync_everything();
   // Its logs are closed. What they are like is written down too, so that the next start need not look into each.
   [[nodiscard]] runtime::Task<Result<>> write_clean_marker(std::int64_t broker_epoch);
-  [[nodiscard]] Result<runtime::SpaceInfo> space();
+  [[nodiscard]] Result<runtime::SpaceInfo> space() { return files_.space(path_); }
   // Gives the lock back. Nothing may be in flight.
-  void release();
-
-  class State;
+  void release() { lock_.reset(); }
 
  private:
-  explicit LogDirectory(std::unique_ptr<State> state);
-  std::unique_ptr<State> state_;
+  LogDirectory(const std::string& path, runtime::Shards& shards, std::size_t owner_shard);
+  [[nodiscard]] std::string path_of(std::string_view name) const { return runtime::join_path(path_, name); }
+  [[nodiscard]] Result<> write_whatever_happens(std::string_view name, std::string_view content);
+  [[nodiscard]] bool drop_stale_entries(const std::string& file, OffsetMap& offsets) const;
+  [[nodiscard]] runtime::Task<Result<>> lower_checkpoints_on_owner(TopicPartition partition, LogCheckpoint limits);
+  [[nodiscard]] runtime::Task<Result<>> write_checkpoints_on_owner(CollectedOffsets collected);
+  void write_log_summaries(std::int64_t epoch) const;
+
+  std::string path_;
+  runtime::Shard& owner_;
+  runtime::FileSystem& files_;
+  std::unique_ptr<CheckpointLedger> ledger_;
+  runtime::Mutex checkpoint_writes_;
+  std::unique_ptr<StartReserve> start_reserve_;  // outlives the threads of commit_log_, which use it
+  CommitLog commit_log_;
+  std::unique_ptr<runtime::FileLock> lock_;
+  std::optional<MetaProperties> meta_;
+  std::optional<Incarnations> incarnations_;
+  std::string_view incarnations_file_ = kIncarnationsFile;
+  bool clean_ = false;
+  std::atomic<bool> is_cordoned_ = false;
+  std::shared_ptr<const JournalContents> journal_;
+  std::int64_t broker_epoch_ = -1;
+  std::optional<Error> failure_;
+  std::vector<std::function<void(const Error&)>> callbacks_;
+  bool forgotten_ = false;
 };
 
 }  // namespace dohle::storage

@@ -64,6 +64,7 @@ struct LoadProgress {
   std::int64_t elapsed_ms = 0;
   std::int64_t left_ms = -1;  // -1: not known yet
   bool finished = false;
+  [[nodiscard]] double share_done() const;  // from 0 to 1
 };
 // For a log: one line; for a terminal: a bar of at most `columns` characters.
 [[nodiscard]] std::string progress_line(const LoadProgress& progress);

@@ -9,6 +9,7 @@
 
 #include <base/ids.h>
 #include <base/result.h>
+#include <records/validator.h>
 #include <runtime/fragment.h>
 #include <storage/log_config.h>
 
@@ -38,28 +39,20 @@ struct AppendOptions {
   TransactionCheck transaction;
 };
 
-// A refused record of a refused batch, as Produce v8+ reports it.
-struct RecordError {
-  std::int32_t batch_index = 0;
-  std::string message;
-};
-
 struct AppendInfo {
   Offset first_offset = kNoOffset;  // of a duplicate: the original's
   Offset last_offset = kNoOffset;
   std::int64_t max_timestamp = -1;
   std::int64_t log_append_time = -1;  // -1 under CreateTime
   Offset log_start = kNoOffset;
-  LeaderEpoch last_epoch = kNoLeaderEpoch;
   std::int32_t record_count = 0;
   std::uint32_t bytes = 0;  // written
   bool duplicate = false;   // a retry of a batch that is already in the log; nothing was written
 };
 
-struct AppendFailure {
-  Error error;
-  std::vector<RecordError> record_errors;
-};
+using RecordError = records::RecordError;
+using AppendFailure = records::ValidationFailure;
+using AppendResult = std::expected<AppendInfo, AppendFailure>;
 
 struct ReadLimits {
   std::uint32_t max_bytes = 1024 * 1024;
@@ -77,8 +70,6 @@ struct AbortedTransaction {
 struct ReadInfo {
   runtime::Fragments records;  // begins with the batch that holds the offset; may end in a cut batch, if that is small
   std::uint64_t bytes = 0;
-  Offset log_start = kNoOffset;
-  Offset log_end = kNoOffset;
   bool has_more = false;                    // a read behind these records would find some
   std::vector<AbortedTransaction> aborted;  // all that have records among these, and perhaps some behind
   Offset segment = kNoOffset;               // whose file the records come from, unchecked; none: from memory

@@ -25,7 +25,6 @@ struct StoredSegment {
 struct StoredLog {
   TopicPartition partition;
   std::string path;
-  std::optional<TopicId> topic_id;
   std::vector<StoredSegment> segments;  // in their order
   Offset durable_end{0};                // below it every batch has been on disk; 0 when that is not known
   [[nodiscard]] std::uint64_t size_bytes() const;

@@ -26,6 +26,7 @@ struct LocalSegment {
   std::int64_t largest_timestamp = -1;  // of its records, or when the file changed
   // Replaces a timestamp in the future for local retention, which destroys no record.
   std::optional<std::int64_t> modified_ms = {};
+  bool is_damaged = false;
 };
 
 // What a replica needs to continue a log at `offset` without the records before it, in Kafka's file formats.

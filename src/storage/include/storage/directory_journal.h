@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -15,16 +14,12 @@
 
 namespace dohle::storage {
 
+class CommitLog;
+
 class DirectoryJournal {
  public:
-  // What it asks of the directory, on any thread.
-  struct Directory {
-    std::function<bool()> offline;
-    std::function<bool()> lives_on_reserve;
-    std::function<void(const Error&)> failed;
-  };
   DirectoryJournal(std::string path, runtime::FileSystem& fs, std::unique_ptr<runtime::IoThread> checkpoints,
-                   Directory directory);
+                   CommitLog& directory);
 
   // Once all logs are durable in their own files: what an earlier journal says does not count any more, and there is
   // one again. A small one at once, a larger one when two logs commit together for the first time. 0: there is none.
@@ -50,7 +45,7 @@ class DirectoryJournal {
 
   std::string path_;
   runtime::FileSystem& fs_;
-  Directory directory_;
+  CommitLog& directory_;
   std::unique_ptr<CommitJournal> opened_;
   std::atomic<CommitJournal*> journal_{nullptr};  // opened_, once it may be used
   std::atomic<std::uint64_t> to_make_{0};         // bytes of the files of one that is not there yet

@@ -1,4 +1,4 @@
-#include "durability/file_commit_log.h"
+#include <storage/commit_log.h>
 
 #include <algorithm>
 #include <chrono>
@@ -33,29 +33,27 @@ bool is_done(const Commit& commit) {
 
 }  // namespace
 
-FileCommitLog::FileCommitLog(std::string directory, runtime::Shard& owner, Threads threads,
-                             std::function<void(const Error&)> on_failure)
+CommitLog::CommitLog(std::string directory, runtime::Shard& owner, Threads threads,
+                     std::function<void(const Error&)> on_failure)
     : directory_(std::move(directory)),
       fs_(owner.files()),
       clock_(owner.clock()),
       owner_(owner.executor()),
       on_failure_(std::make_shared<std::function<void(const Error&)>>(std::move(on_failure))),
-      journal_(directory_, fs_, std::move(threads.checkpoints),
-               {.offline = [this] { return offline(); },
-                .lives_on_reserve = [this] { return lives_on_reserve(); },
-                .failed = [this](const Error& error) { report_failure(error); }}),
+      journal_(directory_, fs_, std::move(threads.checkpoints), *this),
       background_(std::move(threads.background)),
       writes_(std::move(threads.writes)),
       reads_(std::move(threads.reads)),
       syncs_(std::move(threads.syncs)) {}
 
-runtime::Task<Result<>> FileCommitLog::commit(CommitSet set) {
-  const auto done = co_await commit_run(std::move(set), std::nullopt);
-  if (!done) co_return std::unexpected(done.error());
+runtime::Task<Result<>> CommitLog::commit(CommitSet set) {
+  DOHLE_CO_TRY(co_await commit_run(std::move(set), std::nullopt));
   co_return Result<>{};
 }
 
-runtime::Task<Result<JournalGeneration>> FileCommitLog::commit_run(CommitSet set, std::optional<CommitRun> run) {
+runtime::Task<Result<>> CommitLog::commit_names(std::string path) { return commit({.directories = {std::move(path)}}); }
+
+runtime::Task<Result<JournalGeneration>> CommitLog::commit_run(CommitSet set, std::optional<CommitRun> run) {
   Commits commits;
   commits.push_back(std::make_unique<Commit>(std::move(set), std::move(run)));
   auto done = commits.front()->done.future();
@@ -63,12 +61,12 @@ runtime::Task<Result<JournalGeneration>> FileCommitLog::commit_run(CommitSet set
   co_return co_await done;
 }
 
-void FileCommitLog::commit_all(Commits commits) {
+void CommitLog::commit_all(Commits commits) {
   posted_.fetch_add(1);
   syncs_->post([this, commits = std::move(commits)]() mutable { take(std::move(commits)); });
 }
 
-void FileCommitLog::take(Commits commits) {
+void CommitLog::take(Commits commits) {
   // A shard sends one message a turn, so its second one is not from the same request.
   is_shared_ = is_shared_ || (!commits.empty() && std::ranges::any_of(batch_, [&](const auto& earlier) {
                  return earlier->home == commits.front()->home;
@@ -78,7 +76,7 @@ void FileCommitLog::take(Commits commits) {
   if (last || batch_.size() >= kMaxBatch) sync_batch();
 }
 
-void FileCommitLog::sync_batch() {
+void CommitLog::sync_batch() {
   sync_turns_.fetch_add(1, std::memory_order_relaxed);
   const auto began = clock_.now();
   Result<> result;
@@ -98,13 +96,13 @@ void FileCommitLog::sync_batch() {
 }
 
 // A failure of the disk is for good: those who wait are told, and so is the directory.
-Result<> FileCommitLog::settled(Result<> done) {
+Result<> CommitLog::settled(Result<> done) {
   if (done) return done;
   report_failure(done.error());
   return fail(Errc::kStorage, done.error().message);
 }
 
-void FileCommitLog::release(Commits done, const Result<>& result) {
+void CommitLog::release(Commits done, const Result<>& result) {
   if (result) commits_.fetch_add(done.size(), std::memory_order_relaxed);
   std::vector<std::pair<runtime::Executor*, Commits>> released;  // in the order they came, not of addresses
   for (auto& commit : done) {
@@ -122,7 +120,7 @@ void FileCommitLog::release(Commits done, const Result<>& result) {
 }
 
 // A log whose own file is synced anyhow has no use for the journal, but for saying that it was cut.
-Result<> FileCommitLog::journal_runs() {
+Result<> CommitLog::journal_runs() {
   std::vector<CommitRun*> runs;
   for (const auto& commit : batch_) {
     if (!commit->run) continue;
@@ -134,13 +132,13 @@ Result<> FileCommitLog::journal_runs() {
   return settled(journal_.append(runs));
 }
 
-void FileCommitLog::settle_journal() {
+void CommitLog::settle_journal() {
   syncs_->post([this] {
     if (!offline()) static_cast<void>(settled(journal_.settle()));
   });
 }
 
-Result<> FileCommitLog::sync_files() {
+Result<> CommitLog::sync_files() {
   CommitSet all;
   for (const auto& commit : batch_) {
     const CommitSet& set = commit->set;
@@ -152,7 +150,7 @@ Result<> FileCommitLog::sync_files() {
   return settled(sync_set(fs_, directory_, std::move(all)));
 }
 
-runtime::Task<Result<>> FileCommitLog::warm(runtime::FileRange range) {
+runtime::Task<Result<>> CommitLog::warm(runtime::FileRange range) {
   co_return co_await runtime::run_on(*reads_, [this, range = std::move(range)]() -> Result<> {
     DOHLE_TRY(range.file->warm(range.offset, range.length));
     ahead_.note(range);
@@ -162,7 +160,7 @@ runtime::Task<Result<>> FileCommitLog::warm(runtime::FileRange range) {
 }
 
 // Piece by piece, so that whoever waits comes first. An error is for the reader who gets there.
-void FileCommitLog::read_ahead() {
+void CommitLog::read_ahead() {
   const auto piece = ahead_.next();
   reads_ahead_ = piece.has_value();
   if (!piece) return;
@@ -170,14 +168,14 @@ void FileCommitLog::read_ahead() {
   reads_->post([this] { read_ahead(); });
 }
 
-runtime::Task<Result<runtime::FileRef>> FileCommitLog::open(std::string path) {
+runtime::Task<Result<runtime::FileRef>> CommitLog::open(std::string path) {
   co_return co_await runtime::run_on(
       *reads_, [this, path = std::move(path)] { return fs_.open(path, runtime::OpenMode::kReadWrite); });
 }
 
 // An inline write that would have been quick proves nothing about a disk that is slow at times: only writes on the
 // thread, where they hold nobody up, end the state.
-void FileCommitLog::note_write(runtime::Duration took, runtime::MonotonicTime ended) {
+void CommitLog::note_write(runtime::Duration took, runtime::MonotonicTime ended) {
   if (took > kSlowWrite || DOHLE_ODD("storage.slow_write")) {
     slow_writes_.fetch_add(1, std::memory_order_relaxed);
     last_slow_.store(ended.since_start, std::memory_order_relaxed);
@@ -191,17 +189,17 @@ void FileCommitLog::note_write(runtime::Duration took, runtime::MonotonicTime en
   }
 }
 
-void FileCommitLog::watch_writes(runtime::MonotonicTime now) {
+void CommitLog::watch_writes(runtime::MonotonicTime now) {
   watched_until_.store((now + kQuiet).since_start, std::memory_order_relaxed);
 }
 
-bool FileCommitLog::watches_writes(runtime::MonotonicTime now) const {
+bool CommitLog::watches_writes(runtime::MonotonicTime now) const {
   return is_slow() || now.since_start < watched_until_.load(std::memory_order_relaxed);
 }
 
-void FileCommitLog::run_in_background(runtime::Work work) { background_->post(std::move(work)); }
+void CommitLog::run_in_background(runtime::Work work) { background_->post(std::move(work)); }
 
-void FileCommitLog::report_failure(const Error& error) {
+void CommitLog::report_failure(const Error& error) {
   if (offline_.exchange(true)) return;
   DOHLE_MARK("storage.directory_offline");
   log::error("storage", "log directory {} is offline: {}", directory_, error.message);
@@ -211,9 +209,9 @@ void FileCommitLog::report_failure(const Error& error) {
   });
 }
 
-std::uint64_t FileCommitLog::most_reserve(const runtime::SpaceInfo& space) { return space.total_bytes / 16; }
+std::uint64_t CommitLog::most_reserve(const runtime::SpaceInfo& space) { return space.total_bytes / 16; }
 
-Result<> FileCommitLog::make_reserve(std::uint64_t bytes) {
+Result<> CommitLog::make_reserve(std::uint64_t bytes) {
   if (bytes == 0) {
     // An earlier run may have left a reserve.
     on_reserve_.store(false);
@@ -241,7 +239,7 @@ Result<> FileCommitLog::make_reserve(std::uint64_t bytes) {
   return reserved;
 }
 
-void FileCommitLog::look_for_space(std::uint64_t reserve_bytes) {
+void CommitLog::look_for_space(std::uint64_t reserve_bytes) {
   constexpr std::uint64_t kRoomy = 64;  // this part of the disk is free again
   static_cast<void>(make_reserve(reserve_bytes));
   if (on_reserve_.load() || !refuses_.load()) return;
@@ -251,28 +249,24 @@ void FileCommitLog::look_for_space(std::uint64_t reserve_bytes) {
   log::info("storage", "log directory {} has space again", directory_);
 }
 
-void FileCommitLog::measure_space() {
+void CommitLog::measure_space() {
   const auto space = fs_.space(directory_);
   is_low_on_space_.store(!space || space->usable_bytes < space->total_bytes / kLowSpaceDivisor);
 }
 
-bool FileCommitLog::is_low_on_space() const {
-  return is_low_on_space_.load(std::memory_order_relaxed) || refuses() || lives_on_reserve();
-}
-
-void FileCommitLog::note_refused() {
+void CommitLog::note_refused() {
   refused_.fetch_add(1, std::memory_order_relaxed);
   if (refuses_.exchange(true)) return;
   log::warn("storage", "log directory {} is full: produce requests are rejected until there is space", directory_);
 }
 
-void FileCommitLog::adopt_reserve() {
+void CommitLog::adopt_reserve() {
   if (!fs_.exists(reserve_path())) return;
   has_reserve_.store(true);
   adopted_.store(true);
 }
 
-bool FileCommitLog::release_reserve() {
+bool CommitLog::release_reserve() {
   if (!has_reserve_.exchange(false)) return false;
   on_reserve_.store(true);
   refuses_.store(true);
@@ -281,7 +275,11 @@ bool FileCommitLog::release_reserve() {
   return fs_.remove_file(reserve_path()).has_value();
 }
 
-DirectoryCounts FileCommitLog::counts() const {
+bool CommitLog::release_reserve_for(const Result<>& result) {
+  return !result && result.error().code == Errc::kNoSpace && release_reserve();
+}
+
+DirectoryCounts CommitLog::counts() const {
   constexpr auto kRelaxed = std::memory_order_relaxed;
   return {.commits = commits_.load(kRelaxed),
           .syncs = sync_turns_.load(kRelaxed),
@@ -290,6 +288,6 @@ DirectoryCounts FileCommitLog::counts() const {
           .reserve_bytes = has_reserve_.load(kRelaxed) ? reserve_bytes_.load(kRelaxed) : 0};
 }
 
-std::string FileCommitLog::reserve_path() const { return runtime::join_path(directory_, kReserveFile); }
+std::string CommitLog::reserve_path() const { return runtime::join_path(directory_, kReserveFile); }
 
 }  // namespace dohle::storage
