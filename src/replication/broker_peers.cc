@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "peer_calls.h"
+
 namespace dohle::replication {
 
 BrokerPeers::BrokerPeers(ShardReplicas& here, std::string purpose) : here_(here), purpose_(std::move(purpose)) {}
@@ -14,7 +16,7 @@ std::shared_ptr<transport::Peer> BrokerPeers::to(std::int32_t broker) {
   if (peers_.empty()) here_.peers_.push_back(this);
   auto& peer = peers_[broker];
   if (peer != nullptr && peer->endpoint() == *address) return peer;
-  if (peer != nullptr) runtime::spawn(leave(std::move(peer), gate_.enter()));
+  if (peer != nullptr) runtime::spawn(close_peer(std::move(peer), gate_.enter()));
   transport::ClientOptions options;
   options.client_id = fmt::format("broker-{}-{}-{}", here_.broker().id().value(), purpose_, here_.shard().id());
   options.security = here_.broker().peer_security();
@@ -24,11 +26,7 @@ std::shared_ptr<transport::Peer> BrokerPeers::to(std::int32_t broker) {
 
 void BrokerPeers::disconnect(std::int32_t broker) {
   const auto at = peers_.find(broker);
-  if (at != peers_.end() && at->second != nullptr) runtime::spawn(leave(std::move(at->second), gate_.enter()));
-}
-
-runtime::Task<void> BrokerPeers::leave(std::shared_ptr<transport::Peer> peer, runtime::Gate::Pass /*pass*/) {
-  co_await peer->close();
+  if (at != peers_.end() && at->second != nullptr) runtime::spawn(close_peer(std::move(at->second), gate_.enter()));
 }
 
 runtime::Task<void> BrokerPeers::close() {

@@ -8,11 +8,11 @@
 #include <utility>
 
 #include <protocol/error_code.h>
-#include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <replication/broker_peers.h>
 #include <replication/replica_repair.h>
 #include <transport/peer.h>
+
+#include "peer_calls.h"
 
 namespace dohle::replication {
 namespace {
@@ -23,19 +23,8 @@ constexpr std::chrono::seconds kCleanedEndTimeout{2};
 runtime::Task<Result<std::optional<Offset>>> compaction_offset_at(std::shared_ptr<transport::Peer> peer,
                                                                   TopicPartition partition, std::int64_t timestamp) {
   using protocol::ErrorCode;
-  if (peer == nullptr) co_return fail(Errc::kClosed, "the broker's address is unknown");
-  protocol::ListOffsetsRequest request;
-  request.replica_id = kRepairReplicaId;
-  auto& topic = request.topics.emplace_back();
-  topic.name = Text(partition.topic);
-  auto& asked = topic.partitions.emplace_back();
-  asked.partition_index = partition.partition;
-  asked.timestamp = timestamp;
-  DOHLE_CO_ASSIGN(const auto reply, co_await peer->call(request, kCleanedEndTimeout));
-  if (reply.message.topics.size() != 1 || reply.message.topics[0].partitions.size() != 1) {
-    co_return fail(Errc::kMalformed, "the response does not match the request");
-  }
-  const auto& row = reply.message.topics[0].partitions[0];
+  const OffsetQuery query{std::move(partition), timestamp, kRepairReplicaId};
+  DOHLE_CO_ASSIGN(const auto row, co_await list_offset(std::move(peer), query, kCleanedEndTimeout));
   const auto error = protocol::error_code_from(row.error_code);
   if (error == ErrorCode::kNone && row.timestamp == timestamp) co_return Offset(row.offset);
   if (error == ErrorCode::kNone || error == ErrorCode::kUnsupportedVersion) co_return std::nullopt;

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <runtime/shard.h>
 
@@ -31,35 +32,28 @@ ErrorCode answer_to(const Error& error) {
 
 }  // namespace
 
-TopicPartition DirectoryMover::name_of(const Move& move) {
-  return {move.partition->topic(), move.partition->id().partition};
-}
-
 Task<ErrorCode> DirectoryMover::move(TopicIdPartition id, Uuid directory) {
   const auto pass = gate_.enter();
   const auto turn = co_await begins_.lock();
   if (stop_.stopped()) co_return ErrorCode::kKafkaStorageError;
-  const auto found = here_.replicas().find(id);
-  if (found == here_.replicas().end()) {
+  const PartitionRef partition = find_or(here_.replicas(), id);
+  if (partition == nullptr) {
     if (const auto* topic = here_.image()->topics().find(id.topic)) add_wish({topic->name, id.partition}, directory);
     co_return ErrorCode::kReplicaNotAvailable;
   }
-  const PartitionRef partition = found->second;
   if (partition->has_failed()) co_return ErrorCode::kKafkaStorageError;
-  if (const auto at = moves_.find(id); at != moves_.end()) {
-    const MoveRef earlier = at->second;
+  if (const MoveRef earlier = find_or(moves_, id)) {
     if (earlier->directory == directory) co_return ErrorCode::kNone;
     earlier->stop.stop();
     co_await earlier->ended.wait();
   }
-  const TopicPartition name{partition->topic(), id.partition};
+  const TopicPartition name = partition->name();
   const storage::LogDirectory* now = logs_.directory_of(name);
   if (now == nullptr) co_return ErrorCode::kReplicaNotAvailable;
   if (now->id() == directory) co_return ErrorCode::kNone;
   const auto log = co_await logs_.begin_move(name, directory);
   if (!log) co_return answer_to(log.error());
-  const auto still = here_.replicas().find(id);
-  if (stop_.stopped() || still == here_.replicas().end() || still->second != partition) {
+  if (stop_.stopped() || find_or(here_.replicas(), id) != partition) {
     co_await logs_.cancel_move(name);
     co_return ErrorCode::kReplicaNotAvailable;
   }
@@ -77,7 +71,7 @@ Task<void> DirectoryMover::run(MoveRef move) {
   const auto pass = gate_.enter();
   auto done = co_await copy(*move);
   if (!move->stop.stopped()) {
-    const TopicPartition name = name_of(*move);
+    const TopicPartition name = move->partition->name();
     if (done) {
       log::info("broker", "{}-{} has moved to its new log directory.", name.topic, name.partition);
     } else {
@@ -86,9 +80,8 @@ Task<void> DirectoryMover::run(MoveRef move) {
   }
   co_await move->copy->close({Errc::kClosed, "the move has ended"});
   // At a stop of the node it is only interrupted.
-  if (!done && !stop_.stopped()) co_await logs_.cancel_move(name_of(*move));
-  const auto at = moves_.find(move->partition->id());
-  if (at != moves_.end() && at->second == move) moves_.erase(at);
+  if (!done && !stop_.stopped()) co_await logs_.cancel_move(move->partition->name());
+  if (find_or(moves_, move->partition->id()) == move) moves_.erase(move->partition->id());
   move->ended.set();
 }
 
@@ -124,7 +117,7 @@ Task<Result<>> DirectoryMover::copy(Move& move) {
 Task<Result<>> DirectoryMover::finish(Move& move) {
   const auto order = co_await in_order_.lock();
   if (move.stop.stopped()) co_return fail(Errc::kClosed, "the move was cancelled");
-  const TopicPartition name = name_of(move);
+  const TopicPartition name = move.partition->name();
   Partition& partition = *move.partition;
   {
     const auto writes = co_await partition.log().hold_writes();

@@ -1,7 +1,6 @@
 #include "fetcher_session.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace dohle::replication {
 

@@ -2,8 +2,6 @@
 // watermark: what the follower knows of it may be old, and what lies above may be committed. Sans-I/O.
 #pragma once
 
-#include <optional>
-
 #include <base/ids.h>
 #include <storage/log.h>
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/mark.h>
 
 namespace dohle::replication {
@@ -39,10 +40,7 @@ bool InSyncSet::decide(const Leadership& decided, Offset log_end, runtime::Monot
   return true;
 }
 
-const InSyncSet::Follower* InSyncSet::find(BrokerId broker) const {
-  const auto at = std::ranges::find(followers_, broker, &Follower::id);
-  return at == followers_.end() ? nullptr : &*at;
-}
+const InSyncSet::Follower* InSyncSet::find(BrokerId broker) const { return find_by(followers_, &Follower::id, broker); }
 
 bool InSyncSet::has_heard_all() const {
   return std::ranges::all_of(
@@ -143,14 +141,12 @@ std::optional<IsrProposal> InSyncSet::propose(Offset high_watermark, bool drop_l
   if (std::ranges::equal(wanted, isr_)) return std::nullopt;
   proposed_ = std::move(wanted);
   ++proposals_;
-  return proposal_of(*proposed_);
+  return open_proposal();
 }
 
 std::optional<IsrProposal> InSyncSet::open_proposal() const {
-  return proposed_ ? std::optional(proposal_of(*proposed_)) : std::nullopt;
-}
-
-IsrProposal InSyncSet::proposal_of(const Brokers& isr) const {
+  if (!proposed_) return std::nullopt;
+  const Brokers& isr = *proposed_;
   IsrProposal out{.number = proposals_, .epoch = epoch_, .partition_epoch = partition_epoch_};
   out.shrinks = std::ranges::any_of(isr_, [&isr](BrokerId replica) { return !contains(isr, replica); });
   for (const BrokerId replica : isr) {

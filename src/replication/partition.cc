@@ -12,6 +12,8 @@
 namespace dohle::replication {
 namespace {
 
+using storage::AppendFailure;
+
 void add_records(storage::ReadInfo found, PartitionRead& to) {
   to.bytes = found.bytes;
   to.has_more = found.has_more;
@@ -24,13 +26,6 @@ bool needs_remote_tier(const storage::Log& log, std::int64_t timestamp) {
   if (timestamp >= 0 || timestamp == storage::kMaxTimestamp) return log.config().tiering.enabled;
   return log.config().tiering.enabled &&
          (timestamp == storage::kLatestTieredTimestamp || timestamp == storage::kEarliestPendingUploadTimestamp);
-}
-
-runtime::Task<Result<std::optional<storage::TimestampOffset>>> search_tiers(RemoteTier* tier,
-                                                                            std::shared_ptr<Partition> partition,
-                                                                            std::int64_t timestamp) {
-  if (tier == nullptr) co_return fail(Errc::kStorage, "remote storage is not enabled on this broker");
-  co_return co_await tier->offset_for_timestamp(std::move(partition), timestamp);
 }
 
 }  // namespace
@@ -94,30 +89,27 @@ void Partition::fail_storage(const Error& error) {
   end_waits(*failed_);
 }
 
-std::optional<storage::AppendFailure> Partition::refuse_append(bool wait_for_all, storage::AppendOrigin origin) const {
-  if (auto leader = check_leader(kNoLeaderEpoch); !leader) return storage::AppendFailure{leader.error(), {}};
+std::optional<Error> Partition::refuse_append(bool wait_for_all, storage::AppendOrigin origin) const {
+  if (auto leader = check_leader(kNoLeaderEpoch); !leader) return leader.error();
   if (is_handing_over_ && origin != storage::AppendOrigin::kCoordinator) {
-    return storage::AppendFailure{{Errc::kNotLeader, "leadership is moving to another replica"}, {}};
+    return Error{Errc::kNotLeader, "leadership is moving to another replica"};
   }
-  if (wait_for_all && !has_enough_in_sync()) {
-    return storage::AppendFailure{{Errc::kNotEnoughReplicas, "too few in-sync replicas"}, {}};
-  }
+  if (wait_for_all && !has_enough_in_sync()) return Error{Errc::kNotEnoughReplicas, "too few in-sync replicas"};
   return std::nullopt;
 }
 
-std::expected<storage::AppendInfo, storage::AppendFailure> Partition::append(Slice records, bool wait_for_all,
-                                                                             storage::AppendOptions options) {
-  if (auto refused = refuse_append(wait_for_all, options.origin)) return std::unexpected(std::move(*refused));
+storage::AppendResult Partition::append(Slice records, bool wait_for_all, storage::AppendOptions options) {
+  if (auto error = refuse_append(wait_for_all, options.origin)) return std::unexpected(AppendFailure{*error, {}});
   auto appended = log_->append_as_leader(std::move(records), epoch_, options);
   appended ? after_append(*appended, wait_for_all) : after_failed_append(appended.error().error);
   return appended;
 }
 
-runtime::Task<std::expected<storage::AppendInfo, storage::AppendFailure>> Partition::append_waiting(
+runtime::Task<storage::AppendResult> Partition::append_waiting(
     Slice records, bool wait_for_all, storage::AppendOptions options) {
   auto keep = shared_from_this();
   const auto pass = gate_.enter();
-  if (auto refused = refuse_append(wait_for_all, options.origin)) co_return std::unexpected(std::move(*refused));
+  if (auto error = refuse_append(wait_for_all, options.origin)) co_return std::unexpected(AppendFailure{*error, {}});
   const LeaderEpoch epoch = epoch_;
   // Validation stamps LogAppendTime into the header, and rejects a batch that has it, so a retry needs the original.
   std::array<std::uint8_t, records::kBatchHeaderBytes> header{};
@@ -277,8 +269,11 @@ runtime::Task<Result<std::optional<storage::TimestampOffset>>> Partition::offset
   // A client sees only what it may fetch; a follower or a tool asking for the replica sees all of the log.
   const Offset bound = isolation ? fetchable_end(*isolation) : log_->log_end();
   if (timestamp == storage::kLatestTimestamp) co_return storage::TimestampOffset{-1, bound, epoch_};
-  auto looked_up = needs_remote_tier(*log_, timestamp) ? co_await search_tiers(host_->remote_tier(), keep, timestamp)
-                                                       : log_->offset_for_timestamp(timestamp);
+  const bool is_tiered = needs_remote_tier(*log_, timestamp);
+  RemoteTier* const tier = host_->remote_tier();
+  if (is_tiered && tier == nullptr) co_return fail(Errc::kStorage, "remote storage is not enabled on this broker");
+  auto looked_up = is_tiered ? co_await tier->offset_for_timestamp(keep, timestamp)
+                             : log_->offset_for_timestamp(timestamp);
   if (!looked_up && looked_up.error().code == Errc::kWouldBlock) {
     const auto pass = gate_.enter();
     looked_up = co_await log_->offset_for_timestamp_cold(timestamp);
@@ -401,7 +396,6 @@ void Partition::end_waits(const Error& reason) {
 void Partition::watch(Offset seen, Watch& watch) {
   if (role_ == Role::kNone || failed_ || high_watermark() > seen) return watch.wake();
   watch.hears_high_watermark_ = false;
-  if (watches_.first == nullptr && end_watches_.first == nullptr) watched_start_ = log_->log_start();
   place(watches_, watch);
 }
 
@@ -410,12 +404,12 @@ void Partition::watch_end(Offset seen_end, Offset seen_high_watermark, Watch& wa
   const bool has_news = log_->log_end() > seen_end || (hears && high_watermark() > seen_high_watermark);
   if (!is_leader() || failed_ || has_news) return watch.wake();
   watch.hears_high_watermark_ = hears;
-  if (watches_.first == nullptr && end_watches_.first == nullptr) watched_start_ = log_->log_start();
   place(end_watches_, watch);
 }
 
 void Partition::place(WatchList& list, Watch& watch) {
   DOHLE_CHECK(watch.in_ == nullptr);
+  if (watches_.first == nullptr && end_watches_.first == nullptr) watched_start_ = log_->log_start();
   watch.in_ = &list;
   watch.after_ = std::exchange(list.first, &watch);
   if (watch.after_ != nullptr) watch.after_->before_ = &watch;

@@ -9,8 +9,6 @@
 
 #include <base/backoff.h>
 #include <base/log.h>
-#include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <protocol/messages/offset_for_leader_epoch_request.h>
 #include <protocol/messages/offset_for_leader_epoch_response.h>
 #include <replication/cleaned_end_query.h>
@@ -19,6 +17,7 @@
 #include <transport/peer.h>
 
 #include "fetcher_session.h"
+#include "peer_calls.h"
 
 namespace dohle::replication {
 namespace {
@@ -26,7 +25,6 @@ namespace {
 using protocol::ErrorCode;
 using protocol::FetchRequest;
 using protocol::FetchResponse;
-using protocol::ListOffsetsRequest;
 using runtime::Duration;
 using runtime::Task;
 using std::chrono::milliseconds;
@@ -54,9 +52,6 @@ struct ReplicaFetcher::Answer {
 struct ReplicaFetcher::Round {
   std::size_t missing = 0;
   runtime::Promise<> done;
-  void finish() {
-    if (--missing == 0) done.try_set();
-  }
 };
 
 ReplicaFetcher::ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerId leader, FetcherConfig config)
@@ -70,19 +65,14 @@ ReplicaFetcher::~ReplicaFetcher() = default;
 
 void ReplicaFetcher::reach(const std::optional<runtime::Endpoint>& endpoint) {
   if (peer_ != nullptr && endpoint && peer_->endpoint() == *endpoint) return;
-  if (peer_ != nullptr) runtime::spawn(leave(std::exchange(peer_, nullptr)));
+  if (peer_ != nullptr) runtime::spawn(close_peer(std::exchange(peer_, nullptr), gate_.enter()));
   if (!endpoint || stop_.stopped()) return;
   transport::ClientOptions options;
   options.client_id = fmt::format("broker-{}-fetcher-{}", host_.self().value(), shard_.id());
   options.security = config_.security;
   peer_ = std::make_shared<transport::Peer>(shard_, *endpoint, std::move(options));
-  if (resting_ != nullptr) resting_->stop();
+  if (resting_) resting_->stop();
   news_.set();
-}
-
-Task<void> ReplicaFetcher::leave(std::shared_ptr<transport::Peer> peer) {
-  const auto pass = gate_.enter();
-  co_await peer->close();
 }
 
 void ReplicaFetcher::follow(const std::shared_ptr<Partition>& partition) {
@@ -101,7 +91,7 @@ void ReplicaFetcher::forget(const TopicIdPartition& id) {
 Task<void> ReplicaFetcher::close() {
   const auto self = shared_from_this();
   stop_.stop();
-  if (resting_ != nullptr) resting_->stop();
+  if (resting_) resting_->stop();
   news_.set();
   if (const auto peer = std::exchange(peer_, nullptr)) co_await peer->close();
   co_await gate_.wait_empty();
@@ -197,15 +187,10 @@ Task<void> ReplicaFetcher::run() {
     if (stop_.stopped()) break;
     if (failures == 0)
       log::info("replication", "No response from broker {}: {}", leader_.value(), done.error().message);
-    co_await rest(pause_after(++failures));
+    resting_.emplace();  // stopped when the leader's address changes
+    co_await runtime::sleep_for(pause_after(++failures), &*resting_);
+    resting_.reset();
   }
-}
-
-// Until the time has passed, or the leader is somewhere else.
-Task<void> ReplicaFetcher::rest(Duration pause) {
-  resting_ = std::make_unique<runtime::StopSource>();
-  co_await runtime::sleep_for(pause, resting_.get());
-  resting_.reset();
 }
 
 Duration ReplicaFetcher::pause_after(int failures) const {
@@ -293,7 +278,7 @@ Task<void> ReplicaFetcher::work(std::shared_ptr<const Answer> answer, std::size_
   // What is secure by now is in the next request.
   auto asked = ask_again(std::move(followed), std::move(done));
   runtime::spawn(std::move(asked));
-  round->finish();
+  if (--round->missing == 0) round->done.try_set();
 }
 
 Task<Result<>> ReplicaFetcher::carry_out(const Answer& answer, std::size_t row, Partition& partition) {
@@ -308,7 +293,7 @@ Task<Result<>> ReplicaFetcher::carry_out(const Answer& answer, std::size_t row, 
         asked, {LeaderEpoch(data->diverging_epoch.epoch), Offset(data->diverging_epoch.end_offset)});
   }
   if (partition.needs_purged_end(marks_of(*data))) {
-    DOHLE_CO_ASSIGN(const Offset end, co_await query_purged_end(peer_, {partition.topic(), id.partition}));
+    DOHLE_CO_ASSIGN(const Offset end, co_await query_purged_end(peer_, partition.name()));
     DOHLE_CO_TRY(co_await partition.take_purged_end(asked, end));
     if (!partition.stands_at(asked)) co_return Result<>{};
   }
@@ -365,22 +350,8 @@ Task<Result<storage::EpochEndOffset>> ReplicaFetcher::ask_epoch_end(const Partit
 
 Task<Result<Offset>> ReplicaFetcher::ask_offset(const Partition& partition, FetchPosition asked,
                                                 std::int64_t timestamp) {
-  const auto peer = peer_;
-  if (peer == nullptr) co_return fail(Errc::kClosed, "the leader's address is unknown");
-  ListOffsetsRequest request;
-  request.replica_id = host_.self().value();
-  auto& topic = request.topics.emplace_back();
-  topic.name = Text(partition.topic());
-  auto& row = topic.partitions.emplace_back();
-  row.partition_index = partition.id().partition;
-  row.current_leader_epoch = asked.leader_epoch.value();
-  row.timestamp = timestamp;
-  DOHLE_CO_ASSIGN(const auto reply, co_await peer->call(request, config_.timeout));
-  const auto& topics = reply.message.topics;
-  if (topics.size() != 1 || topics[0].partitions.size() != 1) {
-    co_return fail(Errc::kMalformed, "the leader's response does not match the request");
-  }
-  const auto& found = topics[0].partitions[0];
+  const OffsetQuery query{partition.name(), timestamp, host_.self().value(), asked.leader_epoch};
+  DOHLE_CO_ASSIGN(const auto found, co_await list_offset(peer_, query, config_.timeout));
   const auto error = protocol::error_code_from(found.error_code);
   if (error != ErrorCode::kNone || found.offset < 0) {
     co_return fail(Errc::kInvalidRequest, std::string(protocol::name(error)));

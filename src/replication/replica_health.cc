@@ -199,7 +199,7 @@ void ReplicaHealth::withdraw(const TopicIdPartition& id, Watched& watched, bool 
 }
 
 void ReplicaHealth::return_replica(const Partition& partition, Watched& watched) {
-  const storage::LogDirectory* directory = logs_.directory_of({partition.topic(), partition.id().partition});
+  const storage::LogDirectory* directory = logs_.directory_of(partition.name());
   if (directory == nullptr) return;
   if (std::exchange(watched.is_requested, false) && !partition.has_failed()) {
     log::info("replication", "{}-{} is available for leadership again", partition.topic(), partition.id().partition);

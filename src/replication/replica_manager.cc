@@ -15,12 +15,6 @@ namespace {
 
 constexpr std::chrono::seconds kMakeLogsAgain{2};
 
-std::vector<BrokerId> to_brokers(const std::vector<std::int32_t>& ids) {
-  std::vector<BrokerId> out;
-  for (const std::int32_t id : ids) out.emplace_back(id);
-  return out;
-}
-
 // Settings of one broker, or of all.
 bool concerns_brokers(const metadata::MetadataUpdate& update) {
   return std::ranges::any_of(update.changes->configs, [](const auto& resource) {
@@ -207,8 +201,8 @@ void ReplicaManager::apply_leading(const PartitionRef& partition, const metadata
   replicator_.unfollow(partition->id());
   const auto result = partition->lead({.epoch = LeaderEpoch(registration.leader_epoch),
                                        .partition_epoch = registration.partition_epoch,
-                                       .replicas = to_brokers(registration.replicas),
-                                       .isr = to_brokers(registration.isr)});
+                                       .replicas = {registration.replicas.begin(), registration.replicas.end()},
+                                       .isr = {registration.isr.begin(), registration.isr.end()}});
   if (!result) {
     log::error("broker", "Cannot lead {}-{}: {}", partition->topic(), partition->id().partition,
                result.error().message);

@@ -12,8 +12,8 @@
 #include <base/mark.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/fetch_response.h>
-#include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
+
+#include "peer_calls.h"
 
 namespace dohle::replication {
 
@@ -159,29 +159,15 @@ Task<PeerCopy> ReplicaRepair::fetch_copy(std::shared_ptr<transport::Peer> peer, 
   const Bytes usable = fetch.records.first(copy.bytes);
   batches.assign(usable.begin(), usable.end());
   if (fetch.error == protocol::ErrorCode::kOffsetOutOfRange) {
-    copy.log_start = co_await ask_log_start(peer);
-    if (copy.log_start == kNoOffset) co_return PeerCopy{};
+    // Apache Kafka does not return its log start offset with this error.
+    const OffsetQuery query{partition_->name(), storage::kEarliestTimestamp, kRepairReplicaId};
+    const auto start = co_await list_offset(peer, query, kRepairFetchTimeout);
+    if (!start || start->error_code != 0 || start->offset < 0) co_return PeerCopy{};
+    copy.log_start = Offset(start->offset);
     // It may have the offsets from its log start on.
     if (copy.log_start > fetch.from) copy.end = std::min(copy.end, copy.log_start);
   }
   co_return copy;
-}
-
-// Apache Kafka does not return it with OFFSET_OUT_OF_RANGE.
-Task<Offset> ReplicaRepair::ask_log_start(std::shared_ptr<transport::Peer> peer) {
-  protocol::ListOffsetsRequest request;
-  request.replica_id = kRepairReplicaId;
-  auto& topic = request.topics.emplace_back();
-  topic.name = Text(partition_->topic());
-  auto& row = topic.partitions.emplace_back();
-  row.partition_index = partition_->id().partition;
-  row.timestamp = storage::kEarliestTimestamp;
-  const auto reply = co_await peer->call(request, kRepairFetchTimeout);
-  if (!reply || reply->message.topics.size() != 1 || reply->message.topics[0].partitions.size() != 1) {
-    co_return kNoOffset;
-  }
-  const auto& found = reply->message.topics[0].partitions[0];
-  co_return found.error_code == 0 && found.offset >= 0 ? Offset(found.offset) : kNoOffset;
 }
 
 void ReplicaRepair::report(const storage::RepairReport& done) {

@@ -1,24 +1,16 @@
 #include <replication/throttled_replicas.h>
 
 #include <algorithm>
-#include <optional>
 #include <string>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/trim.h>
 
 namespace dohle::replication {
-namespace {
 
 using metadata::ConfigMap;
 using metadata::ConfigResourceType;
-
-std::string_view value_of(const ConfigMap& configs, std::string_view name) {
-  const auto at = configs.find(name);
-  return at == configs.end() ? std::string_view() : std::string_view(at->second);
-}
-
-}  // namespace
 
 bool ThrottledReplicas::contains(const ByTopic& topics, const TopicIdPartition& id) {
   const Partitions* found = topics.find(id.topic);
@@ -48,8 +40,8 @@ void ThrottledReplicas::on_metadata_update(const metadata::MetadataUpdate& updat
     const auto* topic = update.image->topics().find(resource.name);
     if (topic == nullptr) continue;
     const ConfigMap& configs = update.image->configs().of(resource);
-    set(as_leader_, topic->id, value_of(configs, "leader.replication.throttled.replicas"));
-    set(as_follower_, topic->id, value_of(configs, "follower.replication.throttled.replicas"));
+    set(as_leader_, topic->id, find_or(configs, "leader.replication.throttled.replicas"));
+    set(as_follower_, topic->id, find_or(configs, "follower.replication.throttled.replicas"));
   }
   for (const auto& [topic, partitions] : update.changes->topics) {
     if (update.image->topics().find(topic) != nullptr) continue;
@@ -63,7 +55,7 @@ void set_replication_rates(const metadata::MetadataImage& image, BrokerId self, 
   const ConfigMap& own = image.configs().of(ConfigResourceType::kBroker, std::to_string(self.value()));
   const ConfigMap& everybody = image.configs().of(ConfigResourceType::kBroker, "");
   const auto apply = [&](ReplicationQuota& quota, std::string_view name) {
-    const auto value = parse_number<std::int64_t>(value_of(own.contains(name) ? own : everybody, name));
+    const auto value = parse_number<std::int64_t>(find_or(own.contains(name) ? own : everybody, name));
     quota.set_rate(value.value_or(ReplicationQuota::kUnlimited), now);
     quota.discard_credit(now);
   };

@@ -27,8 +27,6 @@ class BrokerPeers {
   [[nodiscard]] runtime::Task<void> close();
 
  private:
-  static runtime::Task<void> leave(std::shared_ptr<transport::Peer> peer, runtime::Gate::Pass pass);
-
   ShardReplicas& here_;
   const std::string purpose_;
   std::map<std::int32_t, std::shared_ptr<transport::Peer>> peers_;

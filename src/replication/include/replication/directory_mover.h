@@ -49,7 +49,6 @@ class DirectoryMover {
     runtime::Event ended;
   };
   using MoveRef = std::shared_ptr<Move>;
-  [[nodiscard]] static TopicPartition name_of(const Move& move);
   runtime::Task<void> run(MoveRef move);
   [[nodiscard]] runtime::Task<Result<>> copy(Move& move);
   [[nodiscard]] runtime::Task<Result<>> finish(Move& move);

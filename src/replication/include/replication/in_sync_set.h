@@ -168,7 +168,6 @@ class InSyncSet {
   [[nodiscard]] bool counts(BrokerId broker) const;
   [[nodiscard]] static bool has_caught_up(const Follower& follower, const Circumstances& at);
   [[nodiscard]] static bool may_join(const Follower& follower, const Circumstances& at);
-  [[nodiscard]] IsrProposal proposal_of(const Brokers& isr) const;
 
   BrokerId self_;
   LeaderEpoch epoch_ = kNoLeaderEpoch;

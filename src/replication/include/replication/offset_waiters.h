@@ -22,7 +22,6 @@ class OffsetWaiters {
   [[nodiscard]] runtime::Task<Result<>> wait(Offset offset, runtime::Duration timeout);
   void reached(Offset offset);
   void fail_all(const Error& error);
-  [[nodiscard]] bool empty() const { return waiting_.empty(); }
 
  private:
   // By offset, then by arrival.

@@ -87,6 +87,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
 
   [[nodiscard]] const TopicIdPartition& id() const { return id_; }
   [[nodiscard]] const std::string& topic() const { return topic_; }
+  [[nodiscard]] TopicPartition name() const { return {topic_, id_.partition}; }
   [[nodiscard]] storage::Log& log() { return *log_; }
   [[nodiscard]] const storage::Log& log() const { return *log_; }
 
@@ -114,10 +115,9 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   void set_handing_over(bool is_handing_over) { is_handing_over_ = is_handing_over; }
 
   // `wait_for_all`: acks=all, refused with kNotEnoughReplicas when the in-sync set is too small.
-  [[nodiscard]] std::expected<storage::AppendInfo, storage::AppendFailure> append(Slice records, bool wait_for_all,
-                                                                                  storage::AppendOptions options = {});
+  [[nodiscard]] storage::AppendResult append(Slice records, bool wait_for_all, storage::AppendOptions options = {});
   // For batches that append() gave back with kWouldBlock: waits for its turn while the rest of the shard goes on.
-  [[nodiscard]] runtime::Task<std::expected<storage::AppendInfo, storage::AppendFailure>> append_waiting(
+  [[nodiscard]] runtime::Task<storage::AppendResult> append_waiting(
       Slice records, bool wait_for_all, storage::AppendOptions options = {});
   // Nothing to wait for: the high watermark has reached `end` already.
   [[nodiscard]] bool has_reached(Offset end) const { return !failed_ && high_watermark() >= end && !is_lost(end); }
@@ -225,8 +225,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   [[nodiscard]] Result<PartitionRead> describe_read(const ReadRequest& request);
   [[nodiscard]] Result<> note_follower(const ReadRequest& request);
   [[nodiscard]] storage::ReadLimits limits_of(const ReadRequest& request) const;
-  [[nodiscard]] std::optional<storage::AppendFailure> refuse_append(bool wait_for_all,
-                                                                    storage::AppendOrigin origin) const;
+  [[nodiscard]] std::optional<Error> refuse_append(bool wait_for_all, storage::AppendOrigin origin) const;
   void after_failed_append(const Error& error);
   void after_append(const storage::AppendInfo& appended, bool wait_for_all);
   [[nodiscard]] Circumstances circumstances() const;
@@ -237,7 +236,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   void end_waits(const Error& reason);
   void wake_all();
   static void wake(WatchList& list);
-  static void place(WatchList& list, Watch& watch);
+  void place(WatchList& list, Watch& watch);
   void tell_log_start();
   [[nodiscard]] runtime::Task<Result<>> cut_to(FetchPosition asked, Offset end);
   // cut_to() where committed records may go: saves them first.

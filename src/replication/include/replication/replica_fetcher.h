@@ -70,7 +70,6 @@ class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher>
   struct Round;
 
   runtime::Task<void> run();
-  runtime::Task<void> leave(std::shared_ptr<transport::Peer> peer);
   runtime::Task<Result<>> exchange();
   runtime::Task<void> accept(std::shared_ptr<const Answer> answer);
   runtime::Task<void> begin(Followed followed);
@@ -86,7 +85,6 @@ class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher>
   void note_failure(Followed& followed, const Error& error) const;
   // Null when it is not followed any more, or anew.
   [[nodiscard]] Followed* current(const Followed& known);
-  runtime::Task<void> rest(runtime::Duration pause);
   runtime::Task<void> stay_away(runtime::Duration pause);
   [[nodiscard]] std::int32_t longest_wait_ms() const;
   [[nodiscard]] runtime::Duration pause_after(int failures) const;
@@ -103,7 +101,7 @@ class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher>
   std::uint64_t bytes_received_ = 0;
   std::multiset<runtime::MonotonicTime> back_at_;  // of partitions that pause
   runtime::Event news_;                            // something to ask for, or somebody to ask
-  std::unique_ptr<runtime::StopSource> resting_;
+  std::optional<runtime::StopSource> resting_;
   runtime::StopSource stop_;
   bool running_ = false;
   runtime::Gate gate_;

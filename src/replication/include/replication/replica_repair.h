@@ -43,7 +43,6 @@ class ReplicaRepair {
   [[nodiscard]] runtime::Task<PeerCopy> ask(BrokerId broker, RepairFetch fetch, std::vector<std::uint8_t>& batches);
   [[nodiscard]] runtime::Task<PeerCopy> fetch_copy(std::shared_ptr<transport::Peer> peer, RepairFetch fetch,
                                                    LeaderEpoch uncommitted_in, std::vector<std::uint8_t>& batches);
-  [[nodiscard]] runtime::Task<Offset> ask_log_start(std::shared_ptr<transport::Peer> peer);
   void report(const storage::RepairReport& done);
 
   ShardReplicas& here_;
