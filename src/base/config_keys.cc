@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/check.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
@@ -178,8 +179,7 @@ const std::string_view* find_allowed(const ConfigKey& key, std::string_view valu
 }
 
 std::optional<std::int64_t> setting_integer(std::string_view value) {
-  std::int64_t number = 0;
-  return scan_number(trimmed_setting(value), number) == std::errc() ? std::optional(number) : std::nullopt;
+  return parse_number<std::int64_t>(trimmed_setting(value));
 }
 
 }  // namespace dohle

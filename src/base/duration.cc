@@ -27,10 +27,9 @@ std::string_view take_digits(std::string_view& text) {
   return digits;
 }
 
-enum class Part : std::uint8_t { kAbsent, kThere, kWrong };
-
-// total += what stands before `unit`, if that comes next. Only seconds have a fraction.
-Part take_part(std::string_view& text, char unit, std::int64_t unit_ms, std::int64_t& total) {
+// total += what stands before `unit`, if that comes next. Only seconds have a fraction. An invalid part stays in
+// `text`.
+void take_part(std::string_view& text, char unit, std::int64_t unit_ms, std::int64_t& total) {
   std::string_view rest = text;
   const std::int64_t sign = take_sign(rest);
   const std::string_view digits = take_digits(rest);
@@ -38,18 +37,17 @@ Part take_part(std::string_view& text, char unit, std::int64_t unit_ms, std::int
   if (unit == 'S' && !rest.empty() && (rest.front() == '.' || rest.front() == ',')) {
     rest.remove_prefix(1);
     const std::string_view fraction = take_digits(rest);
-    if (fraction.size() > 9) return Part::kWrong;
+    if (fraction.size() > 9) return;
     for (std::size_t i = 0; i < 3; ++i) fraction_ms = 10 * fraction_ms + (i < fraction.size() ? fraction[i] - '0' : 0);
   }
-  if (digits.empty() || !take(rest, unit)) return Part::kAbsent;
-  text = rest;
+  if (digits.empty() || !take(rest, unit)) return;
   std::int64_t count = 0;
-  if (std::from_chars(digits.data(), digits.data() + digits.size(), count).ec != std::errc{}) return Part::kWrong;
+  if (std::from_chars(digits.data(), digits.data() + digits.size(), count).ec != std::errc{}) return;
   std::int64_t ms = 0;
   const bool overflows = __builtin_mul_overflow(sign * count, unit_ms, &ms) ||
                          __builtin_add_overflow(ms, sign * fraction_ms, &ms) ||
                          __builtin_add_overflow(total, ms, &total);
-  return overflows ? Part::kWrong : Part::kThere;
+  if (!overflows) text = rest;
 }
 
 }  // namespace
@@ -58,21 +56,14 @@ std::optional<std::int64_t> parse_duration_ms(std::string_view text) {
   constexpr std::pair<char, std::int64_t> kOfTime[] = {{'H', 3'600'000}, {'M', 60'000}, {'S', 1'000}};
   constexpr std::int64_t kDayMs = 86'400'000;
   const std::int64_t sign = take_sign(text);
-  if (!take(text, 'P')) return std::nullopt;
+  if (!take(text, 'P') || text.empty()) return std::nullopt;
   std::int64_t total = 0;
-  const Part days = take_part(text, 'D', kDayMs, total);
-  if (days == Part::kWrong) return std::nullopt;
-  if (!take(text, 'T')) {
-    if (!text.empty() || days == Part::kAbsent) return std::nullopt;
-  } else {
-    bool any = false;
-    for (const auto& [unit, unit_ms] : kOfTime) {
-      const Part part = take_part(text, unit, unit_ms, total);
-      if (part == Part::kWrong) return std::nullopt;
-      any = any || part == Part::kThere;
-    }
-    if (!any || !text.empty()) return std::nullopt;
+  take_part(text, 'D', kDayMs, total);
+  if (take(text, 'T')) {
+    if (text.empty()) return std::nullopt;
+    for (const auto& [unit, unit_ms] : kOfTime) take_part(text, unit, unit_ms, total);
   }
+  if (!text.empty()) return std::nullopt;
   std::int64_t out = 0;
   return __builtin_mul_overflow(sign, total, &out) ? std::nullopt : std::optional(out);
 }

@@ -33,14 +33,11 @@ Json Json::array(std::vector<Json> items) {
   return out;
 }
 
-Json Json::object() {
-  Json out;
-  out.kind_ = Kind::kObject;
-  return out;
-}
+Json Json::object() { return object({}); }
 
 Json Json::object(std::vector<Member> members) {
-  Json out = object();
+  Json out;
+  out.kind_ = Kind::kObject;
   out.members_ = std::move(members);
   return out;
 }
@@ -83,36 +80,17 @@ void Json::drop_repeated() {
 }
 
 void append_quoted(std::string& out, std::string_view text) {
+  constexpr std::string_view kEscaped = "\"\\\b\f\n\r\t";
+  constexpr std::string_view kEscapeLetters = "\"\\bfnrt";
   out += '"';
   for (const char c : text) {
-    switch (c) {
-      case '"':
-        out += "\\\"";
-        break;
-      case '\\':
-        out += "\\\\";
-        break;
-      case '\b':
-        out += "\\b";
-        break;
-      case '\f':
-        out += "\\f";
-        break;
-      case '\n':
-        out += "\\n";
-        break;
-      case '\r':
-        out += "\\r";
-        break;
-      case '\t':
-        out += "\\t";
-        break;
-      default:
-        if (static_cast<unsigned char>(c) < 0x20) {
-          out += fmt::format("\\u{:04X}", static_cast<unsigned>(c));
-        } else {
-          out += c;
-        }
+    if (static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\') {
+      out += c;
+    } else if (const std::size_t index = kEscaped.find(c); index != std::string_view::npos) {
+      out += '\\';
+      out += kEscapeLetters[index];
+    } else {
+      out += fmt::format("\\u{:04X}", static_cast<unsigned>(c));
     }
   }
   out += '"';
@@ -172,17 +150,12 @@ bool operator==(const Json& a, const Json& b) {
 }
 
 Json sorted(const Json& json) {
-  if (json.is_array()) {
-    Json out = Json::array();
-    for (const Json& item : json.items()) out.add(sorted(item));
-    return out;
-  }
+  if (json.is_array()) return Json::array_of(json.items(), sorted);
   if (!json.is_object()) return json;
   std::vector<Json::Member> members = json.members();
   std::ranges::sort(members, {}, &Json::Member::name);
-  Json out = Json::object();
-  for (Json::Member& member : members) out.add(std::move(member.name), sorted(member.value));
-  return out;
+  for (Json::Member& member : members) member.value = sorted(member.value);
+  return Json::object(std::move(members));
 }
 
 namespace {

@@ -1,5 +1,7 @@
 #include <base/log.h>
 
+#include <algorithm>
+#include <array>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -12,39 +14,14 @@
 namespace dohle::log {
 namespace {
 
-spdlog::level::level_enum to_spdlog(Level level) {
-  switch (level) {
-    case Level::kTrace:
-      return spdlog::level::trace;
-    case Level::kDebug:
-      return spdlog::level::debug;
-    case Level::kInfo:
-      return spdlog::level::info;
-    case Level::kWarn:
-      return spdlog::level::warn;
-    case Level::kError:
-      return spdlog::level::err;
-    case Level::kOff:
-      return spdlog::level::off;
-  }
-  return spdlog::level::info;
-}
+// In the order of Level.
+constexpr std::array kSpdlogLevels{spdlog::level::trace, spdlog::level::debug, spdlog::level::info,
+                                   spdlog::level::warn,  spdlog::level::err,   spdlog::level::off};
+
+spdlog::level::level_enum to_spdlog(Level level) { return kSpdlogLevels[static_cast<std::size_t>(level)]; }
 
 Level from_spdlog(spdlog::level::level_enum level) {
-  switch (level) {
-    case spdlog::level::trace:
-      return Level::kTrace;
-    case spdlog::level::debug:
-      return Level::kDebug;
-    case spdlog::level::info:
-      return Level::kInfo;
-    case spdlog::level::warn:
-      return Level::kWarn;
-    case spdlog::level::err:
-      return Level::kError;
-    default:
-      return Level::kOff;
-  }
+  return static_cast<Level>(std::ranges::find(kSpdlogLevels, level) - kSpdlogLevels.begin());
 }
 
 // The level of this name applies to all modules that have none of their own.

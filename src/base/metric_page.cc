@@ -179,10 +179,6 @@ void Page::add(const Definition& metric, std::string_view labels, double value) 
   add(metric, sample);
 }
 
-std::string Page::text() const {
-  std::string out;
-  for (const std::string& family : families_) out += family;
-  return out;
-}
+std::string Page::text() const { return fmt::to_string(fmt::join(families_, "")); }
 
 }  // namespace dohle::prometheus

@@ -1,7 +1,6 @@
 #include <base/prometheus.h>
 
 #include <cmath>
-#include <cstddef>
 #include <iterator>
 
 #include <base/text_encoding.h>
@@ -12,19 +11,10 @@ namespace {
 
 // Help text has no escape for a quote.
 void append_escaped(std::string& out, std::string_view text, bool escape_quotes) {
-  while (!text.empty()) {
-    const char c = text.front();
-    std::size_t size = 1;
-    if (static_cast<std::uint8_t>(c) < 0x80) {
-      if (c == '\\' || c == '\n' || (c == '"' && escape_quotes)) out += '\\';
-      out += c == '\n' ? 'n' : c;
-    } else if (const std::size_t valid = decode_utf8(text).size; valid > 1) {
-      size = valid;
-      out += text.substr(0, size);
-    } else {
-      out += "\uFFFD";
-    }
-    text.remove_prefix(size);
+  if (valid_utf8_size(text) < text.size()) return append_escaped(out, replace_invalid_utf8(text), escape_quotes);
+  for (const char c : text) {
+    if (c == '\\' || c == '\n' || (c == '"' && escape_quotes)) out += '\\';
+    out += c == '\n' ? 'n' : c;
   }
 }
 

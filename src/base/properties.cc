@@ -1,5 +1,6 @@
 #include <base/properties.h>
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 #include <utility>
@@ -12,69 +13,17 @@ namespace {
 
 bool blank(char c) { return c == ' ' || c == '\t' || c == '\f'; }
 
-// Lines as Java's reader joins them: comments and blank lines gone, continuations glued.
-class LogicalLines {
- public:
-  explicit LogicalLines(std::string_view text) : rest_(text) {}
-
-  // False at the end.
-  bool next(std::string& line) {
-    while (!rest_.empty()) {
-      std::string_view natural = take_natural();
-      if (natural.empty() || natural.front() == '#' || natural.front() == '!') continue;
-      line.assign(natural);
-      while (continues(line) && !rest_.empty()) {
-        line.pop_back();
-        line += take_natural();
-      }
-      if (continues(line)) line.pop_back();
-      return true;
-    }
-    return false;
-  }
-  [[nodiscard]] int number() const { return number_; }
-
- private:
-  // The next line without its end and its leading blanks.
-  std::string_view take_natural() {
-    ++number_;
-    const auto end = rest_.find_first_of("\r\n");
-    std::string_view line = rest_.substr(0, end);
-    if (end == std::string_view::npos) {
-      rest_ = {};
-    } else {
-      rest_.remove_prefix(end + (rest_.substr(end).starts_with("\r\n") ? 2 : 1));
-    }
-    while (!line.empty() && blank(line.front())) line.remove_prefix(1);
-    return line;
-  }
-  static bool continues(std::string_view line) {
-    const auto last = line.find_last_not_of('\\');
-    return (line.size() - (last == std::string_view::npos ? 0 : last + 1)) % 2 == 1;
-  }
-
-  std::string_view rest_;
-  int number_ = 0;
-};
+std::string_view without_leading_blanks(std::string_view text) {
+  return {std::ranges::find_if_not(text, blank), text.end()};
+}
 
 // Escapes resolved. None when a \u is not followed by four hexadecimal digits.
 std::optional<std::string> unescape(std::string_view text, PropertiesEncoding encoding) {
   std::string out;
-  char32_t high = 0;  // a high surrogate that waits for its low one
-  const auto put = [&](char32_t unit) {
-    if (high != 0 && unit >= 0xDC00 && unit < 0xE000) {
-      append_utf8(out, 0x10000 + ((high - 0xD800) << 10U) + (unit - 0xDC00));
-      high = 0;
-      return;
-    }
-    if (high != 0) append_utf8(out, 0xFFFD);
-    high = unit >= 0xD800 && unit < 0xDC00 ? unit : 0;
-    if (high == 0) append_utf8(out, unit >= 0xDC00 && unit < 0xE000 ? 0xFFFD : unit);
-  };
+  std::u16string units;  // of consecutive \u escapes, which may form surrogate pairs
   const auto put_byte = [&](char c) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (encoding == PropertiesEncoding::kLatin1 || byte < 0x80) return put(byte);
-    if (std::exchange(high, 0) != 0) append_utf8(out, 0xFFFD);
+    if (!units.empty()) out += utf8_of(std::exchange(units, {}), "\uFFFD");
+    if (encoding == PropertiesEncoding::kLatin1) return append_utf8(out, static_cast<unsigned char>(c));
     out += c;
   };
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -88,14 +37,13 @@ std::optional<std::string> unescape(std::string_view text, PropertiesEncoding en
       const auto hex = text.substr(i + 1, 4);
       const auto [end, error] = std::from_chars(hex.data(), hex.data() + hex.size(), unit, 16);
       if (hex.size() != 4 || error != std::errc{} || end != hex.data() + 4) return std::nullopt;
-      put(unit);
+      units += static_cast<char16_t>(unit);
       i += 4;
       continue;
     }
     put_byte(c == 't' ? '\t' : c == 'n' ? '\n' : c == 'r' ? '\r' : c == 'f' ? '\f' : c);
   }
-  if (high != 0) append_utf8(out, 0xFFFD);
-  return out;
+  return out + utf8_of(units, "\uFFFD");
 }
 
 struct Split {
@@ -109,15 +57,9 @@ Split split(std::string_view line) {
   while (end < line.size() && line[end] != '=' && line[end] != ':' && !blank(line[end]))
     end += line[end] == '\\' ? 2 : 1;
   end = std::min(end, line.size());
-  std::size_t start = end;
-  bool separator = false;
-  while (start < line.size()) {
-    const bool sign = line[start] == '=' || line[start] == ':';
-    if (!blank(line[start]) && (!sign || separator)) break;
-    separator = separator || sign;
-    ++start;
-  }
-  return {line.substr(0, end), line.substr(start)};
+  std::string_view value = without_leading_blanks(line.substr(end));
+  if (value.starts_with('=') || value.starts_with(':')) value = without_leading_blanks(value.substr(1));
+  return {line.substr(0, end), value};
 }
 
 }  // namespace
@@ -126,19 +68,35 @@ Result<PropertyMap> parse_java_properties(std::string_view text, PropertiesEncod
   if (has_byte_order_mark(text)) encoding = PropertiesEncoding::kUtf8;
   const std::string plain = plain_text(text);
   PropertyMap out;
-  LogicalLines lines(plain);
-  std::string line;
-  while (lines.next(line)) {
+  int number = 0;
+  for (std::string_view rest = plain; !rest.empty();) {
+    std::string line(without_leading_blanks(take_text_line(rest)));
+    ++number;
+    if (line.empty() || line.front() == '#' || line.front() == '!') continue;
+    while (is_continued_line(line)) {
+      line.pop_back();
+      if (!rest.empty()) ++number;
+      line += without_leading_blanks(take_text_line(rest));
+    }
     const Split parts = split(line);
     auto key = unescape(parts.key, encoding);
     auto value = unescape(parts.value, encoding);
     if (!key || !value) {
       return fail(Errc::kInvalidConfig,
-                  fmt::format("line {}: \\u must be followed by four hexadecimal digits", lines.number()));
+                  fmt::format("line {}: \\u must be followed by four hexadecimal digits", number));
     }
     out.insert_or_assign(std::move(*key), std::move(*value));
   }
   return out;
 }
+
+std::string_view take_text_line(std::string_view& text) {
+  const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+  text.remove_prefix(line.size());
+  text.remove_prefix(text.starts_with("\r\n") ? 2 : std::min<std::size_t>(1, text.size()));
+  return line;
+}
+
+bool is_continued_line(std::string_view line) { return (line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1; }
 
 }  // namespace dohle

@@ -1,7 +1,6 @@
 #include <base/settings_file.h>
 
 #include <algorithm>
-#include <cstddef>
 #include <utility>
 
 #include <base/ascii.h>
@@ -33,16 +32,6 @@ std::string_view foreign_format(std::string_view line, std::string_view previous
       text.starts_with("- ") || line.find_first_not_of(kLineBlanks) > previous.find_first_not_of(kLineBlanks);
   return is_nested && parent.ends_with(':') && !parent.contains('=') ? "YAML" : "";
 }
-
-// Removes one line and its line break from the front of `text`.
-std::string_view take_text_line(std::string_view& text) {
-  const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
-  text.remove_prefix(line.size());
-  text.remove_prefix(text.starts_with("\r\n") ? 2 : std::min<std::size_t>(1, text.size()));
-  return line;
-}
-
-bool is_continued(std::string_view line) { return (line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1; }
 
 // Lower case and reversed, so that the end of a key comes first.
 std::string reversed_letters(std::string_view key) {
@@ -86,7 +75,7 @@ Result<PropertyMap> parse_settings_file(std::string_view bytes, std::vector<std:
       }
     }
     entry += utf8_or_latin1(line) + '\n';
-    if (is_continued(line) && !rest.empty()) continue;
+    if (is_continued_line(line) && !rest.empty()) continue;
     const auto parsed = parse_java_properties(std::exchange(entry, ""), PropertiesEncoding::kUtf8);
     if (!parsed) return invalid("\\u must be followed by four hexadecimal digits");
     for (const auto& [key, value] : *parsed) {

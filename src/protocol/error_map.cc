@@ -1,27 +1,13 @@
 #include <protocol/error_map.h>
 
 namespace dohle::protocol {
-namespace {
-
-ErrorCode by_family(ErrorFamily family, ErrorCode partition, ErrorCode coordinator, ErrorCode controller) {
-  switch (family) {
-    case ErrorFamily::kPartition:
-      return partition;
-    case ErrorFamily::kCoordinator:
-      return coordinator;
-    case ErrorFamily::kController:
-      return controller;
-  }
-  return ErrorCode::kUnknownServerError;
-}
-
-}  // namespace
 
 // No default: a new Errc does not compile until it has its code here.
 ErrorCode error_code_of(Errc code, ErrorFamily family) {
   using enum ErrorCode;
   const auto by = [family](ErrorCode partition, ErrorCode coordinator, ErrorCode controller) {
-    return by_family(family, partition, coordinator, controller);
+    if (family == ErrorFamily::kPartition) return partition;
+    return family == ErrorFamily::kCoordinator ? coordinator : controller;
   };
   // clang-format off: a table
   switch (code) {

@@ -20,28 +20,23 @@ struct FormReader {
   bool flexible;
 
   [[nodiscard]] Json structure(Reader& r, const StructSchema& schema) const {
-    std::vector<Json::Member> out;
-    std::vector<std::size_t> places;  // where a tagged field belongs: Kafka prints fields in the schema's order
+    std::vector<std::optional<Json>> values;  // Kafka prints tagged fields too in the schema's order
     for (const FieldSchema& field : schema.fields) {
-      places.push_back(out.size());
-      if (field.untagged.contains(version)) out.emplace_back(field.name, value(r, field, false));
+      values.push_back(field.untagged.contains(version) ? std::optional(value(r, field, false)) : std::nullopt);
     }
-    if (!flexible) return Json::object(std::move(out));
-    std::vector<std::pair<std::size_t, Json>> tagged;  // by the field's index
-    for (std::uint32_t left = wire::read_tag_count(r); left > 0 && r.ok(); --left) {
+    for (std::uint32_t left = flexible ? wire::read_tag_count(r) : 0; left > 0 && r.ok(); --left) {
       std::uint32_t tag = 0;
       Reader content = wire::read_tag(r, tag);
-      const auto* known = std::ranges::find_if(schema.fields, [&](const FieldSchema& field) {
-                            return field.tagged.contains(version) && static_cast<std::uint32_t>(field.tag) == tag;
-                          }).base();
-      if (known == schema.fields.data() + schema.fields.size()) continue;
-      tagged.emplace_back(known - schema.fields.data(), value(content, *known, true));
+      const auto known = std::ranges::find_if(schema.fields, [&](const FieldSchema& field) {
+        return field.tagged.contains(version) && static_cast<std::uint32_t>(field.tag) == tag;
+      });
+      if (known != schema.fields.end()) values[known - schema.fields.begin()] = value(content, *known, true);
     }
-    std::ranges::sort(tagged, std::greater{}, &std::pair<std::size_t, Json>::first);
-    for (auto& [index, json] : tagged) {
-      out.emplace(out.begin() + static_cast<std::ptrdiff_t>(places[index]), schema.fields[index].name, std::move(json));
+    Json out = Json::object();
+    for (std::size_t i = 0; i < values.size(); ++i) {
+      if (values[i]) out.add(schema.fields[i].name, std::move(*values[i]));
     }
-    return Json::object(std::move(out));
+    return out;
   }
 
   [[nodiscard]] Json value(Reader& r, const FieldSchema& field, bool in_tag) const {

@@ -1,7 +1,6 @@
 // gzip: read by ISA-L, in half of zlib's time, and written by zlib, whose levels are Kafka's. Like Java's reader:
 // members may follow one another, and what follows the last one is ignored.
 #include <algorithm>
-#include <limits>
 #include <memory>
 
 #include <isa-l/igzip_lib.h>

@@ -1,5 +1,6 @@
 #include <records/legacy.h>
 
+#include <base/reader.h>
 #include <fmt/core.h>
 #include <zlib.h>
 
@@ -12,39 +13,29 @@ namespace dohle::records {
 namespace {
 
 constexpr std::size_t kMessageMagic = 4;
-constexpr std::size_t kMessageAttributes = 5;
-constexpr std::size_t kBodyV0 = 6;
-constexpr std::size_t kBodyV1 = 14;
 
 // An int32 length and as many bytes; negative means null.
-Result<std::optional<Bytes>> take_nullable(Bytes& rest) {
-  if (rest.size() < 4) return fail(Errc::kCorrupt, "a message is truncated");
-  const auto length = load_be<std::int32_t>(rest.data());
-  rest = rest.subspan(4);
+std::optional<Bytes> take_nullable(Reader& reader) {
+  const auto length = reader.read<std::int32_t>();
   if (length < 0) return std::nullopt;
-  if (static_cast<std::size_t>(length) > rest.size()) return fail(Errc::kCorrupt, "a message is truncated");
-  const Bytes out = rest.first(static_cast<std::size_t>(length));
-  rest = rest.subspan(out.size());
-  return out;
+  return reader.read_bytes(static_cast<std::size_t>(length));
 }
 
 }  // namespace
 
 Result<LegacyMessage> parse_legacy_message(Bytes message) {
   if (message.size() < static_cast<std::size_t>(kMinLengthField)) return fail(Errc::kCorrupt, "a message is truncated");
+  Reader reader(message.subspan(kMessageMagic));
   LegacyMessage out;
-  out.magic = static_cast<std::int8_t>(message[kMessageMagic]);
-  out.attributes = static_cast<std::int8_t>(message[kMessageAttributes]);
+  out.magic = reader.read<std::int8_t>();
+  out.attributes = reader.read<std::int8_t>();
   if (out.magic != kMagicV0 && out.magic != kMagicV1) {
     return fail(Errc::kCorrupt, fmt::format("magic {} inside a message set", out.magic));
   }
-  if (out.magic == kMagicV1) {
-    if (message.size() < kBodyV1) return fail(Errc::kCorrupt, "a message is truncated");
-    out.timestamp_ms = load_be<std::int64_t>(message.data() + kBodyV0);
-  }
-  Bytes rest = message.subspan(out.magic == kMagicV1 ? kBodyV1 : kBodyV0);
-  DOHLE_ASSIGN(out.key, take_nullable(rest));
-  DOHLE_ASSIGN(out.value, take_nullable(rest));
+  if (out.magic == kMagicV1) out.timestamp_ms = reader.read<std::int64_t>();
+  out.key = take_nullable(reader);
+  out.value = take_nullable(reader);
+  if (!reader.ok()) return fail(Errc::kCorrupt, "a message is truncated");
   return out;
 }
 
@@ -117,11 +108,8 @@ Result<bool> LegacySet::next(RecordView& out) {
 }
 
 Result<std::vector<MessageChecksum>> legacy_checksums(const BatchView& batch) {
+  if (!batch.is_compressed()) return std::vector{MessageChecksum{batch.stored_crc(), batch.crc_ok()}};
   std::vector<MessageChecksum> out;
-  if (!batch.is_compressed()) {
-    out.push_back({batch.stored_crc(), batch.crc_ok()});
-    return out;
-  }
   Decompressor decompressor;
   LegacySet set(batch, decompressor, ReadLimits{}.max_record_bytes);
   for (RecordView record;;) {

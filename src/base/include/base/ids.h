@@ -46,8 +46,6 @@ inline constexpr BrokerId kNoBroker{-1};
 struct TopicId {
   Uuid uuid;
   friend constexpr auto operator<=>(const TopicId&, const TopicId&) = default;
-  template <typename H>
-  friend H AbslHashValue(H hash, const TopicId& id) { return H::combine(std::move(hash), id.uuid); }
 };
 
 // A partition by name, as log directories and the older request versions know it.
@@ -55,8 +53,6 @@ struct TopicPartition {
   std::string topic;
   std::int32_t partition = 0;
   friend auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
-  template <typename H>
-  friend H AbslHashValue(H hash, const TopicPartition& tp) { return H::combine(std::move(hash), tp.topic, tp.partition); }
 };
 
 // A partition by topic id, as metadata and shards know it.
@@ -64,8 +60,6 @@ struct TopicIdPartition {
   TopicId topic;
   std::int32_t partition = 0;
   friend constexpr auto operator<=>(const TopicIdPartition&, const TopicIdPartition&) = default;
-  template <typename H>
-  friend H AbslHashValue(H hash, const TopicIdPartition& tp) { return H::combine(std::move(hash), tp.topic, tp.partition); }
 };
 
 }  // namespace dohle

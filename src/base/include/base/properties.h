@@ -21,4 +21,9 @@ enum class PropertiesEncoding : std::uint8_t { kLatin1, kUtf8 };
 [[nodiscard]] Result<PropertyMap> parse_java_properties(std::string_view text,
                                                         PropertiesEncoding encoding = PropertiesEncoding::kLatin1);
 
+// Removes one line and its line break from the front of `text`, and returns the line.
+[[nodiscard]] std::string_view take_text_line(std::string_view& text);
+// Whether the line ends in an odd number of backslashes.
+[[nodiscard]] bool is_continued_line(std::string_view line);
+
 }  // namespace dohle

@@ -55,8 +55,6 @@ class Reader {
   // Unsigned varint of at most 32 bits (lengths, tags, counts of flexible versions).
   std::uint32_t read_uvarint() { return static_cast<std::uint32_t>(read_leb(kMaxVarintBytes)); }
   std::uint64_t read_uvarlong() { return read_leb(kMaxVarlongBytes); }
-  std::int32_t read_varint() { return static_cast<std::int32_t>(unzigzag(read_leb(kMaxVarintBytes))); }
-  std::int64_t read_varlong() { return unzigzag(read_leb(kMaxVarlongBytes)); }
 
  private:
   static constexpr std::size_t kClaimableAlways = 512U << 10U;

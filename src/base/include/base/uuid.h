@@ -20,8 +20,6 @@ struct Uuid {
   [[nodiscard]] std::string to_string() const;
   [[nodiscard]] static Result<Uuid> parse(std::string_view text);
   friend constexpr auto operator<=>(const Uuid&, const Uuid&) = default;
-  template <typename H>
-  friend H AbslHashValue(H hash, const Uuid& uuid) { return H::combine(std::move(hash), uuid.high, uuid.low); }
 };
 
 inline constexpr Uuid kZeroUuid{};

@@ -2,6 +2,7 @@
 // view (its bytes are copied into the answer) or fragments (they are inserted untouched, file ranges go to sendfile).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <variant>
@@ -29,7 +30,9 @@ class Records {
   [[nodiscard]] std::uint64_t size() const { return is_view() ? bytes().size() : runtime::size_of(fragments()); }
   [[nodiscard]] bool empty() const { return size() == 0; }
   // Views are equal when their bytes are; fragments, whose bytes may lie in files, only to themselves.
-  friend bool operator==(const Records& a, const Records& b);
+  friend bool operator==(const Records& a, const Records& b) {
+    return a.is_view() && b.is_view() ? std::ranges::equal(a.bytes(), b.bytes()) : &a == &b;
+  }
 
  private:
   std::variant<Bytes, runtime::Fragments> content_;
