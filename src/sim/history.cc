@@ -1,62 +1,29 @@
 #include <sim/history.h>
 
-#include <algorithm>
-#include <iterator>
-
 #include <fmt/format.h>
 
 namespace dohle::sim {
 
-namespace {
-
-bool is_plain(char c) { return c != '"' && c != '\\' && static_cast<unsigned char>(c - 0x20) < 0x7f - 0x20; }
-
-void append_text(std::string& out, std::string_view text) {
-  out.push_back('"');
-  while (!text.empty()) {
-    const auto plain = static_cast<std::size_t>(std::ranges::find_if_not(text, is_plain) - text.begin());
-    out.append(text.substr(0, plain));
-    if (plain == text.size()) break;
-    const char c = text[plain];
-    if (c == '"' || c == '\\') {
-      out.append({'\\', c});
-    } else {
-      fmt::format_to(std::back_inserter(out), "\\u{:04x}", static_cast<unsigned char>(c));
-    }
-    text.remove_prefix(plain + 1);
-  }
-  out.push_back('"');
-}
-
-}  // namespace
-
 std::string json_text(std::string_view text) {
-  std::string out;
-  append_text(out, text);
+  std::string out = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\') out += '\\';
+    if (c >= ' ' && c <= '~') {
+      out += c;
+    } else {
+      out += fmt::format("\\u{:04x}", static_cast<unsigned char>(c));
+    }
+  }
+  out += '"';
   return out;
 }
 
-void Json::name(std::string_view name) {
-  if (!text_.empty()) text_.push_back(',');
-  text_.push_back('"');
-  text_.append(name).append("\":");
-}
-
-Json& Json::field(std::string_view name, std::string_view text) {
-  this->name(name);
-  append_text(text_, text);
-  return *this;
-}
-
-Json& Json::field(std::string_view name, std::int64_t number) {
-  this->name(name);
-  text_ += std::to_string(number);
-  return *this;
-}
+Json& Json::field(std::string_view name, std::string_view text) { return raw(name, json_text(text)); }
+Json& Json::field(std::string_view name, std::int64_t number) { return raw(name, std::to_string(number)); }
 
 Json& Json::raw(std::string_view name, std::string_view json) {
-  this->name(name);
-  text_ += json;
+  if (!text_.empty()) text_.push_back(',');
+  text_.append("\"").append(name).append("\":").append(json);
   return *this;
 }
 

@@ -56,16 +56,8 @@ runtime::MemoryShards& Machine::start_process(std::size_t shards) {
   return *process_;
 }
 
-void Machine::bury(std::shared_ptr<void> program) {
-  process_->freeze();
-  world_->fabric().forget_listeners(address_);
-  graves().push_back({std::move(process_), std::move(program)});
-}
-
 void Machine::end_process(std::shared_ptr<void> program) {
-  world_->fabric().reset_machine(address_);
-  bury(std::move(program));
-  disk_.crash(runtime::CrashLoss::kNothing);
+  power_off(runtime::CrashLoss::kNothing, /*reset=*/true, std::move(program));
 }
 
 void Machine::kill(std::shared_ptr<void> program) { end_process(std::move(program)); }
@@ -76,7 +68,9 @@ void Machine::power_off(runtime::CrashLoss loss, bool reset, std::shared_ptr<voi
   } else {
     world_->fabric().silence_machine(address_);
   }
-  bury(std::move(program));
+  process_->freeze();
+  world_->fabric().forget_listeners(address_);
+  graves().push_back({std::move(process_), std::move(program)});
   disk_.crash(loss);
 }
 

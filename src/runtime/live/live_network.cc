@@ -18,21 +18,32 @@
 namespace dohle::runtime {
 namespace {
 
-class LivePeer final : public AcceptedPeer {
+// Closes the descriptor unless it was taken.
+class Descriptor {
  public:
-  LivePeer(int descriptor, Endpoint peer) : descriptor_(descriptor), peer_(std::move(peer)) {}
-  ~LivePeer() override {
+  explicit Descriptor(int descriptor) : descriptor_(descriptor) {}
+  ~Descriptor() {
     if (descriptor_ >= 0) ::close(descriptor_);
   }
-  LivePeer(const LivePeer&) = delete;
-  LivePeer& operator=(const LivePeer&) = delete;
-  [[nodiscard]] const Endpoint& peer() const override { return peer_; }
-  [[nodiscard]] std::unique_ptr<Connection> attach(EventLoop& loop) {
-    return std::make_unique<LiveConnection>(loop, std::exchange(descriptor_, -1), std::move(peer_));
-  }
+  Descriptor(const Descriptor&) = delete;
+  Descriptor& operator=(const Descriptor&) = delete;
+  [[nodiscard]] int get() const { return descriptor_; }
+  [[nodiscard]] int take() { return std::exchange(descriptor_, -1); }
 
  private:
   int descriptor_;
+};
+
+class LivePeer final : public AcceptedPeer {
+ public:
+  LivePeer(int descriptor, Endpoint peer) : descriptor_(descriptor), peer_(std::move(peer)) {}
+  [[nodiscard]] const Endpoint& peer() const override { return peer_; }
+  [[nodiscard]] std::unique_ptr<Connection> attach(EventLoop& loop) {
+    return std::make_unique<LiveConnection>(loop, descriptor_.take(), std::move(peer_));
+  }
+
+ private:
+  Descriptor descriptor_;
   Endpoint peer_;
 };
 
@@ -63,22 +74,6 @@ class LiveListener final : public Listener {
  private:
   SocketRef socket_;
   std::uint16_t port_;
-};
-
-// Closes the descriptor unless it was taken.
-class Descriptor {
- public:
-  explicit Descriptor(int descriptor) : descriptor_(descriptor) {}
-  ~Descriptor() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  [[nodiscard]] int get() const { return descriptor_; }
-  [[nodiscard]] int take() { return std::exchange(descriptor_, -1); }
-
- private:
-  int descriptor_;
 };
 
 SocketAddress any_v6(std::uint16_t port) {
@@ -160,8 +155,7 @@ Result<std::unique_ptr<Connection>> LiveNetwork::attach(std::unique_ptr<Accepted
   return accepted->attach(*loop_);
 }
 
-Task<Result<std::unique_ptr<Connection>>> LiveNetwork::connect(Endpoint endpoint, Duration timeout) {
-  const Endpoint target = std::move(endpoint);
+Task<Result<std::unique_ptr<Connection>>> LiveNetwork::connect(Endpoint target, Duration timeout) {
   const Duration end = std::chrono::steady_clock::now().time_since_epoch() + timeout;
   Result<std::vector<SocketAddress>> addresses;
   if (is_numeric(target.host)) {

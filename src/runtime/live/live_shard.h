@@ -54,4 +54,26 @@ class LiveShard final : public Shard {
   LiveNetwork network_;
 };
 
+// The calling thread is this shard's as long as this lives. It may be another's before: a program with two loops, the
+// one driven from within the other.
+class Inside {
+ public:
+  explicit Inside(LiveShard& shard) : loop_before_(EventLoop::here()), home_before_(BufferHome::current()) {
+    DOHLE_CHECK(loop_before_ != &shard.executor());
+    shard.executor().enter();
+    BufferHome::set_current(&shard.buffers());
+  }
+  ~Inside() {
+    EventLoop::leave();
+    if (loop_before_ != nullptr) loop_before_->enter();
+    BufferHome::set_current(home_before_);
+  }
+  Inside(const Inside&) = delete;
+  Inside& operator=(const Inside&) = delete;
+
+ private:
+  EventLoop* loop_before_;
+  BufferHome* home_before_;
+};
+
 }  // namespace dohle::runtime

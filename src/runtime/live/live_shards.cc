@@ -32,6 +32,19 @@ sigset_t ending_signals() {
   return set;
 }
 
+// A log is a handful of files, and a client a socket: the soft limit of old, 1024, is for programs that select().
+void raise_open_file_limit() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= limit.rlim_max) return;
+  limit.rlim_cur = limit.rlim_max;
+  static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));
+}
+
+void run_shard(LiveShard& shard) {
+  const Inside inside(shard);
+  shard.executor().run();
+}
+
 }  // namespace
 
 bool is_asked_to_end() {
@@ -96,18 +109,6 @@ class LiveShards::Signals {
   Watch watch_;
 };
 
-namespace {
-
-// A log is a handful of files, and a client a socket: the soft limit of old, 1024, is for programs that select().
-void raise_open_file_limit() {
-  rlimit limit{};
-  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= limit.rlim_max) return;
-  limit.rlim_cur = limit.rlim_max;
-  static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));
-}
-
-}  // namespace
-
 LiveShards::LiveShards(LiveOptions options) : options_(std::move(options)), files_(make_system_files()) {
   DOHLE_CHECK(options_.shards > 0);
   raise_open_file_limit();
@@ -125,11 +126,8 @@ LiveShards::~LiveShards() {
   // What is still queued dies on its own shard, since it may hold slices of it.
   for (int round = 0; round < 2; ++round) {
     for (auto& shard : shards_) {
-      shard->executor().enter();
-      BufferHome::set_current(&shard->buffers());
+      const Inside inside(*shard);
       shard->executor().clear();
-      BufferHome::set_current(nullptr);
-      EventLoop::leave();
     }
   }
 }
@@ -152,16 +150,6 @@ LiveCounters LiveShards::counters() const {
   }
   return sum;
 }
-
-namespace {
-
-void run_shard(LiveShard& shard) {
-  BufferHome::set_current(&shard.buffers());
-  shard.executor().run();
-  BufferHome::set_current(nullptr);
-}
-
-}  // namespace
 
 Task<void> LiveShards::run_main(std::move_only_function<Task<int>()>* main, int* result) {
   if (signals_) signals_->start(shards_[0]->executor());

@@ -1,6 +1,5 @@
 #include <runtime/live/system.h>
 
-#include <fcntl.h>
 #include <sched.h>
 #include <sys/ioctl.h>
 #include <sys/random.h>
@@ -16,7 +15,6 @@
 #include <optional>
 #include <string>
 #include <thread>
-#include <utility>
 
 #include <base/check.h>
 #include <runtime/live/allocator.h>

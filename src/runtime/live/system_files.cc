@@ -12,7 +12,6 @@
 #include <cerrno>
 #include <filesystem>
 
-#include <base/check.h>
 #include <runtime/live/system.h>
 
 #include "errno_error.h"
@@ -246,6 +245,15 @@ void add_entry(int directory, const dirent64& entry, FileSystem::NamesFiles size
   entries.push_back({std::string(name), is_directory, is_directory ? 0 : static_cast<std::uint64_t>(info.st_size)});
 }
 
+// Calls `sync` with a descriptor of the directory.
+Result<> sync_through(const std::string& path, int (*sync)(int)) {
+  const int descriptor = open_path(path, O_RDONLY | O_DIRECTORY);
+  if (descriptor < 0) return system_failure(path, errno);
+  const LiveFile directory(descriptor, path);
+  if (sync(descriptor) != 0) return system_failure(path, errno);
+  return {};
+}
+
 class LiveFileLock final : public FileLock {
  public:
   explicit LiveFileLock(int descriptor) : descriptor_(descriptor) {}
@@ -332,25 +340,8 @@ class LiveFileSystem final : public FileSystem {
     return retry_filesystem_call(path, [&](auto& error) { std::filesystem::remove_all(path, error); });
   }
 
-  [[nodiscard]] Result<> sync_directory(const std::string& path) override {
-    const int descriptor = open_path(path, O_RDONLY | O_DIRECTORY);
-    if (descriptor < 0) return system_failure(path, errno);
-    const int status = ::fsync(descriptor);
-    const int error = errno;
-    ::close(descriptor);
-    if (status != 0) return system_failure(path, error);
-    return {};
-  }
-
-  [[nodiscard]] Result<> sync_all(const std::string& path) override {
-    const int descriptor = open_path(path, O_RDONLY | O_DIRECTORY);
-    if (descriptor < 0) return system_failure(path, errno);
-    const int status = ::syncfs(descriptor);
-    const int error = errno;
-    ::close(descriptor);
-    if (status != 0) return system_failure(path, error);
-    return {};
-  }
+  [[nodiscard]] Result<> sync_directory(const std::string& path) override { return sync_through(path, ::fsync); }
+  [[nodiscard]] Result<> sync_all(const std::string& path) override { return sync_through(path, ::syncfs); }
 
   // A lock of the open file: it stands against Kafka's process-wide fcntl locks, against other open files of this
   // process too, and does not vanish when some other descriptor of the file is closed.

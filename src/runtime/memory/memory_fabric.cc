@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <base/collections.h>
 #include <runtime/memory/memory_network.h>
 #include <runtime/memory/memory_world.h>
 #include <runtime/memory/seeded_random.h>
@@ -19,10 +20,7 @@ Duration MemoryFabric::draw_latency() {
          Duration(static_cast<std::int64_t>(random_->below(static_cast<std::uint64_t>((longest - shortest).count()))));
 }
 
-Reach MemoryFabric::reach(const std::string& machine) const {
-  const auto at = reach_.find(machine);
-  return at == reach_.end() ? Reach::kOpen : at->second;
-}
+Reach MemoryFabric::reach(const std::string& machine) const { return find_or(reach_, machine, Reach::kOpen); }
 
 std::vector<std::shared_ptr<MemoryPipes>> MemoryFabric::living() {
   std::vector<std::shared_ptr<MemoryPipes>> out;

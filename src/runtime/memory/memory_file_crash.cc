@@ -20,7 +20,6 @@
 #include <set>
 #include <variant>
 
-#include <base/check.h>
 #include <runtime/memory/memory_file_system.h>
 
 #include "memory_file.h"

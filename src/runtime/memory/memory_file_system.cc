@@ -1,9 +1,8 @@
 #include <runtime/memory/memory_file_system.h>
 
 #include <algorithm>
-#include <variant>
 
-#include <base/check.h>
+#include <base/collections.h>
 
 #include "memory_file.h"
 
@@ -55,9 +54,8 @@ MemoryFileSystem::~MemoryFileSystem() = default;
 std::shared_ptr<Node> MemoryFileSystem::find(const std::string& path) {
   std::shared_ptr<Node> node = root_;
   for (const auto& part : parts_of(path)) {
-    const auto at = node->entries.find(part);
-    if (at == node->entries.end()) return nullptr;
-    node = at->second;
+    node = find_or(node->entries, part);
+    if (!node) break;
   }
   return node;
 }
@@ -67,9 +65,8 @@ Result<MemoryFileSystem::Place> MemoryFileSystem::place_of(const std::string& pa
   if (parts.empty()) return fail(Errc::kAlreadyExists, path + " is the root");
   std::shared_ptr<Node> directory = root_;
   for (std::size_t i = 0; i + 1 < parts.size(); ++i) {
-    const auto at = directory->entries.find(parts[i]);
-    if (at == directory->entries.end()) return absent(path);
-    directory = at->second;
+    directory = find_or(directory->entries, parts[i]);
+    if (!directory) return absent(path);
   }
   if (!directory->is_directory) return fail(Errc::kIo, path + ": not a directory");
   return Place{std::move(directory), std::move(parts.back())};
@@ -98,10 +95,7 @@ Result<> MemoryFileSystem::check(FileOperation operation, const std::string& pat
   return {};
 }
 
-std::uint64_t MemoryFileSystem::count(FileOperation operation) const {
-  const auto at = counts_.find(operation);
-  return at == counts_.end() ? 0 : at->second;
-}
+std::uint64_t MemoryFileSystem::count(FileOperation operation) const { return find_or(counts_, operation); }
 
 std::uint64_t MemoryFileSystem::used_bytes() const { return bytes_under(*root_); }
 std::uint64_t MemoryFileSystem::room() const {
@@ -112,14 +106,11 @@ std::uint64_t MemoryFileSystem::room() const {
 Result<FileRef> MemoryFileSystem::open(const std::string& path, OpenMode mode) {
   DOHLE_TRY(check(FileOperation::kOpen, path));
   DOHLE_ASSIGN(const Place place, place_of(path));
-  const auto at = place.directory->entries.find(place.name);
-  const bool present = at != place.directory->entries.end();
-  if (present && at->second->is_directory) return fail(Errc::kIo, path + ": is a directory");
-  if (present && mode == OpenMode::kCreateNew) return fail(Errc::kAlreadyExists, path + ": already exists");
-  if (!present && (mode == OpenMode::kRead || mode == OpenMode::kReadWrite)) return absent(path);
-  std::shared_ptr<Node> node;
-  if (present) {
-    node = at->second;
+  std::shared_ptr<Node> node = find_or(place.directory->entries, place.name);
+  if (node && node->is_directory) return fail(Errc::kIo, path + ": is a directory");
+  if (node && mode == OpenMode::kCreateNew) return fail(Errc::kAlreadyExists, path + ": already exists");
+  if (!node && (mode == OpenMode::kRead || mode == OpenMode::kReadWrite)) return absent(path);
+  if (node) {
     if (mode == OpenMode::kTruncate) node->apply_now(TruncateTo{0}, clock_->wall_ms());
   } else {
     node = make_node(false);
@@ -179,15 +170,11 @@ Result<> MemoryFileSystem::rename(const std::string& from, const std::string& to
   DOHLE_TRY(check(FileOperation::kRename, from));
   DOHLE_ASSIGN(const Place source, place_of(from));
   DOHLE_ASSIGN(const Place target, place_of(to));
-  const auto at = source.directory->entries.find(source.name);
-  if (at == source.directory->entries.end()) return absent(from);
-  const std::shared_ptr<Node> node = at->second;
-  const auto old = target.directory->entries.find(target.name);
-  if (old != target.directory->entries.end() && old->second != node) {
-    if (old->second->is_directory && !old->second->entries.empty()) {
-      return fail(Errc::kAlreadyExists, to + ": directory not empty");
-    }
-    if (old->second->is_directory != node->is_directory) return fail(Errc::kIo, to + ": is of another kind");
+  const auto node = find_or(source.directory->entries, source.name);
+  if (!node) return absent(from);
+  if (const auto old = find_or(target.directory->entries, target.name); old && old != node) {
+    if (old->is_directory && !old->entries.empty()) return fail(Errc::kAlreadyExists, to + ": directory not empty");
+    if (old->is_directory != node->is_directory) return fail(Errc::kIo, to + ": is of another kind");
   }
   source.directory->entries.erase(source.name);
   target.directory->entries.insert_or_assign(target.name, node);
@@ -336,9 +323,8 @@ Result<std::string> MemoryFileSystem::content(const std::string& path) {
 Result<std::string> MemoryFileSystem::durable_content(const std::string& path) {
   Node* node = root_.get();
   for (const auto& part : parts_of(path)) {
-    const auto at = node->durable_entries.find(part);
-    if (at == node->durable_entries.end()) return absent(path);
-    node = at->second.get();
+    node = find_or(node->durable_entries, part).get();
+    if (node == nullptr) return absent(path);
   }
   return std::string(node->durable.begin(), node->durable.end());
 }

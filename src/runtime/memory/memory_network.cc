@@ -2,11 +2,10 @@
 
 #include <algorithm>
 #include <deque>
-#include <optional>
 
 #include <base/check.h>
+#include <base/collections.h>
 #include <runtime/memory/memory_world.h>
-#include <runtime/memory/seeded_random.h>
 #include <runtime/sync.h>
 
 #include "memory_pipe.h"
@@ -70,7 +69,7 @@ class MemoryConnection final : public Connection {
     closed_ = true;
     in().reader_closed = true;
     if (!out().swallows) {
-      out().put_end(now(), arrival());
+      out().put({}, now(), arrival(), /*is_end=*/true);
       await_arrival();
     }
     for (auto& pipe : pipes_->pipe) {
@@ -236,8 +235,7 @@ Result<std::unique_ptr<Connection>> MemoryNetwork::attach(std::unique_ptr<Accept
   return std::move(accepted->connection);
 }
 
-Task<Result<std::unique_ptr<Connection>>> MemoryNetwork::connect(Endpoint endpoint, Duration timeout) {
-  const Endpoint target = std::move(endpoint);
+Task<Result<std::unique_ptr<Connection>>> MemoryNetwork::connect(Endpoint target, Duration timeout) {
   if (target.host == "unknown.invalid") co_return fail(Errc::kNotFound, "unknown host " + target.host);
   if (const Duration there = fabric_->draw_latency(); there > Duration{0}) co_await sleep_for(there);
   const Duration handshake =
@@ -250,8 +248,7 @@ Task<Result<std::unique_ptr<Connection>>> MemoryNetwork::connect(Endpoint endpoi
   // Any name that is no other machine's stands for this one.
   if (listener == fabric_->listeners_.end() && !fabric_->machines_.contains(target.host))
     listener = fabric_->listeners_.find({machine_, target.port});
-  const auto silent = fabric_->silent_.find(target.port);
-  if ((silent != fabric_->silent_.end() && silent->second) || fabric_->reach(target.host) == Reach::kSilent ||
+  if (find_or(fabric_->silent_, target.port) || fabric_->reach(target.host) == Reach::kSilent ||
       fabric_->reach(machine_) == Reach::kSilent) {
     co_await sleep_for(timeout);
     co_return fail(Errc::kTimedOut, "no response from " + target.to_string());

@@ -17,10 +17,9 @@ std::vector<std::int16_t> RequestSpotter::spot(Bytes bytes) {
     bytes = bytes.subspan(1);
     if (header_bytes_ < header_.size()) continue;
     header_bytes_ = 0;
-    const std::uint64_t size = std::uint64_t{header_[0]} << 24U | std::uint64_t{header_[1]} << 16U |
-                               std::uint64_t{header_[2]} << 8U | header_[3];
+    const auto size = load_be<std::uint32_t>(header_.data());
     rest_ = size > 2 ? size - 2 : 0;
-    found.push_back(static_cast<std::int16_t>(header_[4] << 8U | header_[5]));
+    found.push_back(load_be<std::int16_t>(header_.data() + 4));
   }
   return found;
 }
@@ -36,25 +35,16 @@ std::size_t MemoryPipe::take(MutableBytes into) {
   return into.size();
 }
 
-void MemoryPipe::put(Bytes piece, MonotonicTime now, MonotonicTime at) {
+void MemoryPipe::put(Bytes piece, MonotonicTime now, MonotonicTime at, bool is_end) {
   if (on_the_way.empty() && at <= now) {
     bytes.insert(bytes.end(), piece.begin(), piece.end());
+    if (is_end) writer_closed = true;
     reader.wake();
     return;
   }
   if (!on_the_way.empty()) at = std::max(at, on_the_way.back().at);
-  on_the_way.push_back({.at = at, .bytes = {piece.begin(), piece.end()}});
+  on_the_way.push_back({.at = at, .bytes = {piece.begin(), piece.end()}, .end = is_end});
   on_the_way_bytes += piece.size();
-}
-
-void MemoryPipe::put_end(MonotonicTime now, MonotonicTime at) {
-  if (on_the_way.empty() && at <= now) {
-    writer_closed = true;
-    reader.wake();
-    return;
-  }
-  if (!on_the_way.empty()) at = std::max(at, on_the_way.back().at);
-  on_the_way.push_back({.at = at, .bytes = {}, .end = true});
 }
 
 std::optional<MonotonicTime> MemoryPipe::arrive(MonotonicTime now) {

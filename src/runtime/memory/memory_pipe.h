@@ -61,8 +61,7 @@ struct MemoryPipe {
   [[nodiscard]] std::size_t held() const { return arrived() + on_the_way_bytes; }
   std::size_t take(MutableBytes into);
   // Bytes that arrive at `at`, if all before them have.
-  void put(Bytes piece, MonotonicTime now, MonotonicTime at);
-  void put_end(MonotonicTime now, MonotonicTime at);
+  void put(Bytes piece, MonotonicTime now, MonotonicTime at, bool is_end = false);
   // What has arrived by now. The time of the next arrival, if something is on its way.
   [[nodiscard]] std::optional<MonotonicTime> arrive(MonotonicTime now);
 

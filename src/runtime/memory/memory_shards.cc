@@ -3,15 +3,14 @@
 #include <algorithm>
 
 #include <base/check.h>
+#include <base/collections.h>
 
 #include "memory_shard.h"
 
 namespace dohle::runtime {
 
 MemoryExecutor::Channel& MemoryExecutor::channel_from(const Executor* from) {
-  for (auto& channel : channels_) {
-    if (channel.from == from) return channel;
-  }
+  if (Channel* channel = find_by(channels_, &Channel::from, from)) return *channel;
   return channels_.emplace_back(Channel{.from = from, .posted = {}});
 }
 

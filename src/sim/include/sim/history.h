@@ -21,7 +21,6 @@ class Json {
   [[nodiscard]] const std::string& fields() const { return text_; }
 
  private:
-  void name(std::string_view name);
   std::string text_;
 };
 

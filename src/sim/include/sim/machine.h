@@ -63,8 +63,6 @@ class Machine {
   void set_hop_delay(runtime::Duration longest);
 
  private:
-  void bury(std::shared_ptr<void> program);
-
   runtime::MemoryWorld* world_;
   std::string address_;
   MachineClock clock_;

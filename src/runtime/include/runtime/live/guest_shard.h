@@ -6,12 +6,15 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <thread>
 
 #include <runtime/clock.h>
 #include <runtime/executor.h>
 #include <runtime/shard.h>
 
 namespace dohle::runtime {
+
+class LiveShard;
 
 class GuestShard {
  public:
@@ -39,8 +42,10 @@ class GuestShard {
   bool work_until(const std::function<bool()>& done, std::optional<Duration> at_most);
 
  private:
-  class Impl;
-  std::unique_ptr<Impl> impl_;
+  std::unique_ptr<FileSystem> files_;
+  std::unique_ptr<IoThread> resolver_;
+  std::unique_ptr<LiveShard> shard_;
+  std::thread thread_;
 };
 
 }  // namespace dohle::runtime

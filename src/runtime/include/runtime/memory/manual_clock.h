@@ -26,10 +26,9 @@ class ManualClock final : public Clock {
 
   // Both clocks. Timers do not fire by this: see MemoryShards::advance.
   void advance(Duration by) {
-    advance_monotonic(by);
+    now_ = now_ + by;
     wall_passed_ += by;
   }
-  void advance_monotonic(Duration by) { now_ = now_ + by; }
   // The wall clock only, in either direction.
   void set_wall_ms(std::int64_t wall_ms) {
     wall_base_ms_ = wall_ms;
