@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include <base/ascii.h>
 #include <base/property_lists.h>
 
 #include "config/listener_checks.h"
@@ -62,8 +61,6 @@ constexpr std::array<GroupLimit, 15> kGroupLimits = {{
     {"streams.num.warmup.replicas", "", "group.streams.max.warmup.replicas"},
 }};
 
-std::unexpected<Error> invalid(std::string sentence) { return fail(Errc::kInvalidConfig, std::move(sentence)); }
-
 Result<> check_known(Table table, const TextMap& values, std::string_view what, Errc code) {
   for (const auto& [name, text] : values) {
     if (find_setting(table, name) == nullptr)
@@ -96,8 +93,7 @@ Result<> check_session(std::string_view kind, const Values& group, const TextMap
 
 Result<> check_remote(const ServerConfig& server, const Values& topic, const TextMap& before) {
   const bool enabled = topic.get_bool("remote.storage.enable");
-  const auto was = before.find("remote.storage.enable");
-  const bool was_enabled = was != before.end() && ascii_lower(trim(was->second)) == "true";
+  const bool was_enabled = stored_value<bool>(Table::kTopic, before, "remote.storage.enable").value_or(false);
   if (!enabled && was_enabled && !topic.get_bool("remote.log.delete.on.disable")) {
     return invalid(
         "remote.storage.enable=false also needs remote.log.delete.on.disable=true; to keep the remote data, leave it "
@@ -111,9 +107,9 @@ Result<> check_remote(const ServerConfig& server, const Values& topic, const Tex
   const auto& policy = topic.get_list("cleanup.policy");
   if (!policy.empty() && policy != std::vector<std::string>{"delete"}) {
     return invalid(
-        fmt::format("'{}' for configuration cleanup.policy is not allowed with remote.storage.enable=true; it must be "
-                    "delete or empty",
-                    fmt::join(policy, ",")));
+        "'{}' for configuration cleanup.policy is not allowed with remote.storage.enable=true; it must be "
+        "delete or empty",
+        fmt::join(policy, ","));
   }
   for (const auto& [total, local] :
        {std::pair{"retention.bytes", "local.retention.bytes"}, std::pair{"retention.ms", "local.retention.ms"}}) {
@@ -123,9 +119,9 @@ Result<> check_remote(const ServerConfig& server, const Values& topic, const Tex
       return must_be(local, here, "at most", total, all);
     }
     if (topic.get_bool("remote.log.copy.disable") && here != -2 && here != all) {
-      return invalid(fmt::format(
+      return invalid(
           "'{}' for configuration {} is not allowed with remote.log.copy.disable=true; it must be {}, which is {}",
-          here, local, total, all));
+          here, local, total, all);
     }
     const std::string lag = fmt::format("remote.copy.lag.{}", std::string_view(total).substr(sizeof("retention")));
     if (const auto kept = here == -2 ? all : here; kept >= 0 && topic.get_long(lag) > kept) {
@@ -179,9 +175,9 @@ Result<> apply_alterations(Table table, std::span<const Alteration> alterations,
       continue;
     }
     const Setting* setting = find_setting(table, name);
-    if (setting == nullptr) return invalid(fmt::format("configuration {} is not known", name));
+    if (setting == nullptr) return invalid("configuration {} is not known", name);
     if (setting->type != ValueType::kList)
-      return invalid(fmt::format("configuration {} is not a list: APPEND and SUBTRACT do not apply", name));
+      return invalid("configuration {} is not a list: APPEND and SUBTRACT do not apply", name);
     const auto at = values.find(name);
     auto items = split_at_commas(at != values.end() ? std::string_view(at->second) : setting->fallback.value_or(""));
     std::erase(items, "");
@@ -227,9 +223,8 @@ Result<> validate_group(const ServerConfig& server, const TextMap& values) {
   if (const auto at = values.find("streams.rack.aware.assignment.tags"); at != values.end()) {
     const auto tags = split_list(at->second);
     if (group.get_list("streams.rack.aware.assignment.tags").size() != tags.size()) {
-      return invalid(fmt::format(
-          "'{}' for configuration streams.rack.aware.assignment.tags is not allowed; tags must be unique",
-          at->second));
+      return invalid("'{}' for configuration streams.rack.aware.assignment.tags is not allowed; tags must be unique",
+                     at->second);
     }
   }
   return {};
@@ -279,14 +274,16 @@ std::optional<std::string> not_dynamic(std::string_view name, bool per_broker) {
   return std::nullopt;
 }
 
+Result<Value> parse_dynamic(std::string_view name, std::string_view text, bool per_broker) {
+  if (auto why = not_dynamic(name, per_broker)) return fail(Errc::kInvalidRequest, std::move(*why));
+  const Setting* setting = find_setting(Table::kServer, without_listener_prefix(name).value_or(name));
+  auto value = setting == nullptr ? Result<Value>() : parse_value(*setting, text);
+  if (!value) value.error().code = Errc::kInvalidRequest;
+  return value;
+}
+
 Result<> validate_broker(const NodeConfig& node, const TextMap& values, bool per_broker) {
-  for (const auto& [name, text] : values) {
-    if (auto why = not_dynamic(name, per_broker)) return fail(Errc::kInvalidRequest, std::move(*why));
-    const Setting* setting = find_setting(Table::kServer, without_listener_prefix(name).value_or(name));
-    if (setting == nullptr) continue;
-    if (auto value = parse_value(*setting, text); !value)
-      return fail(Errc::kInvalidRequest, std::move(value.error().message));
-  }
+  for (const auto& [name, text] : values) DOHLE_TRY(parse_dynamic(name, text, per_broker));
   TextMap texts = node.from_file().originals();
   lay_over(texts, per_broker ? node.cluster() : values);
   lay_over(texts, per_broker ? values : node.broker());

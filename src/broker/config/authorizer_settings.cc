@@ -6,9 +6,8 @@
 #include <string>
 
 #include <base/ascii.h>
-#include <fmt/format.h>
-
 #include <base/trim.h>
+#include <fmt/format.h>
 
 namespace dohle::broker::config {
 namespace {

@@ -5,14 +5,6 @@
 namespace dohle::broker::config {
 namespace {
 
-// The type decides what is secret; what has none is treated as secret.
-struct Kind {
-  ValueType type = ValueType::kUnknown;
-  bool sensitive = true;
-};
-
-Kind kind_of(const Setting* setting) { return setting == nullptr ? Kind{} : Kind{setting->type, setting->sensitive()}; }
-
 // The setting that `name` overrides for one listener.
 const Setting* overridden_setting(std::string_view name) {
   for (const auto& synonym : broker_synonyms(name, true)) {
@@ -21,55 +13,40 @@ const Setting* overridden_setting(std::string_view name) {
   return nullptr;
 }
 
-class SynonymChain {
- public:
-  SynonymChain(const NodeConfig& node, bool sensitive) : node_(node), sensitive_(sensitive) {}
-
-  // What says something about `name`, strongest first.
-  std::vector<DescribedSynonym> of(std::string_view name) const {
-    const auto names = broker_synonyms(name, true);
-    std::vector<DescribedSynonym> out;
-    add(out, names, node_.broker(), Source::kDynamicBroker);
-    add(out, names, node_.cluster(), Source::kDynamicDefaultBroker);
-    add(out, names, node_.from_file().originals(), Source::kStaticBroker);
+// The entries that set `name`, strongest first.
+std::vector<DescribedSynonym> synonym_chain(const NodeConfig& node, std::string_view name, bool sensitive) {
+  const auto names = broker_synonyms(name, true);
+  std::vector<DescribedSynonym> out;
+  const auto add = [&](const std::string& key, std::string_view text, Source source) {
+    out.push_back({key, sensitive ? std::nullopt : std::optional<std::string>(text), source});
+  };
+  for (const auto& [texts, source] : {std::pair{&node.broker(), Source::kDynamicBroker},
+                                      {&node.cluster(), Source::kDynamicDefaultBroker},
+                                      {&node.from_file().originals(), Source::kStaticBroker}}) {
     for (const auto& each : names) {
-      const Setting* setting = find_setting(Table::kServer, each);
-      if (setting != nullptr && setting->fallback && !setting->dynamic_only)
-        out.push_back({each, shown(setting->fallback), Source::kDefault});
-    }
-    // Listener overrides do not speak for the base setting.
-    const auto first = std::ranges::find(out, name, &DescribedSynonym::name);
-    out.erase(out.begin(), first);
-    return out;
-  }
-
- private:
-  std::optional<std::string> shown(std::optional<std::string_view> text) const {
-    if (sensitive_ || !text) return std::nullopt;
-    return std::string(*text);
-  }
-  void add(std::vector<DescribedSynonym>& out, const std::vector<std::string>& names, const TextMap& texts,
-           Source source) const {
-    for (const auto& name : names) {
-      if (const auto at = texts.find(name); at != texts.end()) out.push_back({name, shown(at->second), source});
+      if (const auto at = texts->find(each); at != texts->end()) add(each, at->second, source);
     }
   }
-
-  const NodeConfig& node_;
-  bool sensitive_;
-};
+  for (const auto& each : names) {
+    const Setting* known = find_setting(Table::kServer, each);
+    if (known != nullptr && known->fallback && !known->dynamic_only) add(each, *known->fallback, Source::kDefault);
+  }
+  // Listener overrides do not speak for the base setting.
+  out.erase(out.begin(), std::ranges::find(out, name, &DescribedSynonym::name));
+  return out;
+}
 
 // `own`: the setting of that name, if there is one.
 DescribedConfig describe_broker_key(const NodeConfig& node, std::string_view name, const Setting* own,
                                     std::optional<std::string> value) {
-  const Kind kind = kind_of(own != nullptr ? own : overridden_setting(name));
+  const Setting* typed = own != nullptr ? own : overridden_setting(name);
   DescribedConfig out;
   out.name = std::string(name);
-  if (!kind.sensitive) out.value = std::move(value);
-  out.type = kind.type;
-  out.sensitive = kind.sensitive;
+  if (typed != nullptr) out.type = typed->type;
+  out.sensitive = typed == nullptr || typed->sensitive();  // a setting of unknown type may be a secret
+  if (!out.sensitive) out.value = std::move(value);
   out.read_only = own == nullptr || own->change == Change::kStatic;
-  out.synonyms = SynonymChain(node, kind.sensitive).of(name);
+  out.synonyms = synonym_chain(node, name, out.sensitive);
   if (own != nullptr) out.documentation = own->documentation;
   return out;
 }
@@ -97,12 +74,11 @@ DescribedConfig describe_own(const Setting& setting, const Value& value, const T
 void add_unknown(Table table, const TextMap& overrides, Source source, std::vector<DescribedConfig>& out) {
   for (const auto& [name, text] : overrides) {
     if (find_setting(table, name) != nullptr) continue;
-    DescribedConfig unknown;
+    DescribedConfig& unknown = out.emplace_back();
     unknown.name = name;
     unknown.sensitive = true;
     unknown.source = source;
     unknown.synonyms.push_back({name, std::nullopt, source});
-    out.push_back(std::move(unknown));
   }
   std::ranges::sort(out, {}, &DescribedConfig::name);
 }
@@ -148,7 +124,7 @@ Result<std::vector<DescribedConfig>> describe_topic(const NodeConfig& node, cons
     if (setting.internal && !overrides.contains(setting.name)) continue;
     auto inherited = setting.synonyms.empty()
                          ? std::vector<DescribedSynonym>{}
-                         : SynonymChain(node, setting.sensitive()).of(setting.synonyms.front().name);
+                         : synonym_chain(node, setting.synonyms.front().name, setting.sensitive());
     out.push_back(describe_own(setting, values.get(setting.name), overrides, Source::kTopic, std::move(inherited)));
     // MirrorMaker copies every topic setting that is not read-only.
     out.back().read_only = setting.name.starts_with("mirror.");
@@ -165,7 +141,7 @@ Result<std::vector<DescribedConfig>> describe_group(const NodeConfig& node, cons
     if (setting.internal && !overrides.contains(setting.name) && !node.current().is_set(synonym)) continue;
     std::vector<DescribedSynonym> inherited;
     if (!synonym.empty()) {
-      inherited = SynonymChain(node, setting.sensitive()).of(synonym);
+      inherited = synonym_chain(node, synonym, setting.sensitive());
     } else if (setting.fallback) {
       inherited.push_back({std::string(setting.name), std::string(*setting.fallback), Source::kDefault});
     }

@@ -7,8 +7,6 @@
 namespace dohle::broker::config {
 namespace {
 
-std::unexpected<Error> no(std::string sentence) { return fail(Errc::kInvalidConfig, std::move(sentence)); }
-
 // The groups' own settings are held against these limits, so the default must keep to them too.
 Result<> check_limits_of(const Values& v, std::string_view type, std::string_view setting) {
   const auto named = [&](std::string_view word) { return fmt::format("group.{}.{}{}", type, word, setting); };
@@ -31,10 +29,10 @@ Result<> check_assignors(const std::vector<std::string>& configured) {
   for (const std::string& name : configured) {
     const std::string assignor = assignor_name(name);
     if (assignor != "uniform" && assignor != "range") {
-      return no(fmt::format("'{}' in configuration {} is not allowed; valid values are uniform and range", name, kKey));
+      return invalid("'{}' in configuration {} is not allowed; valid values are uniform and range", name, kKey);
     }
     if (!seen.insert(assignor).second) {
-      return no(fmt::format("configuration {} names {} twice", kKey, assignor));
+      return invalid("configuration {} names {} twice", kKey, assignor);
     }
   }
   return {};
@@ -45,13 +43,10 @@ Result<> check_intervals(const Values& values, std::string_view type) {
   for (const std::string_view setting : {"heartbeat.interval.ms", "session.timeout.ms", "assignment.interval.ms"}) {
     DOHLE_TRY(check_limits_of(values, type, setting));
   }
-  const auto heartbeat = values.get_int(fmt::format("group.{}.heartbeat.interval.ms", type));
-  const auto session = values.get_int(fmt::format("group.{}.session.timeout.ms", type));
-  if (heartbeat >= session) {
-    return no(
-        fmt::format("'{0}' for configuration group.{1}.heartbeat.interval.ms is not allowed; it must be less than "
-                    "group.{1}.session.timeout.ms, which is {2}",
-                    heartbeat, type, session));
+  const std::string heartbeat = fmt::format("group.{}.heartbeat.interval.ms", type);
+  const std::string session = fmt::format("group.{}.session.timeout.ms", type);
+  if (values.get_int(heartbeat) >= values.get_int(session)) {
+    return must_be(heartbeat, values.get_int(heartbeat), "less than", session, values.get_int(session));
   }
   return {};
 }
@@ -65,16 +60,12 @@ Result<> check_share_groups(const Values& values) {
   const auto sessions = values.get_int("group.share.max.share.sessions");
   const auto members = values.get_int("group.share.max.size");
   if (sessions < members) {
-    return no(
-        fmt::format("'{}' for configuration group.share.max.share.sessions is not allowed; allowed is at least "
-                    "group.share.max.size, which is {}",
-                    sessions, members));
+    return must_be("group.share.max.share.sessions", sessions, "at least", "group.share.max.size", members);
   }
   const auto& assignors = values.get_list("group.share.assignors");
   if (assignors.size() != 1 ||
       (assignors[0] != "simple" && assignors[0] != "org.apache.kafka.coordinator.group.assignor.SimpleAssignor")) {
-    return no(fmt::format("'{}' for configuration group.share.assignors is not allowed; allowed is simple",
-                          fmt::join(assignors, ",")));
+    return must_be("group.share.assignors", *to_text(assignors), "simple");
   }
   return {};
 }

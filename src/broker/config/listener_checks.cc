@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -15,14 +16,9 @@ namespace {
 constexpr std::string_view kListenersKey = "listeners";
 constexpr std::string_view kProtocolMapKey = "listener.security.protocol.map";
 
-const Endpoint* find_listener(const std::vector<Endpoint>& endpoints, const std::string& name) {
-  const auto found = std::ranges::find(endpoints, name, &Endpoint::listener);
-  return found == endpoints.end() ? nullptr : &*found;
-}
-
 bool is_fixed_listener(const ServerConfig& file, const std::string& name) {
   return contains(file.controller_listener_names(), name) ||
-         find_listener(file.advertised_broker_listeners(), name) != nullptr;
+         find_by(file.advertised_broker_listeners(), &Endpoint::listener, name) != nullptr;
 }
 
 }  // namespace
@@ -51,15 +47,13 @@ void restore_fixed_listeners(const ServerConfig& file, TextMap& texts) {
 
 bool changes_listeners(const TextMap& before, const TextMap& after) {
   return std::ranges::any_of(std::array{kListenersKey, kProtocolMapKey}, [&](std::string_view key) {
-    const auto old = before.find(key);
-    const auto next = after.find(key);
-    return old == before.end() || next == after.end() ? before.contains(key) != after.contains(key) : *old != *next;
+    return before.contains(key) != after.contains(key) || find_or(before, key) != find_or(after, key);
   });
 }
 
 Result<> check_listener_change(const NodeConfig& before, const ServerConfig& after) {
   for (const Endpoint& open : before.current().listeners()) {
-    const Endpoint* next = find_listener(after.listeners(), open.listener);
+    const Endpoint* next = find_by(after.listeners(), &Endpoint::listener, open.listener);
     if (next != nullptr && next->protocol != open.protocol) {
       return fail(Errc::kInvalidRequest,
                   fmt::format("the security protocol of listener {} cannot change dynamically; add a listener with "

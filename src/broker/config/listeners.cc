@@ -1,22 +1,21 @@
 #include <broker/config/listeners.h>
 
 #include <algorithm>
-#include <cctype>
-#include <charconv>
+#include <array>
 #include <set>
 
 #include <base/ascii.h>
 #include <fmt/format.h>
 
+#include <broker/config/quorum.h>
 #include <broker/config/value.h>
 #include <security/ip_address.h>
 
 namespace dohle::broker::config {
 namespace {
 
-bool host_character(unsigned char c) {
-  return std::isalnum(c) != 0 || c == '-' || c == '%' || c == '.' || c == '_' || c == ':';
-}
+// In the order of SecurityProtocol.
+constexpr std::array<std::string_view, 4> kProtocolNames = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
 
 bool is_address(const Endpoint& e) { return e.host && security::IpAddress::parse(*e.host); }
 
@@ -39,14 +38,11 @@ Result<Endpoint> parse_endpoint(std::string_view key, std::string_view item, con
   Endpoint out;
   out.listener = ascii_upper(item.substr(0, scheme));
   if (trim(out.listener).empty()) return bad(key, item, "the listener has no name");
-  std::string_view host = item.substr(scheme + 3, colon - scheme - 3);
-  if (host.starts_with('[')) host.remove_prefix(1);
-  if (host.ends_with(']')) host.remove_suffix(1);
-  if (!std::ranges::all_of(host, host_character)) return bad(key, item, kForm);
-  if (!host.empty()) out.host = std::string(host);
-  const auto port = item.substr(colon + 1);
-  const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), out.port);
-  if (port.empty() || error != std::errc{} || end != port.data() + port.size()) return bad(key, item, kForm);
+  const auto host = parse_host(item.substr(scheme + 3, colon - scheme - 3));
+  const auto port = parse_number<std::int32_t>(item.substr(colon + 1));
+  if (!host || !port) return bad(key, item, kForm);
+  if (!host->empty()) out.host = host;
+  out.port = *port;
   if (out.port < 0 || out.port > 65535) return bad(key, item, "a port must be a number from 0 to 65535");
   const auto protocol = protocols.find(out.listener);
   if (protocol == protocols.end()) {
@@ -76,26 +72,12 @@ Result<> check_distinct(std::string_view key, const std::vector<Endpoint>& endpo
 
 }  // namespace
 
-std::string_view to_string(SecurityProtocol protocol) {
-  switch (protocol) {
-    case SecurityProtocol::kPlaintext:
-      return "PLAINTEXT";
-    case SecurityProtocol::kSsl:
-      return "SSL";
-    case SecurityProtocol::kSaslPlaintext:
-      return "SASL_PLAINTEXT";
-    case SecurityProtocol::kSaslSsl:
-      return "SASL_SSL";
-  }
-  return "UNKNOWN";
-}
+std::string_view to_string(SecurityProtocol protocol) { return kProtocolNames.at(static_cast<std::size_t>(protocol)); }
 
 std::optional<SecurityProtocol> security_protocol(std::string_view name) {
-  for (const auto protocol : {SecurityProtocol::kPlaintext, SecurityProtocol::kSsl, SecurityProtocol::kSaslPlaintext,
-                              SecurityProtocol::kSaslSsl}) {
-    if (name == to_string(protocol)) return protocol;
-  }
-  return std::nullopt;
+  const auto* found = std::ranges::find(kProtocolNames, name);
+  if (found == kProtocolNames.end()) return std::nullopt;
+  return static_cast<SecurityProtocol>(found - kProtocolNames.begin());
 }
 
 Result<ProtocolMap> parse_protocol_map(std::string_view key, std::string_view text) {

@@ -4,8 +4,9 @@
 #include <chrono>
 
 #include <base/ascii.h>
+#include <base/collections.h>
+#include <security/ip_address.h>
 
-#include "config/address_overrides.h"
 #include "config/listener_prefix.h"
 #include "config/server_checks.h"
 
@@ -33,6 +34,50 @@ storage::TieringConfig tiering_config(const Values& topic) {
   out.copy_lag_ms = value_or("remote.copy.lag.ms", -1, out.local_retention_ms);
   out.copy_lag_bytes = value_or("remote.copy.lag.bytes", -1, out.local_retention_bytes);
   return out;
+}
+
+// An unknown id means no compression.
+records::CompressionType codec_of(std::int32_t id) {
+  return static_cast<records::CompressionType>(id >= 0 && id < records::kCompressionTypes ? id : 0);
+}
+
+coordinator::ConsumerGroupConfig consumer_group_config(const Values& v) {
+  coordinator::ConsumerGroupConfig out;
+  out.enabled = contains(v.get_list("group.coordinator.rebalance.protocols"), "consumer");
+  out.session_timeout_ms = v.get_int("group.consumer.session.timeout.ms");
+  out.heartbeat_interval_ms = v.get_int("group.consumer.heartbeat.interval.ms");
+  out.assignment_interval_ms = v.get_int("group.consumer.assignment.interval.ms");
+  out.max_size = v.get_int("group.consumer.max.size");
+  out.regex_refresh_interval_ms = v.get_int("group.consumer.regex.refresh.interval.ms");
+  out.assignors = to_vector(v.get_list("group.consumer.assignors"), assignor_name);
+  const std::string policy = ascii_lower(v.get_string("group.consumer.migration.policy"));
+  out.may_upgrade = policy == "bidirectional" || policy == "upgrade";
+  out.may_downgrade = policy == "bidirectional" || policy == "downgrade";
+  return out;
+}
+
+coordinator::StreamsGroupConfig streams_group_config(const Values& v) {
+  coordinator::StreamsGroupConfig out;
+  out.enabled = contains(v.get_list("group.coordinator.rebalance.protocols"), "streams");
+  out.session_timeout_ms = v.get_int("group.streams.session.timeout.ms");
+  out.heartbeat_interval_ms = v.get_int("group.streams.heartbeat.interval.ms");
+  out.assignment_interval_ms = v.get_int("group.streams.assignment.interval.ms");
+  out.initial_rebalance_delay_ms = v.get_int("group.streams.initial.rebalance.delay.ms");
+  out.standby_replicas = v.get_int("group.streams.num.standby.replicas");
+  out.task_offset_interval_ms = v.get_int("group.streams.task.offset.interval.ms");
+  out.acceptable_recovery_lag = v.get_long("group.streams.acceptable.recovery.lag");
+  out.rack_aware_tags = v.get_list("group.streams.rack.aware.assignment.tags");
+  out.max_size = v.get_int("group.streams.max.size");
+  return out;
+}
+
+coordinator::ShareGroupConfig share_group_config(const Values& v) {
+  return {.session_timeout_ms = v.get_int("group.share.session.timeout.ms"),
+          .heartbeat_interval_ms = v.get_int("group.share.heartbeat.interval.ms"),
+          .assignment_interval_ms = v.get_int("group.share.assignment.interval.ms"),
+          .initialize_retry_interval_ms =
+              std::max(v.get_int("group.share.initialize.retry.interval.ms"), v.get_int("offsets.commit.timeout.ms")),
+          .max_size = v.get_int("group.share.max.size")};
 }
 
 }  // namespace
@@ -156,50 +201,6 @@ bool prefers_near_replicas(const ServerConfig& server) {
          "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 }
 
-namespace {
-
-coordinator::ConsumerGroupConfig consumer_group_config(const Values& v) {
-  coordinator::ConsumerGroupConfig out;
-  out.enabled = contains(v.get_list("group.coordinator.rebalance.protocols"), "consumer");
-  out.session_timeout_ms = v.get_int("group.consumer.session.timeout.ms");
-  out.heartbeat_interval_ms = v.get_int("group.consumer.heartbeat.interval.ms");
-  out.assignment_interval_ms = v.get_int("group.consumer.assignment.interval.ms");
-  out.max_size = v.get_int("group.consumer.max.size");
-  out.regex_refresh_interval_ms = v.get_int("group.consumer.regex.refresh.interval.ms");
-  out.assignors.clear();
-  for (const auto& name : v.get_list("group.consumer.assignors")) out.assignors.push_back(assignor_name(name));
-  const std::string policy = ascii_lower(v.get_string("group.consumer.migration.policy"));
-  out.may_upgrade = policy == "bidirectional" || policy == "upgrade";
-  out.may_downgrade = policy == "bidirectional" || policy == "downgrade";
-  return out;
-}
-
-coordinator::StreamsGroupConfig streams_group_config(const Values& v) {
-  coordinator::StreamsGroupConfig out;
-  out.enabled = contains(v.get_list("group.coordinator.rebalance.protocols"), "streams");
-  out.session_timeout_ms = v.get_int("group.streams.session.timeout.ms");
-  out.heartbeat_interval_ms = v.get_int("group.streams.heartbeat.interval.ms");
-  out.assignment_interval_ms = v.get_int("group.streams.assignment.interval.ms");
-  out.initial_rebalance_delay_ms = v.get_int("group.streams.initial.rebalance.delay.ms");
-  out.standby_replicas = v.get_int("group.streams.num.standby.replicas");
-  out.task_offset_interval_ms = v.get_int("group.streams.task.offset.interval.ms");
-  out.acceptable_recovery_lag = v.get_long("group.streams.acceptable.recovery.lag");
-  out.rack_aware_tags = v.get_list("group.streams.rack.aware.assignment.tags");
-  out.max_size = v.get_int("group.streams.max.size");
-  return out;
-}
-
-coordinator::ShareGroupConfig share_group_config(const Values& v) {
-  return {.session_timeout_ms = v.get_int("group.share.session.timeout.ms"),
-          .heartbeat_interval_ms = v.get_int("group.share.heartbeat.interval.ms"),
-          .assignment_interval_ms = v.get_int("group.share.assignment.interval.ms"),
-          .initialize_retry_interval_ms =
-              std::max(v.get_int("group.share.initialize.retry.interval.ms"), v.get_int("offsets.commit.timeout.ms")),
-          .max_size = v.get_int("group.share.max.size")};
-}
-
-}  // namespace
-
 coordinator::GroupConfig group_config(const ServerConfig& server) {
   constexpr std::int64_t kMinuteMs = 60'000;
   const Values& v = server.values();
@@ -219,10 +220,7 @@ coordinator::GroupConfig group_config(const ServerConfig& server) {
   out.offsets_load_buffer_bytes = v.get_int("offsets.load.buffer.size");
   out.offsets_topic_partitions = v.get_int("offsets.topic.num.partitions");
   out.max_batch_bytes = v.get_int("message.max.bytes");
-  const auto codec = v.get_int("offsets.topic.compression.codec");
-  if (codec >= 0 && codec < records::kCompressionTypes) {
-    out.offsets_compression.type = static_cast<records::CompressionType>(codec);
-  }
+  out.offsets_compression.type = codec_of(v.get_int("offsets.topic.compression.codec"));
   return out;
 }
 
@@ -249,10 +247,7 @@ coordinator::ShareCoordinatorConfig share_coordinator_config(const ServerConfig&
   out.append_linger_ms = v.get_int("share.coordinator.append.linger.ms");
   out.load_buffer_bytes = v.get_int("share.coordinator.load.buffer.size");
   out.max_batch_bytes = v.get_int("message.max.bytes");
-  const auto codec = v.get_int("share.coordinator.state.topic.compression.codec");
-  if (codec >= 0 && codec < records::kCompressionTypes) {
-    out.compression.type = static_cast<records::CompressionType>(codec);
-  }
+  out.compression.type = codec_of(v.get_int("share.coordinator.state.topic.compression.codec"));
   return out;
 }
 
@@ -263,22 +258,19 @@ transport::ConnectionLimitOptions connection_limits(const ServerConfig& server) 
   out.max_per_listener = integers_by_listener(server, "max.connections").value();  // ServerConfig has checked them
   if (server.broker_listeners().size() > 1) out.inter_broker_listener = server.inter_broker_listener();
   out.max_per_address = v.get_int("max.connections.per.ip");
-  out.max_per_address_overrides = address_overrides(v.get_string("max.connections.per.ip.overrides")).limits;
+  out.max_per_address_overrides = address_overrides(server).limits;
   return out;
 }
 
 transport::ServerOptions server_options(const ServerConfig& server) {
-  constexpr auto kForever = std::chrono::hours(24 * 365);
+  constexpr std::chrono::milliseconds kForever = std::chrono::hours(24 * 365);
   const Values& v = server.values();
   transport::ServerOptions out;
   out.max_frame_bytes = static_cast<std::uint32_t>(v.get_int("socket.request.max.bytes"));
   if (const auto queued = v.get_long("queued.max.request.bytes"); queued > 0)
     out.request_bytes = static_cast<std::uint64_t>(queued);
   const auto idle_ms = v.get_long("connections.max.idle.ms");
-  out.max_idle =
-      idle_ms < 0 ? runtime::Duration(kForever)
-                  : std::min(runtime::Duration(kForever),
-                             runtime::Duration(std::chrono::milliseconds(std::min(idle_ms, std::int64_t{1} << 40U))));
+  out.max_idle = idle_ms < 0 ? kForever : std::min(kForever, std::chrono::milliseconds(idle_ms));
   out.max_unauthenticated_frame_bytes = static_cast<std::uint32_t>(v.get_int("sasl.server.max.receive.size"));
   out.failed_authentication_delay = std::chrono::milliseconds(v.get_int("connection.failed.authentication.delay.ms"));
   out.limits = connection_limits(server);
@@ -301,6 +293,25 @@ std::vector<transport::ListenerOptions> listener_options(const ServerConfig& ser
     options.buffers.send_bytes = server.values().get_int("socket.send.buffer.bytes");
     options.buffers.receive_bytes = server.values().get_int("socket.receive.buffer.bytes");
     options.privileged = contains(server.controller_listener_names(), listener.listener);
+  }
+  return out;
+}
+
+AddressOverrides address_overrides(const ServerConfig& server) {
+  AddressOverrides out;
+  for (const auto& item : split_map(server.values().get_string("max.connections.per.ip.overrides"))) {
+    const auto colon = item.rfind(':');
+    const std::int32_t count = *parse_number<std::int32_t>(item.substr(colon + 1));  // ServerConfig has checked it
+    std::string_view host = trim(std::string_view(item).substr(0, colon));
+    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+    if (const auto address = security::IpAddress::parse(host)) {
+      out.limits.insert_or_assign(address->to_string(), count);
+    } else if (ascii_lower(host) == "localhost") {
+      out.limits.emplace("127.0.0.1", count);
+      out.limits.emplace("0:0:0:0:0:0:0:1", count);
+    } else {
+      out.by_host.insert_or_assign(std::string(host), count);
+    }
   }
   return out;
 }

@@ -18,22 +18,12 @@ constexpr std::array<std::string_view, 5> kMechanismSettings = {
 
 // Drops what may not stand at this level or does not parse, and says so.
 TextMap accepted(TextMap given, bool per_broker, std::vector<std::string>& rejected) {
-  TextMap out;
-  for (auto& [name, text] : given) {
-    if (auto why = not_dynamic(name, per_broker)) {
-      rejected.push_back(std::move(*why));
-      continue;
-    }
-    const Setting* setting = find_setting(Table::kServer, without_listener_prefix(name).value_or(name));
-    if (setting != nullptr) {
-      if (auto value = parse_value(*setting, text); !value) {
-        rejected.push_back(value.error().message);
-        continue;
-      }
-    }
-    out.emplace(name, std::move(text));
-  }
-  return out;
+  std::erase_if(given, [&](const auto& entry) {
+    const auto value = parse_dynamic(entry.first, entry.second, per_broker);
+    if (!value) rejected.push_back(value.error().message);
+    return !value;
+  });
+  return given;
 }
 
 Result<ServerConfig> layered_config(const ServerConfig& file, const TextMap& cluster, const TextMap& broker) {
@@ -42,6 +32,34 @@ Result<ServerConfig> layered_config(const ServerConfig& file, const TextMap& clu
   lay_over(texts, broker);
   restore_fixed_listeners(file, texts);
   return ServerConfig::from(std::move(texts));
+}
+
+// A server setting's value as the topic's or group's `setting`, in its unit.
+Value converted(const Setting& setting, const Synonym& synonym, const Value& value) {
+  if (setting.type == ValueType::kLong) {
+    const auto* small = std::get_if<std::int32_t>(&value);
+    const std::int64_t number = small != nullptr ? *small : std::get<std::int64_t>(value);
+    return setting.name == "retention.ms" && number < 0 ? std::int64_t{-1} : number * synonym.factor;
+  }
+  if (const auto* list = std::get_if<std::vector<std::string>>(&value);
+      list != nullptr && setting.type == ValueType::kString) {
+    return list->empty() ? Value{} : Value(list->front());  // streams.assignor.name of group.streams.assignors
+  }
+  return value;
+}
+
+// What `layer`, a dynamic configuration, says about `setting`; none when nothing that counts.
+std::optional<Value> from_layer(const Setting& setting, const TextMap& layer, bool per_broker) {
+  for (const Synonym& synonym : setting.synonyms) {
+    const auto at = layer.find(synonym.name);
+    if (at == layer.end()) continue;
+    if (auto value = parse_dynamic(synonym.name, at->second, per_broker)) return converted(setting, synonym, *value);
+  }
+  return std::nullopt;
+}
+
+Result<Values> resolve(Table table, const Values& server, const TextMap& overrides) {
+  return Values::parse(table, overrides, [&](const Setting& setting) { return inherited_value(setting, server); });
 }
 
 }  // namespace
@@ -109,35 +127,6 @@ NodeConfig NodeConfig::with_dynamic(TextMap cluster, TextMap broker) const {
   return out;
 }
 
-namespace {
-
-// A server setting's value as the topic's or group's `setting`, in its unit.
-Value converted(const Setting& setting, const Synonym& synonym, const Value& value) {
-  if (setting.type == ValueType::kLong) {
-    const auto* small = std::get_if<std::int32_t>(&value);
-    const std::int64_t number = small != nullptr ? *small : std::get<std::int64_t>(value);
-    return setting.name == "retention.ms" && number < 0 ? std::int64_t{-1} : number * synonym.factor;
-  }
-  if (const auto* list = std::get_if<std::vector<std::string>>(&value);
-      list != nullptr && setting.type == ValueType::kString) {
-    return list->empty() ? Value{} : Value(list->front());  // streams.assignor.name of group.streams.assignors
-  }
-  return value;
-}
-
-// What `layer`, a dynamic configuration, says about `setting`; none when nothing that counts.
-std::optional<Value> from_layer(const Setting& setting, const TextMap& layer, bool per_broker) {
-  for (const Synonym& synonym : setting.synonyms) {
-    const auto at = layer.find(synonym.name);
-    if (at == layer.end() || not_dynamic(synonym.name, per_broker)) continue;
-    if (auto value = parse_value(*find_setting(Table::kServer, synonym.name), at->second))
-      return converted(setting, synonym, *value);
-  }
-  return std::nullopt;
-}
-
-}  // namespace
-
 Result<Value> inherited_value(const Setting& setting, const Values& server) {
   for (const Synonym& synonym : setting.synonyms) {
     const Value& value = server.get(synonym.name);
@@ -146,37 +135,19 @@ Result<Value> inherited_value(const Setting& setting, const Values& server) {
   return default_value(setting);
 }
 
-namespace {
-
-Result<Values> resolve(Table table, const Values& server, const TextMap& overrides) {
-  Values out = Values::defaults(table);
-  for (const Setting& setting : settings(table)) {
-    const auto at = overrides.find(setting.name);
-    DOHLE_ASSIGN(auto value,
-                 at == overrides.end() ? inherited_value(setting, server) : parse_value(setting, at->second));
-    out.set(setting.name, std::move(value));
-  }
-  return out;
-}
-
-}  // namespace
-
 Result<Values> NodeConfig::topic_under(const TextMap& cluster, const TextMap& broker, const TextMap& overrides) const {
-  DOHLE_ASSIGN(Values out, resolve(Table::kTopic, from_file_.values(), overrides));
-  for (const Setting& setting : settings(Table::kTopic)) {
-    if (overrides.contains(setting.name)) continue;
-    auto value = from_layer(setting, broker, true);
-    if (!value) value = from_layer(setting, cluster, false);
-    if (value) out.set(setting.name, std::move(*value));
-  }
-  return out;
+  return Values::parse(Table::kTopic, overrides, [&](const Setting& setting) -> Result<Value> {
+    if (auto value = from_layer(setting, broker, true)) return std::move(*value);
+    if (auto value = from_layer(setting, cluster, false)) return std::move(*value);
+    return inherited_value(setting, from_file_.values());
+  });
 }
 
 Value NodeConfig::value_under(const TextMap& cluster, const TextMap& broker, std::string_view name) const {
   for (const TextMap* layer : {&broker, &cluster}) {
     const auto at = layer->find(name);
-    if (at == layer->end() || not_dynamic(name, layer == &broker)) continue;
-    if (auto value = parse_value(*find_setting(Table::kServer, name), at->second)) return std::move(*value);
+    if (at == layer->end()) continue;
+    if (auto value = parse_dynamic(name, at->second, layer == &broker)) return std::move(*value);
   }
   return from_file_.values().get(name);
 }

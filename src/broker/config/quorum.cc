@@ -7,13 +7,13 @@
 #include <fmt/format.h>
 
 namespace dohle::broker::config {
-namespace {
 
-bool host_character(unsigned char c) {
-  return std::isalnum(c) != 0 || c == '-' || c == '%' || c == '.' || c == '_' || c == ':';
+std::optional<std::string> parse_host(std::string_view text) {
+  if (text.starts_with('[')) text.remove_prefix(1);
+  if (text.ends_with(']')) text.remove_suffix(1);
+  const auto is_valid = [](unsigned char c) { return std::isalnum(c) != 0 || std::string_view("-%._:").contains(c); };
+  return std::ranges::all_of(text, is_valid) ? std::optional<std::string>(text) : std::nullopt;
 }
-
-}  // namespace
 
 Result<HostPort> parse_host_port(std::string_view text) {
   std::string_view rest = text;
@@ -22,13 +22,10 @@ Result<HostPort> parse_host_port(std::string_view text) {
   const auto bad = [&] { return fail(Errc::kInvalidConfig, fmt::format("'{}' is not of the form host:port", text)); };
   if (colon == std::string_view::npos) return bad();
   const auto port_text = rest.substr(colon + 1);
-  std::string_view host = rest.substr(0, colon);
-  if (host.starts_with('[')) host.remove_prefix(1);
-  if (host.ends_with(']')) host.remove_suffix(1);
-  if (!std::ranges::all_of(host, host_character) || port_text.starts_with('-')) return bad();
+  const auto host = parse_host(rest.substr(0, colon));
   const auto port = parse_number<std::int32_t>(port_text);
-  if (!port || *port > 65535) return bad();
-  return HostPort{std::string(host), *port};
+  if (!host || !port || port_text.starts_with('-') || *port > 65535) return bad();
+  return HostPort{*host, *port};
 }
 
 Result<std::vector<HostPort>> parse_host_ports(const std::vector<std::string>& items) {

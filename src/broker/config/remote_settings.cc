@@ -7,7 +7,10 @@
 #include <utility>
 
 #include <base/config_keys.h>
+#include <base/property_lists.h>
 #include <fmt/format.h>
+
+#include "config/server_checks.h"
 
 namespace dohle::broker::config {
 namespace {
@@ -20,28 +23,20 @@ constexpr std::string_view kAzureBackend = "io.aiven.kafka.tieredstorage.storage
 constexpr std::string_view kTopicMetadataManager =
     "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager";
 
-std::unexpected<Error> bad_remote_setting(std::string message) {
-  return fail(Errc::kInvalidConfig, std::move(message));
-}
-
 // The settings below one prefix. It remembers which of them nobody has read.
 class PrefixedSettings {
  public:
   PrefixedSettings(const ServerConfig& server, std::string_view prefix_setting)
-      : prefix_(server.values().get_string(prefix_setting)) {
-    for (const auto& [key, value] : server.originals()) {
-      if (key.starts_with(prefix_)) unread_.emplace(key.substr(prefix_.size()), value);
-    }
-  }
+      : prefix_(server.values().get_string(prefix_setting)), unread_(settings_under(server.originals(), prefix_)) {}
 
   [[nodiscard]] Result<> read(const ConfigKeys& keys) {
-    if (const auto done = read_keys(unread_, keys); !done) return bad_remote_setting(prefix_ + done.error().message);
+    if (const auto done = read_keys(unread_, keys); !done) return invalid("{}{}", prefix_, done.error().message);
     std::erase_if(unread_, [&](const auto& each) { return defines_key(keys, each.first); });
     return {};
   }
   [[nodiscard]] Result<> require(std::string_view name, const std::string& value) const {
     if (!value.empty()) return {};
-    return bad_remote_setting(fmt::format("configuration {}{} is required", prefix_, name));
+    return invalid("configuration {}{} is required", prefix_, name);
   }
   void list_unread(std::vector<std::string>& out) const {
     for (const auto& [name, value] : unread_) out.push_back(prefix_ + name);
@@ -72,9 +67,9 @@ Result<> read_credentials(PrefixedSettings& settings, objects::CredentialsOption
   if (!out.file.empty()) {
     out.source = kPropertiesFile;
     if (provider.empty() && out.keys.access_key_id.empty()) return {};
-    return bad_remote_setting(fmt::format(
+    return invalid(
         "configuration {}storage.aws.credentials.file cannot be combined with an access key or a provider class",
-        settings.prefix()));
+        settings.prefix());
   }
   if (!out.keys.access_key_id.empty() || !out.keys.secret_access_key.empty()) {
     out.source = kStatic;
@@ -86,10 +81,10 @@ Result<> read_credentials(PrefixedSettings& settings, objects::CredentialsOption
     out.source = source;
     if (provider.starts_with("software.amazon.awssdk.") && provider.ends_with(name)) return {};
   }
-  return bad_remote_setting(
-      fmt::format("'{}' for configuration {}storage.aws.credentials.provider.class is not supported; it must be a "
-                  "provider in software.amazon.awssdk.auth.credentials",
-                  provider, settings.prefix()));
+  return invalid(
+      "'{}' for configuration {}storage.aws.credentials.provider.class is not supported; it must be a "
+      "provider in software.amazon.awssdk.auth.credentials",
+      provider, settings.prefix());
 }
 
 Result<> read_store(PrefixedSettings& /*settings*/, objects::DirectoryOptions& /*out*/) { return {}; }
@@ -103,9 +98,8 @@ Result<> read_store(PrefixedSettings& settings, objects::S3Options& out) {
                      config_key("storage.aws.certificate.check.enabled", out.http.tls.checks_certificate)}));
   // No upload would pass its verification, and each attempt would be billed for months of storage.
   if (out.storage_class == "GLACIER" || out.storage_class == "DEEP_ARCHIVE") {
-    return bad_remote_setting(
-        fmt::format("'{}' for configuration {}storage.s3.storage.class is not allowed; archived objects cannot be read",
-                    out.storage_class, settings.prefix()));
+    return invalid("'{}' for configuration {}storage.s3.storage.class is not allowed; archived objects cannot be read",
+                   out.storage_class, settings.prefix());
   }
   out.http.tls.checks_name = out.http.tls.checks_certificate;
   return read_credentials(settings, out.credentials);
@@ -116,9 +110,9 @@ Result<> reject_socks_proxy(PrefixedSettings& settings) {
   std::string host;
   DOHLE_TRY(settings.read({config_key("storage.proxy.host", host)}));
   if (host.empty()) return {};
-  return bad_remote_setting(fmt::format(
+  return invalid(
       "'{}' for configuration {}storage.proxy.host is not supported; use an HTTP proxy, with -Dhttps.proxyHost", host,
-      settings.prefix()));
+      settings.prefix());
 }
 
 Result<> read_store(PrefixedSettings& settings, objects::GcsOptions& out) {
@@ -127,9 +121,8 @@ Result<> read_store(PrefixedSettings& settings, objects::GcsOptions& out) {
                            config_key("storage.gcs.credentials.path", out.credentials_path),
                            config_key("storage.gcs.credentials.default", out.uses_default_credentials)}));
   if (out.credentials_json.empty() || out.credentials_path.empty()) return reject_socks_proxy(settings);
-  return bad_remote_setting(
-      fmt::format("configuration {}storage.gcs.credentials.json cannot be combined with storage.gcs.credentials.path",
-                  settings.prefix()));
+  return invalid("configuration {}storage.gcs.credentials.json cannot be combined with storage.gcs.credentials.path",
+                 settings.prefix());
 }
 
 Result<> read_store(PrefixedSettings& settings, objects::AzureOptions& out) {
@@ -141,9 +134,9 @@ Result<> read_store(PrefixedSettings& settings, objects::AzureOptions& out) {
   if (out.connection_string.empty() || (out.account + out.endpoint + out.account_key + out.sas_token).empty()) {
     return reject_socks_proxy(settings);
   }
-  return bad_remote_setting(fmt::format(
+  return invalid(
       "configuration {}storage.azure.connection.string cannot be combined with an account, key, SAS token or endpoint",
-      settings.prefix()));
+      settings.prefix());
 }
 
 struct StoreKind {
@@ -173,7 +166,7 @@ Result<> read_url(std::string_view url, RemoteStorageConfig& out) {
   }
   const std::string_view bucket = path.substr(0, path.find('/'));
   if (bucket.empty() || bucket.find_first_of("@:?") != std::string_view::npos || kind->backend_class == kFileBackend) {
-    return bad_remote_setting(
+    return invalid(
         "configuration remote.log.storage.url must be s3://bucket/prefix, gs://bucket/prefix, azure://container/prefix "
         "or file:///path");
   }
@@ -212,9 +205,7 @@ Result<> read_encryption(PrefixedSettings& settings, RemoteStorageConfig& out) {
   if (!is_enabled) return {};
   out.encoding.key_pair = active;
   if (out.key_pairs.contains(active)) return {};
-  return bad_remote_setting(
-      fmt::format("'{}' for configuration {}encryption.key.pair.id is not allowed; it must be in encryption.key.pairs",
-                  active, settings.prefix()));
+  return must_be(settings.prefix() + "encryption.key.pair.id", active, "in encryption.key.pairs");
 }
 
 Result<> read_encoding(PrefixedSettings& settings, RemoteStorageConfig& out) {
@@ -235,19 +226,19 @@ Result<> read_encoding(PrefixedSettings& settings, RemoteStorageConfig& out) {
   out.custom_fields = {std::erase(fields, "REMOTE_SIZE") > 0, std::erase(fields, "OBJECT_PREFIX") > 0,
                        std::erase(fields, "OBJECT_KEY") > 0};
   if (fields.empty()) return read_encryption(settings, out);
-  return bad_remote_setting(
-      fmt::format("'{}' for configuration {}custom.metadata.fields.include is not allowed; valid "
-                  "values are REMOTE_SIZE, OBJECT_PREFIX and OBJECT_KEY",
-                  fields.front(), settings.prefix()));
+  return invalid(
+      "'{}' for configuration {}custom.metadata.fields.include is not allowed; valid "
+      "values are REMOTE_SIZE, OBJECT_PREFIX and OBJECT_KEY",
+      fields.front(), settings.prefix());
 }
 
 Result<> read_metadata_topic(const ServerConfig& server, RemoteStorageConfig& out) {
   const Values& values = server.values();
   if (const auto& manager = values.get_string("remote.log.metadata.manager.class.name");
       manager != kTopicMetadataManager) {
-    return bad_remote_setting(fmt::format(
+    return invalid(
         "'{}' for configuration remote.log.metadata.manager.class.name is not supported; only {} is built in", manager,
-        kTopicMetadataManager));
+        kTopicMetadataManager);
   }
   MetadataTopicConfig& topic = out.metadata_topic;
   // A small cluster has lowered the replication factor of its other internal topics.
@@ -275,12 +266,11 @@ Result<std::optional<RemoteStorageConfig>> remote_storage_config(const ServerCon
   const std::string& url = values.get_string("remote.log.storage.url");
   const auto plugin = values.find_string("remote.log.storage.manager.class.name");
   if (plugin && *plugin != kAivenPlugin) {
-    return bad_remote_setting(fmt::format(
-        "'{}' for configuration remote.log.storage.manager.class.name is not supported; only {} is built in", *plugin,
-        kAivenPlugin));
+    return invalid("'{}' for configuration remote.log.storage.manager.class.name is not supported; only {} is built in",
+                   *plugin, kAivenPlugin);
   }
   if (plugin.has_value() != url.empty()) {
-    return bad_remote_setting(
+    return invalid(
         "tiered storage needs exactly one of remote.log.storage.url and remote.log.storage.manager.class.name");
   }
   RemoteStorageConfig out;

@@ -1,15 +1,14 @@
-#include "config/rules.h"
-
+// The rules that a value must meet, and their descriptions.
 #include <algorithm>
 #include <cctype>
 #include <cmath>
-#include <ranges>
 
 #include <base/ascii.h>
 #include <base/duration.h>
 #include <fmt/format.h>
 
 #include <broker/config/quorum.h>
+#include <broker/config/value.h>
 
 namespace dohle::broker::config {
 namespace {
@@ -44,10 +43,7 @@ bool is_replica(std::string_view item) {
 }
 
 bool is_replica_list(const Items& items) {
-  if (std::ranges::all_of(items, is_replica)) return true;
-  std::string joined;
-  for (const auto& item : items) joined += item;
-  return joined == "*";
+  return std::ranges::all_of(items, is_replica) || fmt::to_string(fmt::join(items, "")) == "*";
 }
 
 bool is_reset_strategy(std::string_view text) {
@@ -70,6 +66,57 @@ std::string range_text(const Rule& rule) {
   const auto text = [](double d) { return d == std::floor(d) ? fmt::format("{:.0f}", d) : fmt::format("{}", d); };
   if (std::isinf(rule.max)) return "of at least " + text(rule.min);
   return fmt::format("from {} to {}", text(rule.min), text(rule.max));
+}
+
+std::string rule_text(const Rule& rule) {
+  switch (rule.kind) {
+    case Rule::Kind::kRange:
+      return range_text(rule);
+    case Rule::Kind::kOneOf:
+    case Rule::Kind::kOneOfAnyCase:
+      return fmt::format("one of {}", fmt::join(rule.words, ", "));
+    case Rule::Kind::kList:
+      if (!rule.words.empty()) return fmt::format("of {}", fmt::join(rule.words, ", "));
+      return rule.empty_allowed ? "without empty items" : "with at least one item and no empty ones";
+    case Rule::Kind::kNonEmpty:
+      return "that is not empty";
+    case Rule::Kind::kNonNull:
+      return "";
+    case Rule::Kind::kAtMostItems:
+      return fmt::format("of at most {:.0f} items", rule.max);
+    case Rule::Kind::kGzipLevel:
+      return "from 1 to 9, or -1";
+    case Rule::Kind::kQuorumVoters:
+      return "of id@host:port";
+    case Rule::Kind::kHostPorts:
+      return "of host:port";
+    case Rule::Kind::kReplicaList:
+      return "of partition:broker, or *";
+    case Rule::Kind::kResetStrategy:
+      return "that is earliest, latest or by_duration:PnDTnHnMn.nS";
+  }
+  return "";
+}
+
+std::string_view type_text(ValueType type) {
+  switch (type) {
+    case ValueType::kBoolean:
+      return "true or false";
+    case ValueType::kInt:
+      return "a 32-bit integer";
+    case ValueType::kShort:
+      return "a 16-bit integer";
+    case ValueType::kLong:
+      return "a 64-bit integer";
+    case ValueType::kDouble:
+      return "a number";
+    case ValueType::kList:
+      return "a comma-separated list";
+    case ValueType::kClass:
+      return "a class name";
+    default:
+      return "a text";
+  }
 }
 
 }  // namespace
@@ -106,35 +153,18 @@ bool meets(const Rule& rule, const Value& value) {
   return false;
 }
 
-std::string rule_text(const Rule& rule, ValueType type) {
-  const bool list = type == ValueType::kList;
-  switch (rule.kind) {
-    case Rule::Kind::kRange:
-      return range_text(rule);
-    case Rule::Kind::kOneOf:
-    case Rule::Kind::kOneOfAnyCase:
-      return fmt::format("one of {}", fmt::join(rule.words, ", "));
-    case Rule::Kind::kList:
-      if (!rule.words.empty()) return fmt::format("of {}", fmt::join(rule.words, ", "));
-      return rule.empty_allowed ? "without empty items" : "with at least one item and no empty ones";
-    case Rule::Kind::kNonEmpty:
-      return "that is not empty";
-    case Rule::Kind::kNonNull:
-      return "";
-    case Rule::Kind::kAtMostItems:
-      return fmt::format("{}of at most {:.0f} items", list ? "" : "a list ", rule.max);
-    case Rule::Kind::kGzipLevel:
-      return "from 1 to 9, or -1";
-    case Rule::Kind::kQuorumVoters:
-      return "of id@host:port";
-    case Rule::Kind::kHostPorts:
-      return "of host:port";
-    case Rule::Kind::kReplicaList:
-      return "of partition:broker, or *";
-    case Rule::Kind::kResetStrategy:
-      return "that is earliest, latest or by_duration:PnDTnHnMn.nS";
+std::string allowed_text(const Setting& setting) {
+  std::string out(type_text(setting.type));
+  for (const Rule& rule : setting.rules) {
+    const std::string text = rule_text(rule);
+    if (text.empty()) continue;
+    if (rule.kind == Rule::Kind::kOneOf || rule.kind == Rule::Kind::kOneOfAnyCase) {
+      out = text;
+    } else {
+      out += " " + text;
+    }
   }
-  return "";
+  return out;
 }
 
 }  // namespace dohle::broker::config

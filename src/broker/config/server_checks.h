@@ -14,10 +14,13 @@ namespace dohle::broker::config {
 // The short name of a consumer assignor. Kafka's own may also be named by their classes.
 [[nodiscard]] std::string assignor_name(std::string_view configured);
 
+template <typename... Args>
+[[nodiscard]] std::unexpected<Error> invalid(fmt::format_string<Args...> format, Args&&... args) {
+  return fail(Errc::kInvalidConfig, fmt::format(format, std::forward<Args>(args)...));
+}
 // The error for a value that breaks a rule.
 [[nodiscard]] std::unexpected<Error> must_be(std::string_view name, const auto& value, std::string_view rule) {
-  return fail(Errc::kInvalidConfig,
-              fmt::format("'{}' for configuration {} is not allowed; it must be {}", value, name, rule));
+  return invalid("'{}' for configuration {} is not allowed; it must be {}", value, name, rule);
 }
 // The same for a rule about another setting, such as "at most" `other`.
 [[nodiscard]] inline std::unexpected<Error> must_be(std::string_view name, std::int64_t value,

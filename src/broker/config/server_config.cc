@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include "config/server_checks.h"
@@ -117,12 +118,10 @@ Result<> ServerConfig::read_advertised() {
 std::optional<Endpoint> ServerConfig::advertised_controller(std::string_view name, const std::vector<Endpoint>& given,
                                                             bool first) const {
   const std::string listener = ascii_upper(name);
-  const auto same_name = [&](const Endpoint& e) {
-    return e.listener == listener && contains(controller_listener_names(), e.listener);
-  };
-  if (const auto at = std::ranges::find_if(given, same_name); at != given.end()) return *at;
-  const auto at = std::ranges::find_if(listeners_, same_name);
-  if (at == listeners_.end()) return std::nullopt;
+  if (!contains(controller_listener_names(), listener)) return std::nullopt;
+  if (const Endpoint* advertised = find_by(given, &Endpoint::listener, listener)) return *advertised;
+  const Endpoint* at = find_by(listeners_, &Endpoint::listener, listener);
+  if (at == nullptr) return std::nullopt;
   Endpoint endpoint = *at;
   const bool wildcard = !endpoint.host || *endpoint.host == "0.0.0.0";
   const auto voter = voters_.find(node_id());
@@ -176,44 +175,15 @@ const std::vector<std::string>& ServerConfig::controller_listener_names() const 
 }
 
 std::vector<Endpoint> ServerConfig::broker_listeners() const {
-  std::vector<Endpoint> out;
-  std::ranges::copy_if(listeners_, std::back_inserter(out),
-                       [&](const Endpoint& e) { return !contains(controller_listener_names(), e.listener); });
+  std::vector<Endpoint> out = listeners_;
+  std::erase_if(out, [&](const Endpoint& e) { return contains(controller_listener_names(), e.listener); });
   return out;
 }
 
 std::vector<Endpoint> ServerConfig::controller_listeners() const {
-  std::vector<Endpoint> out;
-  std::ranges::copy_if(listeners_, std::back_inserter(out),
-                       [&](const Endpoint& e) { return contains(controller_listener_names(), e.listener); });
+  std::vector<Endpoint> out = listeners_;
+  std::erase_if(out, [&](const Endpoint& e) { return !contains(controller_listener_names(), e.listener); });
   return out;
-}
-
-namespace {
-
-constexpr std::int64_t kMinuteMs = 60'000;
-constexpr std::int64_t kHourMs = 3'600'000;
-
-}  // namespace
-
-std::int64_t ServerConfig::log_retention_ms() const {
-  std::int64_t ms = 0;
-  if (const auto exact = values_.find_integer("log.retention.ms")) {
-    ms = *exact;
-  } else if (const auto minutes = values_.find_integer("log.retention.minutes")) {
-    ms = *minutes * kMinuteMs;
-  } else {
-    ms = values_.get_int("log.retention.hours") * kHourMs;
-  }
-  return ms < 0 ? -1 : ms;
-}
-
-std::int64_t ServerConfig::log_roll_ms() const {
-  return values_.find_integer("log.roll.ms").value_or(values_.get_int("log.roll.hours") * kHourMs);
-}
-
-std::int64_t ServerConfig::log_roll_jitter_ms() const {
-  return values_.find_integer("log.roll.jitter.ms").value_or(values_.get_int("log.roll.jitter.hours") * kHourMs);
 }
 
 }  // namespace dohle::broker::config

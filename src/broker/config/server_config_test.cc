@@ -47,6 +47,8 @@ std::string refused(TextMap map) {
   return config ? "" : config.error().message;
 }
 
+std::int64_t retention_ms(const ServerConfig& config) { return NodeConfig(config).topic({})->get_long("retention.ms"); }
+
 TEST(ServerConfig, KafkasShippedFile) {
   const ServerConfig config = good(combined());
   EXPECT_TRUE(config.is_combined());
@@ -61,7 +63,7 @@ TEST(ServerConfig, KafkasShippedFile) {
   EXPECT_EQ(config.inter_broker_listener(), "PLAINTEXT");
   EXPECT_EQ(config.quorum_bootstrap_servers(), (std::vector{HostPort{"localhost", 9093}}));
   EXPECT_EQ(config.metadata_log_dir(), "/tmp/kraft-combined-logs");
-  EXPECT_EQ(config.log_retention_ms(), 168LL * 3600 * 1000);
+  EXPECT_EQ(retention_ms(config), 168LL * 3600 * 1000);
   EXPECT_TRUE(config.warnings().empty());
   EXPECT_TRUE(check_served(config));
 }
@@ -150,8 +152,8 @@ TEST(ServerConfig, Roles) {
 
 TEST(ServerConfig, AcrossSettings) {
   EXPECT_NE(refused(with({{"log.retention.ms", "0"}})).find("log.retention.ms"), std::string::npos);
-  EXPECT_EQ(good(with({{"log.retention.ms", "-5"}})).log_retention_ms(), -1);
-  EXPECT_EQ(good(with({{"log.retention.minutes", "2"}, {"log.retention.hours", "1"}})).log_retention_ms(), 120'000);
+  EXPECT_EQ(retention_ms(good(with({{"log.retention.ms", "-5"}}))), -1);
+  EXPECT_EQ(retention_ms(good(with({{"log.retention.minutes", "2"}, {"log.retention.hours", "1"}}))), 120'000);
   EXPECT_NE(refused(with({{"log.roll.ms", "0"}})).find("log.roll.ms"), std::string::npos);
   EXPECT_NE(refused(with({{"queued.max.request.bytes", "1000"}})).find("socket.request.max.bytes"), std::string::npos);
   EXPECT_NE(refused(with({{"max.connections.per.ip", "0"}})).find("overrides"), std::string::npos);

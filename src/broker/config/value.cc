@@ -4,10 +4,9 @@
 #include <cctype>
 
 #include <base/ascii.h>
+#include <base/check.h>
 #include <base/java_number.h>
 #include <fmt/format.h>
-
-#include "config/rules.h"
 
 namespace dohle::broker::config {
 namespace {
@@ -28,27 +27,6 @@ std::optional<double> parse_double(std::string_view text) {
     text.remove_suffix(1);  // Java's literal suffixes
   }
   return parse_number<double>(text);
-}
-
-std::string_view type_text(ValueType type) {
-  switch (type) {
-    case ValueType::kBoolean:
-      return "true or false";
-    case ValueType::kInt:
-      return "a 32-bit integer";
-    case ValueType::kShort:
-      return "a 16-bit integer";
-    case ValueType::kLong:
-      return "a 64-bit integer";
-    case ValueType::kDouble:
-      return "a number";
-    case ValueType::kList:
-      return "a comma-separated list";
-    case ValueType::kClass:
-      return "a class name";
-    default:
-      return "a text";
-  }
 }
 
 std::unexpected<Error> bad(const Setting& setting, std::optional<std::string_view> text) {
@@ -108,20 +86,6 @@ std::vector<std::string> split_map(std::string_view text) {
   return items;
 }
 
-std::string allowed_text(const Setting& setting) {
-  std::string out(type_text(setting.type));
-  for (const Rule& rule : setting.rules) {
-    const std::string text = rule_text(rule, setting.type);
-    if (text.empty()) continue;
-    if (rule.kind == Rule::Kind::kOneOf || rule.kind == Rule::Kind::kOneOfAnyCase) {
-      out = text;
-    } else {
-      out += " " + text;
-    }
-  }
-  return out;
-}
-
 Result<Value> parse_type(const Setting& setting, std::string_view raw) {
   const std::string_view text = trim(raw);
   switch (setting.type) {
@@ -135,23 +99,13 @@ Result<Value> parse_type(const Setting& setting, std::string_view raw) {
       return or_bad(setting, raw, parse_integer<std::int64_t>(text));
     case ValueType::kDouble:
       return or_bad(setting, raw, parse_double(text));
-    case ValueType::kShort: {
-      const auto parsed = parse_integer<std::int16_t>(text);
-      if (!parsed) return bad(setting, raw);
-      return Value(static_cast<std::int32_t>(*parsed));
-    }
+    case ValueType::kShort:
+      return or_bad<std::int32_t>(setting, raw, parse_integer<std::int16_t>(text));
     case ValueType::kList:
       return Value(split_list(text));
     default:
       return Value(std::string(text));
   }
-}
-
-Result<> check_rules(const Setting& setting, const Value& value) {
-  for (const Rule& rule : setting.rules) {
-    if (!meets(rule, value)) return bad(setting, to_text(value));
-  }
-  return {};
 }
 
 Result<Value> parse_value(const Setting& setting, std::optional<std::string_view> text) {
@@ -160,7 +114,9 @@ Result<Value> parse_value(const Setting& setting, std::optional<std::string_view
     DOHLE_ASSIGN(value, parse_type(setting, *text));
   }
   drop_duplicates(setting, value);
-  DOHLE_TRY(check_rules(setting, value));
+  for (const Rule& rule : setting.rules) {
+    if (!meets(rule, value)) return bad(setting, to_text(value));
+  }
   return value;
 }
 
@@ -184,6 +140,38 @@ std::optional<std::string> to_text(const Value& value) {
     }
   };
   return std::visit(Printer{}, value);
+}
+
+Result<Values> Values::parse(Table table, const TextMap& texts, const Fallback& fallback) {
+  Values out(table);
+  for (const Setting& setting : settings(table)) {
+    const auto at = texts.find(setting.name);
+    if (at == texts.end() && setting.dynamic_only && setting.required) {
+      out.values_.emplace_back();
+      continue;
+    }
+    DOHLE_ASSIGN(auto value, at == texts.end() ? fallback(setting) : parse_value(setting, at->second));
+    out.values_.push_back(std::move(value));
+  }
+  return out;
+}
+
+const Value& Values::get(std::string_view name) const {
+  const Setting* at = find_setting(table_, name);
+  DOHLE_CHECK(at != nullptr);
+  return values_[static_cast<std::size_t>(at - settings(table_).data())];
+}
+
+std::optional<std::string> Values::find_string(std::string_view name) const {
+  const auto* text = std::get_if<std::string>(&get(name));
+  return text == nullptr ? std::nullopt : std::optional(*text);
+}
+
+std::optional<std::int64_t> Values::find_integer(std::string_view name) const {
+  const Value& value = get(name);
+  if (const auto* i = std::get_if<std::int32_t>(&value)) return *i;
+  if (const auto* l = std::get_if<std::int64_t>(&value)) return *l;
+  return std::nullopt;
 }
 
 }  // namespace dohle::broker::config

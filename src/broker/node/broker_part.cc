@@ -21,19 +21,12 @@ namespace {
 constexpr std::chrono::milliseconds kFirstLook{20};
 constexpr int kMaxLooks = 12;
 
-RequestSettings settings_of(const BrokerPart::Parts& parts) {
-  RequestSettings out = request_settings(parts.config);
-  out.advertise_peer_address = parts.advertise_peer_address;
-  out.working_directory = parts.working_directory;
-  return out;
-}
-
 }  // namespace
 
 BrokerPart::BrokerPart(Parts parts)
     : parts_(std::move(parts)),
       node_config_(parts_.config),
-      broker_(node_config_, parts_.cluster_id, settings_of(parts_), parts_.shards.size()),
+      broker_(node_config_, parts_.cluster_id, request_settings(parts_.config, parts_.options), parts_.shards.size()),
       services_(parts_.shards.size(), announced_apis()),
       locals_(parts_.shards.size()) {
   broker_.set_controller(parts_.quorum.channel());
@@ -89,7 +82,7 @@ runtime::Task<runtime::Unit> BrokerPart::build_on(std::size_t index) {
                            const std::string& topic) { return log_config_for(image, topic); },
       .topic_shape = [this](std::string_view topic) { return topic_shape(parts_.config, topic); },
       .tiered_storage = parts_.tiered_storage,
-      .make_record_validator = parts_.make_record_validator};
+      .make_record_validator = parts_.options.make_record_validator};
   local.partitions = std::make_unique<PartitionServices>(index, parts);
   BrokerShard& here = local.partitions->shard();
   const auto& share_coordinators = services_.all<ShardShareCoordinator>();
@@ -120,8 +113,7 @@ runtime::Task<void> BrokerPart::follow_metadata() { return on_all_shards(&Broker
 
 runtime::Task<runtime::Unit> BrokerPart::follow_on(std::size_t index) {
   locals_[index].partitions->start();
-  co_await locals_[index].partitions->shard().settled();
-  co_return runtime::Unit{};
+  return settle_on(index);
 }
 
 runtime::Task<void> BrokerPart::settled() { return on_all_shards(&BrokerPart::settle_on); }
@@ -137,11 +129,10 @@ runtime::Task<void> BrokerPart::open_for_requests() {
 }
 
 // Without the groups, which cost more to count, when only the partitions are asked for.
-runtime::Task<BrokerPart::GroupCounts> BrokerPart::groups_on(std::size_t index, bool partitions_alone) {
-  GroupCounts out;
+BrokerPart::GroupCounts BrokerPart::add_groups_on(std::size_t index, bool partitions_alone, GroupCounts out) {
   const metadata::ImageRef image = parts_.quorum.metadata(index).image();
   const auto* topic = image->topics().find(kConsumerOffsetsTopic);
-  if (topic == nullptr) co_return out;
+  if (topic == nullptr) return out;
   const coordinator::GroupCoordinator& coordinator = locals_[index].groups->coordinator();
   std::set<std::string> groups;
   for (const auto& [partition, registration] : topic->partitions) {
@@ -153,18 +144,14 @@ runtime::Task<BrokerPart::GroupCounts> BrokerPart::groups_on(std::size_t index, 
       ++out.offsets;
     }
   }
-  out.groups = groups.size();
-  co_return out;
+  out.groups += groups.size();
+  return out;
 }
 
 runtime::Task<BrokerPart::GroupCounts> BrokerPart::groups_everywhere(bool partitions_alone) {
   GroupCounts all;
   for (std::size_t i = 0; i < locals_.size(); ++i) {
-    const auto here = co_await runtime::submit_to(
-        parts_.shards.at(i), [this, i, partitions_alone] { return groups_on(i, partitions_alone); });
-    all.partitions += here.partitions;
-    all.groups += here.groups;
-    all.offsets += here.offsets;
+    all = co_await runtime::submit_to(parts_.shards.at(i), [&] { return add_groups_on(i, partitions_alone, all); });
   }
   co_return all;
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <broker/config/node_config.h>
+#include <broker/node.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
 #include <storage/log_manager.h>
@@ -30,10 +31,8 @@ class BrokerPart {
     QuorumPart& quorum;
     const config::ServerConfig& config;
     std::string cluster_id;
-    bool advertise_peer_address = false;
-    std::string working_directory{};
+    const NodeOptions& options;
     TieredStorage* tiered_storage = nullptr;  // outlives the object
-    security::RecordValidatorFactory make_record_validator = nullptr;
   };
   explicit BrokerPart(Parts parts);
 
@@ -80,7 +79,7 @@ class BrokerPart {
     std::size_t groups = 0;      // with committed offsets
     std::size_t offsets = 0;
   };
-  runtime::Task<GroupCounts> groups_on(std::size_t shard, bool partitions_alone);
+  GroupCounts add_groups_on(std::size_t shard, bool partitions_alone, GroupCounts counts);
   runtime::Task<GroupCounts> groups_everywhere(bool partitions_alone);
 
   Parts parts_;

@@ -17,8 +17,8 @@ using metadata::ConfigResource;
 using metadata::ConfigResourceType;
 using metadata::TopicImage;
 
-std::string plural(std::size_t count, std::string_view what) {
-  return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
+std::string partition_count(const TopicImage& topic) {
+  return fmt::format("{} partition{}", topic.partitions.size(), topic.partitions.size() == 1 ? "" : "s");
 }
 
 // "" for what has no settings of this kind.
@@ -65,20 +65,6 @@ std::string differences(ConfigResourceType type, const ConfigMap& before, const 
   return fmt::format("{}", fmt::join(out, ", "));
 }
 
-void tell_topic(const TopicImage* before, const TopicImage* after, const std::string& settings,
-                std::vector<std::string>& out) {
-  if (before == nullptr && after != nullptr) {
-    out.push_back(fmt::format("Topic {} was created with {}{}{}.", after->name,
-                              plural(after->partitions.size(), "partition"), settings.empty() ? "" : " and ",
-                              settings));
-  } else if (before != nullptr && after == nullptr) {
-    out.push_back(fmt::format("Topic {} was deleted.", before->name));
-  } else if (before != nullptr && before->partitions.size() != after->partitions.size()) {
-    out.push_back(fmt::format("Topic {} has {}, {} before.", after->name, plural(after->partitions.size(), "partition"),
-                              before->partitions.size()));
-  }
-}
-
 // Warns of dynamic broker settings that have no effect, as startup does for those in the file.
 void warn_of_ignored_settings(const metadata::MetadataUpdate& update) {
   for (const ConfigResource& resource : update.changes->configs) {
@@ -104,10 +90,18 @@ std::vector<std::string> changes_in_words(const metadata::MetadataUpdate& update
   for (const auto& [id, partitions] : update.changes->topics) {
     const TopicImage* before = update.previous->topics().find(id);
     const TopicImage* after = update.image->topics().find(id);
-    const bool is_new = before == nullptr && after != nullptr;
-    tell_topic(before, after, is_new ? settings_of({ConfigResourceType::kTopic, after->name}) : "", out);
-    if (is_new) told.insert(after->name);
-    if (after == nullptr && before != nullptr) told.insert(before->name);
+    if (before == nullptr && after != nullptr) {
+      const std::string settings = settings_of({ConfigResourceType::kTopic, after->name});
+      out.push_back(fmt::format("Topic {} was created with {}{}{}.", after->name, partition_count(*after),
+                                settings.empty() ? "" : " and ", settings));
+      told.insert(after->name);
+    } else if (before != nullptr && after == nullptr) {
+      out.push_back(fmt::format("Topic {} was deleted.", before->name));
+      told.insert(before->name);
+    } else if (before != nullptr && before->partitions.size() != after->partitions.size()) {
+      out.push_back(
+          fmt::format("Topic {} has {}, {} before.", after->name, partition_count(*after), before->partitions.size()));
+    }
   }
   for (const ConfigResource& resource : update.changes->configs) {
     if (title(resource).empty() || (resource.type == ConfigResourceType::kTopic && told.contains(resource.name))) {

@@ -6,8 +6,6 @@
 #include <broker/config/module_settings.h>
 #include <security/ip_address.h>
 
-#include "config/address_overrides.h"
-
 namespace dohle::broker {
 
 LimitResolver::LimitResolver(runtime::Shards& shards, transport::Server& server, LookUp look_up)
@@ -15,7 +13,7 @@ LimitResolver::LimitResolver(runtime::Shards& shards, transport::Server& server,
 
 void LimitResolver::apply(const config::ServerConfig& current) {
   limits_ = config::connection_limits(current);
-  limits_by_host_ = config::address_overrides(current.values().get_string("max.connections.per.ip.overrides")).by_host;
+  limits_by_host_ = config::address_overrides(current).by_host;
   std::erase_if(addresses_, [this](const auto& entry) { return !limits_by_host_.contains(entry.first); });
   update_server();
   if (limits_by_host_.empty() || !look_up_) return;

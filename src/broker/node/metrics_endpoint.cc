@@ -27,18 +27,18 @@ MetricsEndpoint::MetricsEndpoint(ScrapeSources sources, NodeHealth& health, cons
 http::Routes MetricsEndpoint::routes(NodeHealth& health) {
   http::Routes out;
   health.add_routes(out);
-  out.add("GET", "/metrics", [this](const http::Request& /*request*/) { return answer(this); });
+  out.add("GET", "/metrics", [this](const http::Request& /*request*/) { return answer(); });
   return out;
 }
 
-runtime::Task<http::Response> MetricsEndpoint::answer(MetricsEndpoint* self) {
-  const auto hold = co_await self->one_at_a_time_.lock();
+runtime::Task<http::Response> MetricsEndpoint::answer() {
+  const auto hold = co_await one_at_a_time_.lock();
   http::Response out{.content_type = prometheus::kContentType};
-  prometheus::Page page = (co_await scrape(self->sources_)).page(self->sources_.naming);
-  if (self->sources_.process_usage) runtime::add_process_metrics(self->sources_.process_usage(), page);
+  prometheus::Page page = (co_await scrape(sources_)).page(sources_.naming);
+  if (sources_.options.process_usage) runtime::add_process_metrics(sources_.options.process_usage(), page);
   for (const std::string& family : page.families()) out.body.push_back(Slice::copy_of(as_bytes(family)));
-  const auto now = self->sources_.shards.at(0).clock().now();
-  const std::string of_clients = co_await self->sources_.broker.telemetry()->text(now);
+  const auto now = sources_.shards.at(0).clock().now();
+  const std::string of_clients = co_await sources_.broker.telemetry()->text(now);
   if (!of_clients.empty()) out.body.push_back(Slice::copy_of(as_bytes(of_clients)));
   co_return out;
 }

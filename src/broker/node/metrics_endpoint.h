@@ -27,7 +27,7 @@ class MetricsEndpoint {
 
  private:
   [[nodiscard]] http::Routes routes(NodeHealth& health);
-  [[nodiscard]] static runtime::Task<http::Response> answer(MetricsEndpoint* self);
+  [[nodiscard]] runtime::Task<http::Response> answer();
 
   ScrapeSources sources_;
   bool is_https_;

@@ -28,7 +28,6 @@
 #include "node/dynamic_config.h"
 #include "node/known_directories.h"
 #include "node/limit_resolver.h"
-#include "node/listener_switch.h"
 #include "node/metrics_endpoint.h"
 #include "node/node_health.h"
 #include "node/quorum_part.h"
@@ -49,6 +48,25 @@ std::unexpected<Error> cannot_listen(const transport::ListenerOptions& listener,
   return fail(why.code,
               fmt::format("cannot listen on {} for {}: {}", listener.bind.to_string(), listener.name, why.message));
 }
+
+// Sends a request to the broker or to the controller, by the listener it came in by. One per shard.
+class ListenerSwitch final : public transport::RequestSink {
+ public:
+  ListenerSwitch(std::vector<std::string> controller_listeners, transport::RequestSink& broker,
+                 transport::RequestSink& controller)
+      : controller_listeners_(std::move(controller_listeners)), broker_(broker), controller_(controller) {}
+
+  runtime::Task<void> handle(std::unique_ptr<transport::Request> request) override {
+    const auto& listener = request->connection().listener();
+    const bool for_controller = std::ranges::find(controller_listeners_, listener) != controller_listeners_.end();
+    return (for_controller ? controller_ : broker_).handle(std::move(request));
+  }
+
+ private:
+  std::vector<std::string> controller_listeners_;
+  transport::RequestSink& broker_;
+  transport::RequestSink& controller_;
+};
 
 // A broker, a controller or both. The parts of a broker are there in any case; without that role they have no listener
 // and no partition.
@@ -280,7 +298,7 @@ Result<> NodeOfRoles::open_listeners() {
   for (const auto& listener : options_of(config_.listeners())) {
     // A client that was let in before this broker serves would wait here for as long as the logs take to load, while
     // others lead what it asks for. A port that is still to be chosen has to be known for the registration, though.
-    if (std::ranges::find(controllers, listener.name) != controllers.end() || listener.bind.port == 0) {
+    if (listener.privileged || listener.bind.port == 0) {
       DOHLE_TRY(listen(listener));
       continue;
     }
@@ -378,13 +396,9 @@ Result<> NodeOfRoles::open_metrics() {
                                                              .logs = *logs_,
                                                              .server = *server_,
                                                              .health = [this] { return health_->problems(); },
-                                                             .memory_bytes = options_.memory_bytes,
+                                                             .options = options_,
                                                              .buffer_bytes = memory_ ? memory_->buffer_bytes : 0,
-                                                             .process_usage = options_.process_usage,
-                                                             .shard_traffic = options_.shard_traffic,
-                                                             .kernel_counters = options_.kernel_counters,
-                                                             .naming = naming.value(),
-                                                             .version = options_.version},
+                                                             .naming = naming.value()},
                                                *health_, secured);
   const runtime::Endpoint bind{listener->host, static_cast<std::uint16_t>(listener->port)};
   const auto port = metrics_->listen(bind);
@@ -511,10 +525,8 @@ bool NodeOfRoles::knows_nobody_else() const {
 }
 
 runtime::Task<Result<>> NodeOfRoles::join_quorum(Uuid incarnation) {
-  auto quorum = co_await QuorumPart::open(shards_, *logs_, config_, cluster_id_, *security_,
-                                          [this](Error error) { options_.fatal(error.message); });
-  if (!quorum) co_return std::unexpected(quorum.error());
-  quorum_ = std::move(*quorum);
+  DOHLE_CO_ASSIGN(quorum_, co_await QuorumPart::open(shards_, *logs_, config_, cluster_id_, *security_,
+                                                     [this](Error error) { options_.fatal(error.message); }));
   if (quorum_->raft().voters().empty() && knows_nobody_else()) {
     co_return fail(Errc::kInvalidConfig,
                    fmt::format("the metadata log in {} has no voters, and controller.quorum.bootstrap.servers names "
@@ -526,10 +538,8 @@ runtime::Task<Result<>> NodeOfRoles::join_quorum(Uuid incarnation) {
                                                            .quorum = *quorum_,
                                                            .config = config_,
                                                            .cluster_id = cluster_id_,
-                                                           .advertise_peer_address = options_.advertise_peer_address,
-                                                           .working_directory = options_.working_directory,
-                                                           .tiered_storage = tiered_storage_.get(),
-                                                           .make_record_validator = options_.make_record_validator});
+                                                           .options = options_,
+                                                           .tiered_storage = tiered_storage_.get()});
   broker_->broker().set_node_security(*security_);
   broker_->broker().set_peer_security(security_->to_brokers());
   connect_audit_log();

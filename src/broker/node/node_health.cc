@@ -1,7 +1,6 @@
 #include "node/node_health.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -9,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <fmt/format.h>
 #include <metadata/features.h>
 #include <protocol/messages/describe_log_dirs_request.h>
@@ -152,10 +152,8 @@ runtime::Task<metadata::StopVerdict> NodeHealth::wait_until_safe_to_stop(bool ig
 }
 
 runtime::Task<http::Response> NodeHealth::safe_to_stop(const http::Request* request) {
-  const std::string wait = request->find_query("wait").value_or("0");
-  unsigned wait_seconds = 0;
-  const auto [end, error] = std::from_chars(wait.data(), wait.data() + wait.size(), wait_seconds);
-  if (error != std::errc{} || end != wait.data() + wait.size() || wait_seconds > kMaxStopWaitSeconds) {
+  const auto wait_seconds = parse_number<unsigned>(request->find_query("wait").value_or("0"));
+  if (!wait_seconds || *wait_seconds > kMaxStopWaitSeconds) {
     co_return http::Response::text(400, fmt::format("wait must be 0 to {} seconds.", kMaxStopWaitSeconds));
   }
   const std::string ignore = request->find_query("ignore-unavoidable").value_or("false");
@@ -164,7 +162,7 @@ runtime::Task<http::Response> NodeHealth::safe_to_stop(const http::Request* requ
   }
   if (running_stop_checks_ == kMaxStopChecks) co_return http::Response::text(503, "Too many checks are running.");
   ++running_stop_checks_;
-  const auto verdict = co_await wait_until_safe_to_stop(ignore != "false", std::chrono::seconds(wait_seconds));
+  const auto verdict = co_await wait_until_safe_to_stop(ignore != "false", std::chrono::seconds(*wait_seconds));
   --running_stop_checks_;
   co_return http::Response::text(verdict.is_safe ? 200 : 503, verdict.text);
 }

@@ -96,8 +96,8 @@ runtime::Task<Result<std::unique_ptr<QuorumPart>>> QuorumPart::open(runtime::Sha
                                                                            .client_id = client_id,
                                                                            .security = security.to_brokers()});
   part->is_broker_ = server.is_broker();
-  for (auto* channel : {&part->channel_, &part->poll_channel_, &part->result_channel_}) {
-    *channel = metadata::make_quorum_channel(
+  for (auto& channel : part->channels_) {
+    channel = metadata::make_quorum_channel(
         {.shard = shard, .raft = *part->raft_, .publisher = *part->publisher_, .controller = part->controller_.get()},
         {.client_id = client_id,
          .request_timeout = milliseconds(server.values().get_int("request.timeout.ms")),
@@ -141,9 +141,7 @@ runtime::Task<void> QuorumPart::look_for_other_quorum() {
 bool QuorumPart::decides_alone() const { return raft_->voters().is_only_voter(self_); }
 
 void QuorumPart::begin_stop() {
-  channel_->begin_close();
-  poll_channel_->begin_close();
-  result_channel_->begin_close();
+  for (const auto& channel : channels_) channel->begin_close();
   if (controller_) controller_->close_broker_calls();
   if (!decides_alone()) raft_->resign(raft_->leader_and_epoch().epoch);
 }
@@ -153,9 +151,7 @@ runtime::Task<void> QuorumPart::stop() {
   co_await loader_->leave_snapshot();
   co_await raft_->shutdown();
   if (controller_) co_await controller_->close();
-  co_await channel_->close();
-  co_await poll_channel_->close();
-  co_await result_channel_->close();
+  for (const auto& channel : channels_) co_await channel->close();
   co_await outbound_->close();
   co_await gate_.wait_empty();
   raft_->unregister_listener(*loader_);

@@ -2,6 +2,7 @@
 // where process.roles has one.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <memory>
 #include <vector>
@@ -49,11 +50,11 @@ class QuorumPart {
   [[nodiscard]] metadata::Controller* controller() { return controller_.get(); }
   [[nodiscard]] metadata::ControllerApis* apis() { return apis_.get(); }
   [[nodiscard]] metadata::BrokerWatch& broker_watch() { return *broker_watch_; }
-  [[nodiscard]] metadata::ControllerChannel& channel() { return *channel_; }
+  [[nodiscard]] metadata::ControllerChannel& channel() { return *channels_[0]; }
   // For the controller's calls. A connection serves one request at a time, so each has its own: a poll would delay other
   // requests, and a forwarded request for the balancer's status waits for a result.
-  [[nodiscard]] metadata::ControllerChannel& poll_channel() { return *poll_channel_; }
-  [[nodiscard]] metadata::ControllerChannel& result_channel() { return *result_channel_; }
+  [[nodiscard]] metadata::ControllerChannel& poll_channel() { return *channels_[1]; }
+  [[nodiscard]] metadata::ControllerChannel& result_channel() { return *channels_[2]; }
   [[nodiscard]] metadata::ShardMetadata& metadata(std::size_t shard) { return *metadata_[shard]; }
   [[nodiscard]] metadata::Publisher& publisher() { return *publisher_; }
 
@@ -80,9 +81,7 @@ class QuorumPart {
   std::unique_ptr<metadata::Controller> controller_;
   std::unique_ptr<metadata::ControllerApis> apis_;
   std::unique_ptr<metadata::BrokerWatch> broker_watch_;
-  std::unique_ptr<metadata::QuorumChannel> channel_;
-  std::unique_ptr<metadata::QuorumChannel> poll_channel_;
-  std::unique_ptr<metadata::QuorumChannel> result_channel_;
+  std::array<std::unique_ptr<metadata::QuorumChannel>, 3> channels_;
   bool is_broker_ = false;
 };
 

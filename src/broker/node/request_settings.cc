@@ -14,7 +14,7 @@ namespace dohle::broker {
 using config::ServerConfig;
 using config::Values;
 
-RequestSettings request_settings(const ServerConfig& server) {
+RequestSettings request_settings(const ServerConfig& server, const NodeOptions& options) {
   const Values& values = server.values();
   RequestSettings out;
   out.auto_create_topics = values.get_bool("auto.create.topics.enable");
@@ -29,43 +29,40 @@ RequestSettings request_settings(const ServerConfig& server) {
   out.prefer_near_replicas = config::prefers_near_replicas(server);
   out.authorizer = config::authorizer_config(server);
   out.token_secret_key = config::token_config(server).secret_key;
+  out.advertise_peer_address = options.advertise_peer_address;
+  out.working_directory = options.working_directory;
   return out;
 }
 
 InternalTopicShape topic_shape(const ServerConfig& server, std::string_view topic) {
   const Values& values = server.values();
-  const auto shape = [&](std::string_view partitions, std::string_view factor, std::string_view segment) {
-    InternalTopicShape out;
-    out.partitions = values.get_int(partitions);
-    out.replication_factor = static_cast<std::int16_t>(values.get_int(factor));
-    out.configs = {{"cleanup.policy", "compact"},
-                   {"compression.type", "producer"},
-                   {"segment.bytes", std::to_string(values.get_int(segment))}};
-    return out;
-  };
+  const auto text = [&](std::string_view name) { return std::to_string(values.get_int(name)); };
+  const auto factor = [&](std::string_view name) { return static_cast<std::int16_t>(values.get_int(name)); };
   if (topic == kConsumerOffsetsTopic) {
-    return shape("offsets.topic.num.partitions", "offsets.topic.replication.factor", "offsets.topic.segment.bytes");
+    return {values.get_int("offsets.topic.num.partitions"),
+            factor("offsets.topic.replication.factor"),
+            {{"cleanup.policy", "compact"},
+             {"compression.type", "producer"},
+             {"segment.bytes", text("offsets.topic.segment.bytes")}}};
   }
   if (topic == kTransactionStateTopic) {
-    auto out = shape("transaction.state.log.num.partitions", "transaction.state.log.replication.factor",
-                     "transaction.state.log.segment.bytes");
-    out.configs = {{"cleanup.policy", "compact"},
-                   {"compression.type", "uncompressed"},
-                   {"min.insync.replicas", std::to_string(values.get_int("transaction.state.log.min.isr"))},
-                   {"segment.bytes", std::to_string(values.get_int("transaction.state.log.segment.bytes"))},
-                   {"unclean.leader.election.enable", "false"}};
-    return out;
+    return {values.get_int("transaction.state.log.num.partitions"),
+            factor("transaction.state.log.replication.factor"),
+            {{"cleanup.policy", "compact"},
+             {"compression.type", "uncompressed"},
+             {"min.insync.replicas", text("transaction.state.log.min.isr")},
+             {"segment.bytes", text("transaction.state.log.segment.bytes")},
+             {"unclean.leader.election.enable", "false"}}};
   }
   if (topic == kShareGroupStateTopic) {
     // Updates of one key build on each other, so the topic is pruned by its coordinator and not compacted.
-    auto out = shape("share.coordinator.state.topic.num.partitions", "share.coordinator.state.topic.replication.factor",
-                     "share.coordinator.state.topic.segment.bytes");
-    out.configs = {{"cleanup.policy", "delete"},
-                   {"compression.type", "producer"},
-                   {"min.insync.replicas", std::to_string(values.get_int("share.coordinator.state.topic.min.isr"))},
-                   {"retention.ms", "-1"},
-                   {"segment.bytes", std::to_string(values.get_int("share.coordinator.state.topic.segment.bytes"))}};
-    return out;
+    return {values.get_int("share.coordinator.state.topic.num.partitions"),
+            factor("share.coordinator.state.topic.replication.factor"),
+            {{"cleanup.policy", "delete"},
+             {"compression.type", "producer"},
+             {"min.insync.replicas", text("share.coordinator.state.topic.min.isr")},
+             {"retention.ms", "-1"},
+             {"segment.bytes", text("share.coordinator.state.topic.segment.bytes")}}};
   }
   if (topic == tiering::kMetadataTopic) {
     const auto remote = config::remote_storage_config(server).value_or(std::nullopt);

@@ -20,8 +20,7 @@ void count(const PartitionRegistration& before, const PartitionRegistration& aft
 
 }  // namespace
 
-ElectionCounts::Counts elections_in(const metadata::MetadataUpdate& update) {
-  ElectionCounts::Counts out;
+ElectionCounts::Counts elections_in(const metadata::MetadataUpdate& update, ElectionCounts::Counts out) {
   for (const auto& [topic, partitions] : update.changes->topics) {
     for (const std::int32_t partition : partitions) {
       const auto* before = update.previous->topics().find(TopicIdPartition{topic, partition});
@@ -41,10 +40,7 @@ ElectionCounts::~ElectionCounts() { metadata_.remove_listener(this); }
 
 void ElectionCounts::on_metadata_update(const metadata::MetadataUpdate& update) {
   if (update.image->provenance().last_append_ms < start_ms_) return;
-  const Counts more = elections_in(update);
-  counts_.all += more.all;
-  counts_.eligible += more.eligible;
-  counts_.unclean += more.unclean;
+  counts_ = elections_in(update, counts_);
 }
 
 }  // namespace dohle::broker

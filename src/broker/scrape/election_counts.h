@@ -29,7 +29,8 @@ class ElectionCounts final : public metadata::MetadataListener {
   Counts counts_;
 };
 
-// Those that lie between two images.
-[[nodiscard]] ElectionCounts::Counts elections_in(const metadata::MetadataUpdate& update);
+// Adds the elections between two images to `out`.
+[[nodiscard]] ElectionCounts::Counts elections_in(const metadata::MetadataUpdate& update,
+                                                  ElectionCounts::Counts out = {});
 
 }  // namespace dohle::broker

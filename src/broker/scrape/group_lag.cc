@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
 #include <storage/batch_time.h>
@@ -32,14 +34,7 @@ struct Reader {
 // What a scrape may take of a shard to look for the times of records. Groups whose turn does not come are older than
 // they seem to be, and come first the next time.
 constexpr auto kLookUpTime = std::chrono::milliseconds(200);
-
-Task<std::optional<std::int64_t>> look_up(storage::Log& log, TopicIdPartition partition, Offset offset,
-                                          LagMemory* memory) {
-  const auto written = co_await storage::timestamp_at(log, offset);
-  if (!written) co_return std::nullopt;
-  memory->remember(partition, offset, *written);
-  co_return *written;
-}
+constexpr std::chrono::seconds kLeaderTimeout{1};
 
 // The coordinator of a group rarely leads the partitions that the group reads. A follower in the ISR learns the high
 // watermark with every fetch.
@@ -88,7 +83,10 @@ Task<Samples> lag_on(BrokerShard* shard, LagMemory* memory, std::vector<Reader> 
       has_time = false;
       memory->next = index;
     }
-    if (!written && has_time) written = co_await look_up(log, id, unread, memory);
+    if (!written && has_time) {
+      if (const auto found = co_await storage::timestamp_at(log, unread)) written = *found;
+      if (written) memory->remember(id, unread, *written);
+    }
     if (!written) written = memory->timestamp_before(id, unread);
     if (!written || *written < 0) continue;
     const std::int64_t age_ms = std::max<std::int64_t>(shard->settled_clock().wall_ms() - *written, 0);
@@ -118,8 +116,7 @@ Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGro
       by_shard[broker.shard_of(id)].push_back({id, std::move(position)});
     }
   }
-  const auto ends = co_await groups.at(0).end_offsets().look_up(std::vector(elsewhere.begin(), elsewhere.end()),
-                                                                std::chrono::seconds(1));
+  const auto ends = co_await groups.at(0).end_offsets().look_up(to_vector(elsewhere), kLeaderTimeout);
   Samples out;
   for (std::size_t i = 0; i < by_shard.size(); ++i) {
     if (by_shard[i].empty()) continue;
@@ -131,6 +128,35 @@ Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGro
                                           [&shard, memory = &memories[i], mine = std::move(by_shard[i])]() mutable {
                                             return lag_on(&shard, memory, std::move(mine));
                                           }));
+  }
+  co_return out;
+}
+
+runtime::Task<Samples> share_lag_samples(Broker& broker, const runtime::PerShard<ShardShareCoordinator>& coordinators,
+                                         EndOffsets& end_offsets) {
+  std::vector<coordinator::ShareProgress> all;
+  for (std::size_t i = 0; i < broker.shard_count(); ++i) {
+    BrokerShard& shard = broker.at(i);
+    auto part =
+        co_await runtime::submit_to(shard.shard(), [&coordinators, i] { return coordinators.at(i).progress(); });
+    std::ranges::move(part, std::back_inserter(all));
+  }
+  std::set<TopicIdPartition> partitions;
+  for (const auto& progress : all) partitions.insert({TopicId{progress.key.topic_id}, progress.key.partition});
+  BrokerShard& here = broker.at(0);
+  const auto ends = co_await end_offsets.look_up(to_vector(partitions), kLeaderTimeout);
+
+  Samples out;
+  for (const auto& [key, start_offset, delivery_complete_count] : all) {
+    const auto* topic = here.image()->topics().find(TopicId{key.topic_id});
+    if (topic == nullptr) continue;
+    const std::string labels =
+        label_text({{"group", key.group_id}, {"topic", topic->name}, {"partition", std::to_string(key.partition)}});
+    out.put(Metric::kShareStartOffset, labels, start_offset);
+    const auto& end = ends.at({topic->id, key.partition});
+    if (!end) continue;
+    const std::int64_t remaining = std::max<std::int64_t>(*end - start_offset, 0);
+    out.put(Metric::kShareLag, labels, std::max<std::int64_t>(remaining - delivery_complete_count, 0));
   }
   co_return out;
 }

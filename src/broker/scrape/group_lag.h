@@ -9,6 +9,7 @@
 #include "groups/shard_groups.h"
 #include "metrics/samples.h"
 #include "scrape/lag_memory.h"
+#include "share/shard_share_coordinator.h"
 
 namespace dohle::broker {
 
@@ -16,5 +17,11 @@ namespace dohle::broker {
 // `memories`: what the last call left there, one a shard.
 [[nodiscard]] runtime::Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGroups>& groups,
                                                        std::vector<LagMemory>& memories);
+
+// On shard 0. Covers the share partitions whose share coordinator is this node, so one node of a cluster reports each.
+// Asks the leaders for their high watermarks, and waits a second at most for other brokers.
+[[nodiscard]] runtime::Task<Samples> share_lag_samples(Broker& broker,
+                                                       const runtime::PerShard<ShardShareCoordinator>& coordinators,
+                                                       EndOffsets& end_offsets);
 
 }  // namespace dohle::broker

@@ -34,6 +34,8 @@ struct Alteration {
 
 // Why a stored or proposed dynamic setting is not allowed at this level; none when it is.
 [[nodiscard]] std::optional<std::string> not_dynamic(std::string_view name, bool per_broker);
+// Parses a dynamic broker setting; an unknown one is null. kInvalidRequest if it is invalid or not allowed there.
+[[nodiscard]] Result<Value> parse_dynamic(std::string_view name, std::string_view text, bool per_broker);
 
 // An integer setting of a group, clamped to the broker's limits for it, which may have changed since it was stored.
 [[nodiscard]] std::optional<std::int32_t> bounded_group_value(const Values& server, const TextMap& stored,

@@ -35,4 +35,12 @@ namespace dohle::broker::config {
 [[nodiscard]] std::vector<transport::ListenerOptions> listener_options(const ServerConfig& server,
                                                                        const std::vector<Endpoint>& listeners);
 
+// The value of max.connections.per.ip.overrides.
+struct AddressOverrides {
+  // By address, as IpAddress::to_string() writes it. `localhost` stands for both loopback addresses.
+  std::map<std::string, std::int32_t> limits;
+  std::map<std::string, std::int32_t> by_host;  // the other hosts that are not addresses
+};
+[[nodiscard]] AddressOverrides address_overrides(const ServerConfig& server);
+
 }  // namespace dohle::broker::config

@@ -17,6 +17,8 @@ struct HostPort {
   friend bool operator==(const HostPort&, const HostPort&) = default;
 };
 
+// A host name or an address, without its brackets. Nothing if it has an invalid character.
+[[nodiscard]] std::optional<std::string> parse_host(std::string_view text);
 // host:port, [v6]:port, or either behind a protocol://.
 [[nodiscard]] Result<HostPort> parse_host_port(std::string_view text);
 [[nodiscard]] Result<std::vector<HostPort>> parse_host_ports(const std::vector<std::string>& items);

@@ -52,11 +52,6 @@ class ServerConfig {
   [[nodiscard]] const std::map<std::int32_t, HostPort>& voters() const { return voters_; }
   [[nodiscard]] const std::vector<HostPort>& quorum_bootstrap_servers() const { return bootstrap_; }
 
-  // log.retention.ms and its relatives in milliseconds, -1 for ever; and so on. All in milliseconds.
-  [[nodiscard]] std::int64_t log_retention_ms() const;
-  [[nodiscard]] std::int64_t log_roll_ms() const;
-  [[nodiscard]] std::int64_t log_roll_jitter_ms() const;
-
   // Sentences for the log at start: unknown keys, settings without effect, deprecated ones, those of another role.
   [[nodiscard]] std::vector<std::string> warnings() const;
   // key=value of what differs from the default, sorted, secrets hidden.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -26,8 +27,7 @@ using Value =
 [[nodiscard]] Result<Value> default_value(const Setting& setting);
 // Only the type, without the rules.
 [[nodiscard]] Result<Value> parse_type(const Setting& setting, std::string_view text);
-// Checks the rules of the setting.
-[[nodiscard]] Result<> check_rules(const Setting& setting, const Value& value);
+[[nodiscard]] bool meets(const Rule& rule, const Value& value);
 // As Kafka prints it; none for null.
 [[nodiscard]] std::optional<std::string> to_text(const Value& value);
 // What the rules allow, in words: "an integer of at least 1". Empty when everything is.
@@ -54,12 +54,11 @@ template <typename T>
 // All values of one table.
 class Values {
  public:
+  using Fallback = std::function<Result<Value>(const Setting&)>;  // for a setting that is not in `texts`
   // `texts` may hold keys the table does not know; they are ignored. The first bad value is the error.
-  [[nodiscard]] static Result<Values> parse(Table table, const TextMap& texts);
-  // The defaults alone; required settings are null.
-  [[nodiscard]] static Values defaults(Table table);
+  [[nodiscard]] static Result<Values> parse(Table table, const TextMap& texts,
+                                            const Fallback& fallback = default_value);
 
-  [[nodiscard]] Table table() const { return table_; }
   // The name must be in the table.
   [[nodiscard]] const Value& get(std::string_view name) const;
   [[nodiscard]] bool is_null(std::string_view name) const { return std::holds_alternative<std::monostate>(get(name)); }
@@ -75,11 +74,9 @@ class Values {
   [[nodiscard]] std::optional<std::string> find_string(std::string_view name) const;
   // Integers of any width; none for null.
   [[nodiscard]] std::optional<std::int64_t> find_integer(std::string_view name) const;
-  void set(std::string_view name, Value value);
 
  private:
   explicit Values(Table table) : table_(table) {}
-  [[nodiscard]] std::size_t index(std::string_view name) const;
 
   Table table_;
   std::vector<Value> values_;  // in the order of settings(table_)
