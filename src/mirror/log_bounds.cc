@@ -3,7 +3,6 @@
 #include <utility>
 
 #include <protocol/messages/offset_for_leader_epoch_request.h>
-#include <protocol/messages/offset_for_leader_epoch_response.h>
 
 namespace dohle::mirror {
 namespace {

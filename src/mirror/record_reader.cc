@@ -7,7 +7,6 @@
 #include <base/hash_map.h>
 #include <mirror/log_bounds.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 
 namespace dohle::mirror {
 namespace {

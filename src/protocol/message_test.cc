@@ -4,7 +4,6 @@
 #include <protocol/api_table.h>
 #include <protocol/header.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 #include <protocol/writer.h>
 
 namespace dohle::protocol {

@@ -4,10 +4,8 @@
 #include <base/reader.h>
 #include <protocol/header.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 #include <protocol/messages/metadata_response.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <protocol/writer.h>
 
 #include "allocations.h"

@@ -2,9 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/add_raft_voter_request.h>
-#include <protocol/messages/add_raft_voter_response.h>
 #include <protocol/messages/remove_raft_voter_request.h>
-#include <protocol/messages/remove_raft_voter_response.h>
 
 #include "raft_world.h"
 #include "wire.h"

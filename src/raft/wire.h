@@ -5,7 +5,6 @@
 #include <string>
 
 #include <protocol/messages/describe_quorum_request.h>
-#include <protocol/messages/describe_quorum_response.h>
 #include <raft/driver.h>
 #include <raft/outbound.h>
 

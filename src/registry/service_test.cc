@@ -9,13 +9,9 @@
 
 #include <gtest/gtest.h>
 #include <protocol/messages/describe_configs_request.h>
-#include <protocol/messages/describe_configs_response.h>
 #include <protocol/messages/describe_producers_request.h>
-#include <protocol/messages/describe_producers_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <runtime/memory/memory_shards.h>
 
 #include "registration.h"

@@ -6,7 +6,6 @@
 #include <base/log.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/assign_replicas_to_dirs_request.h>
-#include <protocol/messages/assign_replicas_to_dirs_response.h>
 
 namespace dohle::replication {
 namespace {

@@ -12,7 +12,6 @@
 #include <base/ids.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 #include <replication/partition.h>
 
 namespace dohle::replication {

@@ -5,7 +5,6 @@
 
 #include <base/log.h>
 #include <protocol/messages/alter_partition_request.h>
-#include <protocol/messages/alter_partition_response.h>
 
 namespace dohle::replication {
 namespace {

@@ -6,7 +6,6 @@
 
 #include <base/ids.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <transport/peer.h>
 
 namespace dohle::replication {

@@ -10,7 +10,6 @@
 #include <base/backoff.h>
 #include <base/log.h>
 #include <protocol/messages/offset_for_leader_epoch_request.h>
-#include <protocol/messages/offset_for_leader_epoch_response.h>
 #include <replication/cleaned_end_query.h>
 #include <replication/remote_tier.h>
 #include <runtime/clock.h>

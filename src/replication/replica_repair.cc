@@ -11,7 +11,6 @@
 #include <base/log.h>
 #include <base/mark.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 
 #include "peer_calls.h"
 

@@ -6,7 +6,6 @@
 #include <protocol/api_table.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 
 namespace dohle::transport {
 

@@ -2,9 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/heartbeat_request.h>
-#include <protocol/messages/heartbeat_response.h>
 #include <protocol/messages/sasl_authenticate_request.h>
 #include <runtime/memory/memory_shards.h>
 #include <runtime/start_all.h>

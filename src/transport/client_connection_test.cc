@@ -3,9 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/heartbeat_request.h>
-#include <protocol/messages/heartbeat_response.h>
 #include <runtime/memory/memory_shards.h>
 #include <transport/api_versions.h>
 #include <transport/server.h>

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/heartbeat_request.h>
-#include <protocol/messages/heartbeat_response.h>
 #include <runtime/live/live_shards.h>
 #include <transport/client_connection.h>
 #include <transport/server.h>

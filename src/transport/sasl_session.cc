@@ -7,11 +7,8 @@
 #include <protocol/api_table.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/sasl_authenticate_request.h>
-#include <protocol/messages/sasl_authenticate_response.h>
 #include <protocol/messages/sasl_handshake_request.h>
-#include <protocol/messages/sasl_handshake_response.h>
 
 namespace dohle::transport {
 namespace {

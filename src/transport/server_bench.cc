@@ -3,7 +3,6 @@
 #include <benchmark/benchmark.h>
 
 #include <protocol/messages/heartbeat_request.h>
-#include <protocol/messages/heartbeat_response.h>
 #include <runtime/live/child_process.h>
 #include <runtime/live/live_shards.h>
 #include <transport/client_connection.h>

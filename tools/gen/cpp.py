@@ -121,16 +121,16 @@ class Emitter:
 
     def header(self, has_response):
         m = self.message
-        out = [f"// Generated from schemas/{m.page}; do not edit.", "#pragma once", "",
-               "#include <protocol/message.h>", "", "namespace dohle::protocol {", ""]
+        out = [f"// Generated from schemas/{m.page}; do not edit.", "#pragma once", "", "#include <protocol/message.h>"]
+        if has_response:
+            out.append(f"#include <protocol/messages/{m.stem.removesuffix('request')}response.h>")
+        out += ["", "namespace dohle::protocol {", ""]
         if m.structs:
             out.append(f"namespace {self.parts} {{")
             for struct in m.structs:
                 out += [f"struct {struct.name} {{"] + self.struct_members(struct)
                 out += [f"  friend bool operator==(const {struct.name}&, const {struct.name}&) = default;", "};"]
             out += [f"}}  // namespace {self.parts}", ""]
-        if has_response:
-            out += [f"struct {m.name.removesuffix('Request')}Response;", ""]
         out.append(f"struct {m.name} {{")
         out += [f"  using {s.name} = {self.parts}::{s.name};" for s in m.structs]
         if has_response:

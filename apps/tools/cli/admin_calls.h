@@ -9,11 +9,8 @@
 #include <client/admin_results.h>
 #include <protocol/admin_requests.h>
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/list_config_resources_request.h>
-#include <protocol/messages/list_config_resources_response.h>
 
 #include "cli/tool.h"
 

@@ -5,9 +5,7 @@
 #include <base/log.h>
 #include <fmt/core.h>
 #include <protocol/messages/unregister_broker_request.h>
-#include <protocol/messages/unregister_broker_response.h>
 #include <protocol/messages/unregister_controller_request.h>
-#include <protocol/messages/unregister_controller_response.h>
 
 #include "cli/admin_calls.h"
 #include "cli/subcommands.h"

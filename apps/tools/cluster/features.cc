@@ -7,7 +7,6 @@
 #include <metadata/features.h>
 #include <metadata/storage_format.h>
 #include <protocol/messages/update_features_request.h>
-#include <protocol/messages/update_features_response.h>
 #include <runtime/live/system.h>
 
 #include "cli/admin_calls.h"

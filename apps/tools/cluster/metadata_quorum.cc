@@ -2,11 +2,8 @@
 #include <base/log.h>
 #include <fmt/core.h>
 #include <protocol/messages/add_raft_voter_request.h>
-#include <protocol/messages/add_raft_voter_response.h>
 #include <protocol/messages/remove_raft_voter_request.h>
-#include <protocol/messages/remove_raft_voter_response.h>
 #include <protocol/messages/unregister_controller_request.h>
-#include <protocol/messages/unregister_controller_response.h>
 #include <runtime/live/system.h>
 #include <storage/meta_properties.h>
 

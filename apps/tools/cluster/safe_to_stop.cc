@@ -12,9 +12,7 @@
 #include <metadata/stop_safety.h>
 #include <protocol/health_report.h>
 #include <protocol/messages/describe_log_dirs_request.h>
-#include <protocol/messages/describe_log_dirs_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 
 #include "cli/admin_calls.h"
 #include "tools.h"

@@ -10,13 +10,9 @@
 #include <fmt/core.h>
 #include <protocol/messages/describe_producers_request.h>
 #include <protocol/messages/describe_transactions_request.h>
-#include <protocol/messages/describe_transactions_response.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/list_transactions_request.h>
-#include <protocol/messages/list_transactions_response.h>
 #include <protocol/messages/write_txn_markers_request.h>
-#include <protocol/messages/write_txn_markers_response.h>
 
 #include "cli/admin_calls.h"
 #include "cli/subcommands.h"

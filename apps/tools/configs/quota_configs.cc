@@ -11,13 +11,9 @@
 #include <fmt/core.h>
 #include <metadata/scram.h>
 #include <protocol/messages/alter_client_quotas_request.h>
-#include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
-#include <protocol/messages/alter_user_scram_credentials_response.h>
 #include <protocol/messages/describe_client_quotas_request.h>
-#include <protocol/messages/describe_client_quotas_response.h>
 #include <protocol/messages/describe_user_scram_credentials_request.h>
-#include <protocol/messages/describe_user_scram_credentials_response.h>
 
 #include "cli/admin_calls.h"
 

@@ -7,12 +7,9 @@
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <protocol/messages/describe_delegation_token_request.h>
-#include <protocol/messages/describe_delegation_token_response.h>
 #include <protocol/messages/heartbeat_request.h>
-#include <protocol/messages/heartbeat_response.h>
 #include <protocol/messages/metadata_request.h>
 #include <protocol/messages/sasl_handshake_request.h>
-#include <protocol/messages/sasl_handshake_response.h>
 
 #include "cli/admin_calls.h"
 #include "doctor/expiry_report.h"

@@ -21,7 +21,6 @@
 #include <fmt/ranges.h>
 #include <metadata/storage_format.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <runtime/memory/memory_shards.h>
 
 namespace dohle::app {

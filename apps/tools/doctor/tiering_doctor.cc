@@ -11,11 +11,8 @@
 #include <fmt/format.h>
 #include <placement/tiering_report.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
-#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/describe_configs_request.h>
-#include <protocol/messages/describe_configs_response.h>
 #include <protocol/messages/describe_log_dirs_request.h>
-#include <protocol/messages/describe_log_dirs_response.h>
 
 #include "cli/admin_calls.h"
 #include "doctor/diagnosis.h"

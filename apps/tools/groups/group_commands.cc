@@ -10,9 +10,7 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 #include <protocol/messages/delete_groups_request.h>
-#include <protocol/messages/delete_groups_response.h>
 #include <protocol/messages/offset_delete_request.h>
-#include <protocol/messages/offset_delete_response.h>
 #include <runtime/clock.h>
 
 #include "cli/admin_calls.h"

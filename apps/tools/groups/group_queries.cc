@@ -7,9 +7,7 @@
 #include <client/requests.h>
 #include <fmt/core.h>
 #include <protocol/messages/consumer_group_describe_request.h>
-#include <protocol/messages/consumer_group_describe_response.h>
 #include <protocol/messages/describe_groups_request.h>
-#include <protocol/messages/describe_groups_response.h>
 #include <protocol/messages/list_groups_request.h>
 
 #include "cli/admin_calls.h"

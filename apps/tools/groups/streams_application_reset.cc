@@ -7,7 +7,6 @@
 #include <base/duration.h>
 #include <fmt/core.h>
 #include <protocol/messages/leave_group_request.h>
-#include <protocol/messages/leave_group_response.h>
 #include <runtime/live/system.h>
 
 #include "cli/admin_calls.h"

@@ -7,7 +7,6 @@
 #include <client/producer.h>
 #include <fmt/core.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 
 #include "cli/admin_calls.h"
 #include "tools.h"

@@ -5,11 +5,8 @@
 
 #include <fmt/core.h>
 #include <protocol/messages/create_acls_request.h>
-#include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/delete_acls_request.h>
-#include <protocol/messages/delete_acls_response.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 
 #include "cli/admin_calls.h"
 #include "security/acl_options.h"

@@ -4,13 +4,9 @@
 #include <fmt/chrono.h>
 #include <fmt/core.h>
 #include <protocol/messages/create_delegation_token_request.h>
-#include <protocol/messages/create_delegation_token_response.h>
 #include <protocol/messages/describe_delegation_token_request.h>
-#include <protocol/messages/describe_delegation_token_response.h>
 #include <protocol/messages/expire_delegation_token_request.h>
-#include <protocol/messages/expire_delegation_token_response.h>
 #include <protocol/messages/renew_delegation_token_request.h>
-#include <protocol/messages/renew_delegation_token_response.h>
 
 #include "cli/admin_calls.h"
 #include "security/acl_options.h"

@@ -7,12 +7,9 @@
 #include <base/property_lists.h>
 #include <fmt/core.h>
 #include <protocol/messages/create_partitions_request.h>
-#include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/describe_cluster_request.h>
 #include <protocol/messages/describe_topic_partitions_request.h>
-#include <protocol/messages/describe_topic_partitions_response.h>
 
 #include "cli/admin_calls.h"
 #include "cli/name_matcher.h"

@@ -6,9 +6,7 @@
 
 #include <base/collections.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <runtime/start_all.h>
 
 #include "cluster/kafka_result.h"

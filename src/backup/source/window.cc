@@ -9,7 +9,6 @@
 
 #include <protocol/coordinator_record.h>
 #include <protocol/messages/list_transactions_request.h>
-#include <protocol/messages/list_transactions_response.h>
 #include <protocol/messages/metadata_request.h>
 #include <records/control.h>
 #include <records/reader.h>

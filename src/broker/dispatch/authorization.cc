@@ -1,20 +1,13 @@
 #include "dispatch/authorization.h"
 
 #include <protocol/messages/add_partitions_to_txn_request.h>
-#include <protocol/messages/add_partitions_to_txn_response.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
-#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/consumer_group_heartbeat_request.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 #include <protocol/messages/describe_client_quotas_request.h>
-#include <protocol/messages/describe_client_quotas_response.h>
 #include <protocol/messages/describe_user_scram_credentials_request.h>
-#include <protocol/messages/describe_user_scram_credentials_response.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/write_txn_markers_request.h>
-#include <protocol/messages/write_txn_markers_response.h>
 
 namespace dohle::broker::rule {
 namespace {

@@ -12,7 +12,6 @@
 #include <metadata/error_responses.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/join_group_request.h>
-#include <protocol/messages/join_group_response.h>
 #include <security/authorizer.h>
 
 #include "handlers/handlers.h"

@@ -8,9 +8,7 @@
 #include <broker/config/authorizer_settings.h>
 #include <protocol/api_table.h>
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/describe_configs_request.h>
-#include <protocol/messages/describe_configs_response.h>
 
 #include "dispatch/dispatcher.h"
 #include "fetch/transit.h"

@@ -4,7 +4,6 @@
 
 #include <base/collections.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <runtime/start_all.h>
 
 #include "shard/partition_calls.h"

@@ -15,7 +15,6 @@
 #include <metadata/error_responses.h>
 #include <protocol/error_map.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <protocol/mirror_produce.h>
 #include <records/batch.h>
 #include <records/validator.h>

@@ -9,7 +9,6 @@
 
 #include <base/collections.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 #include <replication/replica_repair.h>
 
 #include "fetch/fetch_round.h"

@@ -7,7 +7,6 @@
 
 #include <protocol/error_map.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <replication/cleaned_end_query.h>
 #include <runtime/future.h>
 

@@ -7,9 +7,7 @@
 #include <base/topic_name.h>
 #include <metadata/broker_watch.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 
 #include "handlers/broker_address.h"
 #include "handlers/controller_forwarding.h"

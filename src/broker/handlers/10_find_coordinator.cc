@@ -1,7 +1,6 @@
 // FindCoordinator (10): which broker coordinates a group, a transactional id or a share partition. Creates the internal
 // topic on first use.
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 
 #include "handlers/group_request.h"
 #include "handlers/transaction_request.h"

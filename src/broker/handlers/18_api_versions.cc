@@ -1,6 +1,5 @@
 // ApiVersions (18): what this listener serves, and the cluster's features.
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/get_telemetry_subscriptions_request.h>
 #include <protocol/messages/push_telemetry_request.h>
 

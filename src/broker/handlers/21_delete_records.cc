@@ -5,7 +5,6 @@
 #include <base/topic_name.h>
 #include <protocol/error_map.h>
 #include <protocol/messages/delete_records_request.h>
-#include <protocol/messages/delete_records_response.h>
 
 #include "handlers/handlers.h"
 #include "shard/partition_calls.h"

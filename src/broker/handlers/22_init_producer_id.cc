@@ -1,6 +1,5 @@
 // InitProducerId (22): ids for idempotent producers from any broker, for transactional ones from their coordinator.
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 
 #include "handlers/transaction_request.h"
 #include "shard/producer_ids.h"

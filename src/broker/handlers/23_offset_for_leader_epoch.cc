@@ -1,7 +1,6 @@
 // OffsetForLeaderEpoch (23, KIP-101, KIP-320): where a leader epoch ends in this broker's log.
 #include <protocol/error_map.h>
 #include <protocol/messages/offset_for_leader_epoch_request.h>
-#include <protocol/messages/offset_for_leader_epoch_response.h>
 
 #include "handlers/handlers.h"
 #include "shard/partition_calls.h"

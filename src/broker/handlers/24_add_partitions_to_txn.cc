@@ -3,7 +3,6 @@
 #include <runtime/start_all.h>
 
 #include <protocol/messages/add_partitions_to_txn_request.h>
-#include <protocol/messages/add_partitions_to_txn_response.h>
 
 #include "handlers/transaction_request.h"
 #include "transactions/enlistment.h"

@@ -1,7 +1,6 @@
 // AddOffsetsToTxn (25): a group's offsets are to be committed in a transaction: adds their partition of
 // __consumer_offsets to it. Clients of transaction.version 2 do without.
 #include <protocol/messages/add_offsets_to_txn_request.h>
-#include <protocol/messages/add_offsets_to_txn_response.h>
 
 #include "groups/shard_groups.h"
 #include "handlers/transaction_request.h"

@@ -1,6 +1,5 @@
 // EndTxn (26): a producer commits or aborts. From version 5 on its epoch rises by it (KIP-890).
 #include <protocol/messages/end_txn_request.h>
-#include <protocol/messages/end_txn_response.h>
 
 #include "handlers/transaction_request.h"
 

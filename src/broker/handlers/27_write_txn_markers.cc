@@ -1,6 +1,5 @@
 // WriteTxnMarkers (27): a transaction coordinator, or an administrator, ends transactions in the partitions led here.
 #include <protocol/messages/write_txn_markers_request.h>
-#include <protocol/messages/write_txn_markers_response.h>
 
 #include "handlers/handlers.h"
 #include "transactions/markers.h"

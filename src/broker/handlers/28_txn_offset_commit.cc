@@ -3,7 +3,6 @@
 #include <base/topic_name.h>
 #include <coordinator/group/offset_errors.h>
 #include <protocol/messages/txn_offset_commit_request.h>
-#include <protocol/messages/txn_offset_commit_response.h>
 
 #include "handlers/committed_topics.h"
 #include "handlers/group_request.h"

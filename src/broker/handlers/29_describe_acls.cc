@@ -2,7 +2,6 @@
 #include <metadata/error_responses.h>
 #include <metadata/security_requests.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 
 #include "handlers/handlers.h"
 

@@ -6,7 +6,6 @@
 #include <broker/config/describe.h>
 #include <metadata/security_requests.h>
 #include <protocol/messages/describe_configs_request.h>
-#include <protocol/messages/describe_configs_response.h>
 
 #include "handlers/config_resources.h"
 #include "handlers/handlers.h"

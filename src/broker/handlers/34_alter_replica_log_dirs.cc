@@ -5,7 +5,6 @@
 
 #include <placement/tiering_report.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
-#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <replication/directory_mover.h>
 #include <storage/log_manager.h>
 

@@ -6,7 +6,6 @@
 #include <placement/latency_report.h>
 #include <placement/tiering_report.h>
 #include <protocol/messages/describe_log_dirs_request.h>
-#include <protocol/messages/describe_log_dirs_response.h>
 #include <runtime/shard.h>
 #include <storage/log_manager.h>
 

@@ -1,7 +1,6 @@
 // DescribeDelegationToken (41): the tokens that the client may see, from this broker's metadata (KIP-48).
 #include <metadata/security_requests.h>
 #include <protocol/messages/describe_delegation_token_request.h>
-#include <protocol/messages/describe_delegation_token_response.h>
 
 #include "handlers/token_request.h"
 

@@ -7,7 +7,6 @@
 
 #include <metadata/error_responses.h>
 #include <protocol/messages/describe_client_quotas_request.h>
-#include <protocol/messages/describe_client_quotas_response.h>
 
 #include "handlers/handlers.h"
 

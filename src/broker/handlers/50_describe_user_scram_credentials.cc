@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include <protocol/messages/describe_user_scram_credentials_request.h>
-#include <protocol/messages/describe_user_scram_credentials_response.h>
 
 #include "handlers/handlers.h"
 

@@ -1,6 +1,5 @@
 // DescribeCluster (60): the brokers, for admin clients (KIP-700, KIP-919, KIP-1073).
 #include <protocol/messages/describe_cluster_request.h>
-#include <protocol/messages/describe_cluster_response.h>
 
 #include "handlers/broker_address.h"
 #include "handlers/handlers.h"

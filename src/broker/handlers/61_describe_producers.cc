@@ -3,7 +3,6 @@
 #include <base/topic_name.h>
 #include <metadata/error_responses.h>
 #include <protocol/messages/describe_producers_request.h>
-#include <protocol/messages/describe_producers_response.h>
 
 #include "handlers/handlers.h"
 #include "shard/partition_calls.h"

@@ -1,6 +1,5 @@
 // DescribeTransactions (65): what the coordinator knows of transactional ids.
 #include <protocol/messages/describe_transactions_request.h>
-#include <protocol/messages/describe_transactions_response.h>
 
 #include "handlers/transaction_request.h"
 

@@ -5,7 +5,6 @@
 
 #include <metadata/error_responses.h>
 #include <protocol/messages/list_transactions_request.h>
-#include <protocol/messages/list_transactions_response.h>
 #include <re2/re2.h>
 
 #include "handlers/transaction_request.h"

@@ -1,6 +1,5 @@
 // GetTelemetrySubscriptions (71): which of its metrics a client is to send, and how often (KIP-714).
 #include <protocol/messages/get_telemetry_subscriptions_request.h>
-#include <protocol/messages/get_telemetry_subscriptions_response.h>
 #include <runtime/shard.h>
 
 #include "handlers/telemetry_request.h"

@@ -1,6 +1,5 @@
 // PushTelemetry (72): a client's metrics, shown on the node's metrics page (KIP-714).
 #include <protocol/messages/push_telemetry_request.h>
-#include <protocol/messages/push_telemetry_response.h>
 #include <records/codec.h>
 #include <runtime/shard.h>
 

@@ -3,7 +3,6 @@
 #include <array>
 
 #include <protocol/messages/list_config_resources_request.h>
-#include <protocol/messages/list_config_resources_response.h>
 
 #include "handlers/handlers.h"
 

@@ -5,7 +5,6 @@
 
 #include <base/topic_name.h>
 #include <protocol/messages/describe_topic_partitions_request.h>
-#include <protocol/messages/describe_topic_partitions_response.h>
 
 #include "handlers/handlers.h"
 #include "handlers/topic_description.h"

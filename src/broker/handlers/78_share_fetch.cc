@@ -5,7 +5,6 @@
 #include <vector>
 
 #include <protocol/messages/share_fetch_request.h>
-#include <protocol/messages/share_fetch_response.h>
 
 #include "handlers/handlers.h"
 #include "handlers/share_acknowledgements.h"

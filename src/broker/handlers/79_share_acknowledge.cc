@@ -1,6 +1,5 @@
 // ShareAcknowledge (79): accepts, releases, rejects or renews acquired records, and can close the share session.
 #include <protocol/messages/share_acknowledge_request.h>
-#include <protocol/messages/share_acknowledge_response.h>
 
 #include "handlers/handlers.h"
 #include "handlers/share_acknowledgements.h"

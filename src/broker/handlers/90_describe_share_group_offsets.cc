@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 #include <metadata/error_responses.h>
 #include <protocol/messages/describe_share_group_offsets_request.h>
-#include <protocol/messages/describe_share_group_offsets_response.h>
 
 #include "handlers/group_request.h"
 #include "handlers/share_request.h"

@@ -1,7 +1,6 @@
 // StreamsGroupTopologyDescriptionUpdate (93). Kafka stores these descriptions only through a Java plugin. Like Kafka
 // without one, this broker never asks a client for a description, and rejects one that is sent.
 #include <protocol/messages/streams_group_topology_description_update_request.h>
-#include <protocol/messages/streams_group_topology_description_update_response.h>
 
 #include "handlers/streams_request.h"
 

@@ -11,9 +11,7 @@
 #include <broker/config/controller_settings.h>
 #include <fmt/format.h>
 #include <protocol/messages/alter_configs_request.h>
-#include <protocol/messages/alter_configs_response.h>
 #include <protocol/messages/incremental_alter_configs_request.h>
-#include <protocol/messages/incremental_alter_configs_response.h>
 
 #include "authentication/dynamic_settings.h"
 #include "authentication/node_security.h"

@@ -8,7 +8,6 @@
 #include <metadata/image.h>
 #include <protocol/header.h>
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <runtime/fragment.h>
 
 namespace dohle::broker {

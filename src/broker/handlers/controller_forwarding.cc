@@ -1,15 +1,10 @@
 #include "handlers/controller_forwarding.h"
 
 #include <protocol/messages/alter_client_quotas_request.h>
-#include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
-#include <protocol/messages/alter_user_scram_credentials_response.h>
 #include <protocol/messages/create_partitions_request.h>
-#include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 
 namespace dohle::broker {
 

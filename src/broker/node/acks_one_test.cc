@@ -4,9 +4,7 @@
 #include <chrono>
 
 #include <protocol/messages/delete_records_request.h>
-#include <protocol/messages/delete_records_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 
 #include "node_world.h"
 

@@ -4,9 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/alter_client_quotas_request.h>
-#include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 #include <protocol/messages/produce_response.h>
 
 #include "node_world.h"

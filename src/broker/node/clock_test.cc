@@ -2,11 +2,8 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 #include <protocol/messages/offset_fetch_request.h>
-#include <protocol/messages/offset_fetch_response.h>
 
 #include "node_world.h"
 

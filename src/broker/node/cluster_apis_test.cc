@@ -5,27 +5,16 @@
 #include <metadata/features.h>
 #include <protocol/api_table.h>
 #include <protocol/messages/add_raft_voter_request.h>
-#include <protocol/messages/add_raft_voter_response.h>
 #include <protocol/messages/alter_partition_reassignments_request.h>
-#include <protocol/messages/alter_partition_reassignments_response.h>
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/broker_registration_request.h>
-#include <protocol/messages/broker_registration_response.h>
 #include <protocol/messages/describe_cluster_request.h>
-#include <protocol/messages/describe_cluster_response.h>
 #include <protocol/messages/describe_quorum_request.h>
-#include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/elect_leaders_request.h>
-#include <protocol/messages/elect_leaders_response.h>
 #include <protocol/messages/list_partition_reassignments_request.h>
-#include <protocol/messages/list_partition_reassignments_response.h>
 #include <protocol/messages/remove_raft_voter_request.h>
-#include <protocol/messages/remove_raft_voter_response.h>
 #include <protocol/messages/unregister_broker_request.h>
-#include <protocol/messages/unregister_broker_response.h>
 #include <protocol/messages/update_features_request.h>
-#include <protocol/messages/update_features_response.h>
 
 #include "node_world.h"
 

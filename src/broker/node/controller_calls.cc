@@ -6,11 +6,8 @@
 #include <base/backoff.h>
 #include <base/reader.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
-#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/broker_heartbeat_request.h>
-#include <protocol/messages/broker_heartbeat_response.h>
 #include <protocol/messages/describe_log_dirs_request.h>
-#include <protocol/messages/describe_log_dirs_response.h>
 
 #include "handlers/controller_requests.h"
 #include "node/broker_part.h"

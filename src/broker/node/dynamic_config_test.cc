@@ -8,16 +8,11 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/consumer_group_heartbeat_request.h>
-#include <protocol/messages/consumer_group_heartbeat_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/incremental_alter_configs_request.h>
-#include <protocol/messages/incremental_alter_configs_response.h>
 #include <protocol/messages/produce_response.h>
 #include <protocol/messages/share_group_heartbeat_request.h>
-#include <protocol/messages/share_group_heartbeat_response.h>
 #include <protocol/messages/streams_group_heartbeat_request.h>
-#include <protocol/messages/streams_group_heartbeat_response.h>
 #include <records/builder.h>
 
 #include "node_world.h"

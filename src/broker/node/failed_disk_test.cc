@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 
 #include "node_world.h"
 

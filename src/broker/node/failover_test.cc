@@ -4,15 +4,10 @@
 #include <array>
 
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 #include <protocol/messages/broker_heartbeat_request.h>
-#include <protocol/messages/broker_heartbeat_response.h>
 #include <protocol/messages/broker_registration_request.h>
-#include <protocol/messages/broker_registration_response.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 #include <protocol/messages/produce_response.h>
 
 #include "node_world.h"

@@ -2,9 +2,7 @@
 // news there is comes.
 #include <gtest/gtest.h>
 #include <protocol/messages/delete_records_request.h>
-#include <protocol/messages/delete_records_response.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 
 #include "node_world.h"
 

@@ -1,7 +1,6 @@
 // When a Fetch that wants much, fetch.min.bytes, is answered.
 #include <gtest/gtest.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 
 #include "node_world.h"
 

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 
 #include "node_world.h"
 

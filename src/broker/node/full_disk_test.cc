@@ -3,11 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/delete_records_request.h>
-#include <protocol/messages/delete_records_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 
 #include "node_world.h"
 

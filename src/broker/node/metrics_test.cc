@@ -5,9 +5,7 @@
 
 #include <protocol/messages/fetch_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 
 #include "node_world.h"
 

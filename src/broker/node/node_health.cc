@@ -12,11 +12,8 @@
 #include <fmt/format.h>
 #include <metadata/features.h>
 #include <protocol/messages/describe_log_dirs_request.h>
-#include <protocol/messages/describe_log_dirs_response.h>
 #include <protocol/messages/describe_quorum_request.h>
-#include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <replication/broker_peers.h>
 
 #include "node/broker_part.h"

@@ -9,11 +9,8 @@
 #include <base/mark.h>
 #include <fmt/format.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <records/builder.h>
 #include <records/reader.h>
 #include <transport/peer.h>

@@ -10,13 +10,9 @@
 #include <gtest/gtest.h>
 #include <placement/tiering_report.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
-#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/delete_records_request.h>
-#include <protocol/messages/delete_records_response.h>
 #include <protocol/messages/describe_log_dirs_request.h>
-#include <protocol/messages/describe_log_dirs_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <replication/local_broker.h>
 #include <tiering/remote_segment.h>
 

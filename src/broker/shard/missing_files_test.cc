@@ -11,11 +11,8 @@
 
 #include <fmt/format.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
-#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/delete_records_request.h>
-#include <protocol/messages/delete_records_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <records/batch.h>
 #include <storage/incarnations.h>
 

@@ -2,7 +2,6 @@
 
 #include <base/log.h>
 #include <protocol/messages/allocate_producer_ids_request.h>
-#include <protocol/messages/allocate_producer_ids_response.h>
 
 #include "shard/broker.h"
 

@@ -8,9 +8,7 @@
 #include <vector>
 
 #include <protocol/messages/delete_records_request.h>
-#include <protocol/messages/delete_records_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 
 #include "replica_world.h"
 

@@ -9,9 +9,7 @@
 #include <base/log.h>
 #include <base/mark.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <records/builder.h>
 #include <records/reader.h>
 #include <runtime/contiguous.h>

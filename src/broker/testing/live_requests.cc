@@ -8,7 +8,6 @@
 #include <base/check.h>
 #include <broker/node.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/produce_request.h>
 #include <records/builder.h>

@@ -4,9 +4,7 @@
 
 #include <base/check.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/fetch_response.h>
 #include <protocol/messages/produce_response.h>
 #include <records/batch.h>

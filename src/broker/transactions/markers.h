@@ -3,7 +3,6 @@
 
 #include <coordinator/group/group_coordinator.h>
 #include <protocol/messages/write_txn_markers_request.h>
-#include <protocol/messages/write_txn_markers_response.h>
 #include <runtime/per_shard.h>
 #include <runtime/task.h>
 

@@ -6,14 +6,10 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/end_txn_request.h>
-#include <protocol/messages/end_txn_response.h>
 #include <protocol/messages/fetch_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/list_transactions_request.h>
-#include <protocol/messages/list_transactions_response.h>
 #include <protocol/messages/produce_response.h>
 #include <records/builder.h>
 

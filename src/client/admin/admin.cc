@@ -8,12 +8,9 @@
 
 #include <protocol/messages/delete_records_request.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <protocol/messages/metadata_request.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 #include <protocol/messages/offset_fetch_request.h>
-#include <protocol/messages/offset_fetch_response.h>
 #include <runtime/start_all.h>
 
 namespace dohle::client {

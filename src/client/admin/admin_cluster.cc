@@ -6,13 +6,10 @@
 #include <base/collections.h>
 #include <client/requests.h>
 #include <protocol/messages/alter_partition_reassignments_request.h>
-#include <protocol/messages/alter_partition_reassignments_response.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
-#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/describe_cluster_request.h>
 #include <protocol/messages/describe_quorum_request.h>
 #include <protocol/messages/list_partition_reassignments_request.h>
-#include <protocol/messages/list_partition_reassignments_response.h>
 
 namespace dohle::client {
 

@@ -3,12 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/alter_partition_reassignments_request.h>
-#include <protocol/messages/alter_partition_reassignments_response.h>
 #include <protocol/messages/describe_cluster_request.h>
 #include <protocol/messages/describe_log_dirs_request.h>
 #include <protocol/messages/describe_quorum_request.h>
 #include <protocol/messages/elect_leaders_request.h>
-#include <protocol/messages/elect_leaders_response.h>
 #include <protocol/messages/metadata_request.h>
 #include <runtime/memory/memory_shards.h>
 

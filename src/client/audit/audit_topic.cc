@@ -11,7 +11,6 @@
 #include <client/partitioner.h>
 #include <client/producer.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 
 namespace dohle::client {
 namespace {

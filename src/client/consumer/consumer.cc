@@ -7,7 +7,6 @@
 #include <base/log.h>
 #include <client/requests.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 #include <runtime/sync.h>
 
 #include "consumer/consumer_membership.h"

@@ -9,13 +9,9 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/consumer_group_heartbeat_request.h>
-#include <protocol/messages/consumer_group_heartbeat_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 #include <protocol/messages/offset_fetch_request.h>
-#include <protocol/messages/offset_fetch_response.h>
 
 #include "scripted_cluster.h"
 

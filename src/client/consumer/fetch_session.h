@@ -9,7 +9,6 @@
 
 #include <protocol/error_code.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 
 namespace dohle::client {
 

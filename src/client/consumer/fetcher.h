@@ -19,7 +19,6 @@
 #include <client/metrics.h>
 #include <client/requests.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 #include <protocol/messages/list_offsets_response.h>
 #include <protocol/messages/offset_for_leader_epoch_response.h>
 #include <runtime/sync.h>

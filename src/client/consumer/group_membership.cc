@@ -6,9 +6,7 @@
 #include <base/log.h>
 #include <client/requests.h>
 #include <protocol/messages/heartbeat_request.h>
-#include <protocol/messages/heartbeat_response.h>
 #include <protocol/messages/leave_group_request.h>
-#include <protocol/messages/leave_group_response.h>
 
 namespace dohle::client {
 

@@ -12,9 +12,7 @@
 #include <client/cluster.h>
 #include <client/group_protocol.h>
 #include <protocol/messages/join_group_request.h>
-#include <protocol/messages/join_group_response.h>
 #include <protocol/messages/sync_group_request.h>
-#include <protocol/messages/sync_group_response.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 

@@ -13,7 +13,6 @@
 #include <base/uuid.h>
 #include <client/kafka_error.h>
 #include <protocol/messages/consumer_group_heartbeat_request.h>
-#include <protocol/messages/consumer_group_heartbeat_response.h>
 
 namespace dohle::client {
 

@@ -8,11 +8,8 @@
 #include <base/log.h>
 #include <client/security_config.h>
 #include <protocol/messages/describe_cluster_request.h>
-#include <protocol/messages/describe_cluster_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 
 #include "core/node_connection.h"
 

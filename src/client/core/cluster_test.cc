@@ -4,15 +4,10 @@
 
 #include <client/admin.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 #include <protocol/messages/offset_fetch_request.h>
-#include <protocol/messages/offset_fetch_response.h>
 #include <runtime/memory/memory_shards.h>
 
 #include "scripted_broker.h"

@@ -9,17 +9,11 @@
 #include <client/share_admin.h>
 #include <protocol/admin_requests.h>
 #include <protocol/messages/create_partitions_request.h>
-#include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/delete_groups_request.h>
-#include <protocol/messages/delete_groups_response.h>
 #include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/describe_groups_request.h>
-#include <protocol/messages/describe_groups_response.h>
 #include <protocol/messages/offset_delete_request.h>
-#include <protocol/messages/offset_delete_response.h>
 
 #include "own_admin.h"
 

@@ -5,11 +5,8 @@
 #include <utility>
 
 #include <protocol/messages/create_acls_request.h>
-#include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/delete_acls_request.h>
-#include <protocol/messages/delete_acls_response.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 
 #include "own_admin.h"
 

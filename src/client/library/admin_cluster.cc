@@ -8,7 +8,6 @@
 #include <protocol/admin_requests.h>
 #include <protocol/messages/elect_leaders_response.h>
 #include <protocol/messages/leave_group_request.h>
-#include <protocol/messages/leave_group_response.h>
 
 #include "own_admin.h"
 

@@ -18,7 +18,6 @@
 #include <client/producer.h>
 #include <client/requests.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <runtime/sync.h>
 
 #include "core/alarm.h"

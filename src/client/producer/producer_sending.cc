@@ -7,7 +7,6 @@
 #include <base/backoff.h>
 #include <client/record_errors.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 
 #include "producer/producer_impl.h"
 

@@ -9,11 +9,8 @@
 
 #include <client/partitioner.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <records/reader.h>
 #include <runtime/memory/memory_shards.h>
 

@@ -10,11 +10,8 @@
 #include <fmt/core.h>
 #include <protocol/api_table.h>
 #include <protocol/messages/add_offsets_to_txn_request.h>
-#include <protocol/messages/add_offsets_to_txn_response.h>
 #include <protocol/messages/end_txn_request.h>
-#include <protocol/messages/end_txn_response.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 
 namespace dohle::client {
 

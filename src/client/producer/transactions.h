@@ -10,9 +10,7 @@
 #include <client/producer.h>
 #include <client/producer_config.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
-#include <protocol/messages/add_partitions_to_txn_response.h>
 #include <protocol/messages/txn_offset_commit_request.h>
-#include <protocol/messages/txn_offset_commit_response.h>
 #include <runtime/sync.h>
 #include <runtime/task.h>
 

@@ -5,13 +5,9 @@
 
 #include <client/requests.h>
 #include <protocol/messages/alter_share_group_offsets_request.h>
-#include <protocol/messages/alter_share_group_offsets_response.h>
 #include <protocol/messages/delete_share_group_offsets_request.h>
-#include <protocol/messages/delete_share_group_offsets_response.h>
 #include <protocol/messages/describe_share_group_offsets_request.h>
-#include <protocol/messages/describe_share_group_offsets_response.h>
 #include <protocol/messages/share_group_describe_request.h>
-#include <protocol/messages/share_group_describe_response.h>
 
 namespace dohle::client {
 

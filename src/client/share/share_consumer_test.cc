@@ -8,13 +8,9 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/share_acknowledge_request.h>
-#include <protocol/messages/share_acknowledge_response.h>
 #include <protocol/messages/share_fetch_request.h>
-#include <protocol/messages/share_fetch_response.h>
 #include <protocol/messages/share_group_heartbeat_request.h>
-#include <protocol/messages/share_group_heartbeat_response.h>
 
 #include "scripted_cluster.h"
 

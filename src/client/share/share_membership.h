@@ -13,7 +13,6 @@
 #include <client/cluster.h>
 #include <client/share_consumer.h>
 #include <protocol/messages/share_group_heartbeat_request.h>
-#include <protocol/messages/share_group_heartbeat_response.h>
 #include <runtime/sync.h>
 
 #include "core/alarm.h"

@@ -4,7 +4,6 @@
 
 #include <protocol/header.h>
 #include <protocol/messages/api_versions_request.h>
-#include <protocol/messages/api_versions_response.h>
 
 namespace dohle::client {
 

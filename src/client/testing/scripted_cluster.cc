@@ -5,7 +5,6 @@
 #include <client/admin.h>
 #include <gtest/gtest.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <records/builder.h>
 #include <records/reader.h>
 

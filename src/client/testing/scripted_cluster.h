@@ -15,15 +15,10 @@
 #include <client/client_config.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 #include <protocol/messages/offset_for_leader_epoch_request.h>
-#include <protocol/messages/offset_for_leader_epoch_response.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <runtime/memory/memory_shards.h>
 
 #include "scripted_broker.h"

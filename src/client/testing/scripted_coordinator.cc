@@ -5,17 +5,11 @@
 
 #include <fmt/core.h>
 #include <protocol/messages/add_offsets_to_txn_request.h>
-#include <protocol/messages/add_offsets_to_txn_response.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
-#include <protocol/messages/add_partitions_to_txn_response.h>
 #include <protocol/messages/end_txn_request.h>
-#include <protocol/messages/end_txn_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/txn_offset_commit_request.h>
-#include <protocol/messages/txn_offset_commit_response.h>
 
 namespace dohle::client {
 

@@ -12,11 +12,8 @@
 #include <base/check.h>
 #include <base/log.h>
 #include <protocol/messages/describe_cluster_request.h>
-#include <protocol/messages/describe_cluster_response.h>
 #include <protocol/messages/list_groups_request.h>
-#include <protocol/messages/list_groups_response.h>
 #include <protocol/messages/list_partition_reassignments_request.h>
-#include <protocol/messages/list_partition_reassignments_response.h>
 #include <runtime/memory/memory_shards.h>
 
 #include "api/api.h"

@@ -8,11 +8,8 @@
 #include <client/share_admin.h>
 #include <fmt/format.h>
 #include <protocol/messages/delete_groups_request.h>
-#include <protocol/messages/delete_groups_response.h>
 #include <protocol/messages/offset_delete_request.h>
-#include <protocol/messages/offset_delete_response.h>
 #include <protocol/messages/streams_group_describe_request.h>
-#include <protocol/messages/streams_group_describe_response.h>
 
 #include "api/api.h"
 #include "api/json_fields.h"

@@ -6,19 +6,12 @@
 #include <base/ascii.h>
 #include <fmt/format.h>
 #include <protocol/messages/alter_client_quotas_request.h>
-#include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
-#include <protocol/messages/alter_user_scram_credentials_response.h>
 #include <protocol/messages/create_acls_request.h>
-#include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/delete_acls_request.h>
-#include <protocol/messages/delete_acls_response.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 #include <protocol/messages/describe_client_quotas_request.h>
-#include <protocol/messages/describe_client_quotas_response.h>
 #include <protocol/messages/describe_user_scram_credentials_request.h>
-#include <protocol/messages/describe_user_scram_credentials_response.h>
 #include <security/acl.h>
 #include <security/digest.h>
 

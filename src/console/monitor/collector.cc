@@ -12,11 +12,8 @@
 #include <protocol/messages/describe_producers_request.h>
 #include <protocol/messages/describe_quorum_request.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <protocol/messages/list_partition_reassignments_request.h>
-#include <protocol/messages/list_partition_reassignments_response.h>
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 
 #include "core/requests.h"
 

@@ -12,21 +12,13 @@
 #include <client/assignor.h>
 #include <fmt/format.h>
 #include <protocol/messages/consumer_group_describe_request.h>
-#include <protocol/messages/consumer_group_describe_response.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 #include <protocol/messages/describe_groups_request.h>
-#include <protocol/messages/describe_groups_response.h>
 #include <protocol/messages/describe_share_group_offsets_request.h>
-#include <protocol/messages/describe_share_group_offsets_response.h>
 #include <protocol/messages/list_groups_request.h>
-#include <protocol/messages/list_groups_response.h>
 #include <protocol/messages/offset_fetch_request.h>
-#include <protocol/messages/offset_fetch_response.h>
 #include <protocol/messages/share_group_describe_request.h>
-#include <protocol/messages/share_group_describe_response.h>
 #include <protocol/messages/streams_group_describe_request.h>
-#include <protocol/messages/streams_group_describe_response.h>
 
 #include "monitor/collector.h"
 

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 
 #include "core/requests.h"
 

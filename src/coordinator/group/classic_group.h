@@ -15,7 +15,6 @@
 #include <base/collections.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/join_group_request.h>
-#include <protocol/messages/join_group_response.h>
 #include <protocol/messages/sync_group_response.h>
 
 #include "group/group.h"

@@ -15,7 +15,6 @@
 #include <coordinator/group/request_context.h>
 #include <protocol/messages/heartbeat_request.h>
 #include <protocol/messages/leave_group_request.h>
-#include <protocol/messages/leave_group_response.h>
 #include <protocol/messages/sync_group_request.h>
 #include <runtime/random.h>
 

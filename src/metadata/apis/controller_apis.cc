@@ -14,15 +14,10 @@
 #include <protocol/error_code.h>
 #include <protocol/messages/default_principal_data.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 #include <protocol/messages/describe_cluster_request.h>
-#include <protocol/messages/describe_cluster_response.h>
 #include <protocol/messages/describe_delegation_token_request.h>
-#include <protocol/messages/describe_delegation_token_response.h>
 #include <protocol/messages/describe_user_scram_credentials_request.h>
-#include <protocol/messages/describe_user_scram_credentials_response.h>
 #include <protocol/messages/envelope_request.h>
-#include <protocol/messages/envelope_response.h>
 #include <raft/outbound.h>
 #include <security/ip_address.h>
 

@@ -13,7 +13,6 @@
 #include <protocol/header.h>
 #include <protocol/messages/default_principal_data.h>
 #include <protocol/messages/envelope_request.h>
-#include <protocol/messages/envelope_response.h>
 #include <security/client_address.h>
 #include <transport/peer.h>
 

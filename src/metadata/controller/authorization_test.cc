@@ -10,7 +10,6 @@
 #include <controller/core/controller_messages.h>
 #include <metadata/security_requests.h>
 #include <protocol/messages/describe_delegation_token_request.h>
-#include <protocol/messages/describe_delegation_token_response.h>
 #include <testing/metadata_world.h>
 
 namespace dohle::metadata {

@@ -7,7 +7,6 @@
 #include <metadata/publisher.h>
 #include <metadata/storage_format.h>
 #include <protocol/messages/update_features_request.h>
-#include <protocol/messages/update_features_response.h>
 #include <runtime/memory/memory_shards.h>
 #include <testing/fake_config_validator.h>
 #include <testing/fake_raft_node.h>

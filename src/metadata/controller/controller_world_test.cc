@@ -3,14 +3,10 @@
 
 #include <metadata/controller_registration.h>
 #include <protocol/messages/allocate_producer_ids_request.h>
-#include <protocol/messages/allocate_producer_ids_response.h>
 #include <protocol/messages/default_principal_data.h>
 #include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/envelope_request.h>
-#include <protocol/messages/envelope_response.h>
 #include <protocol/messages/unregister_broker_request.h>
-#include <protocol/messages/unregister_broker_response.h>
 #include <testing/metadata_world.h>
 
 namespace dohle::metadata {

@@ -11,9 +11,7 @@
 #include <metadata/heartbeat_fields.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/broker_heartbeat_request.h>
-#include <protocol/messages/broker_heartbeat_response.h>
 #include <protocol/messages/broker_registration_request.h>
-#include <protocol/messages/broker_registration_response.h>
 
 #include "registration_parts.h"
 

@@ -8,7 +8,6 @@
 #include <metadata/features.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/controller_registration_request.h>
-#include <protocol/messages/controller_registration_response.h>
 
 #include "registration_parts.h"
 

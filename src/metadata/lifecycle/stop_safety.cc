@@ -10,10 +10,8 @@
 #include <protocol/error_code.h>
 #include <protocol/health_report.h>
 #include <protocol/messages/describe_log_dirs_request.h>
-#include <protocol/messages/describe_log_dirs_response.h>
 #include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <runtime/start_all.h>
 
 namespace dohle::metadata {

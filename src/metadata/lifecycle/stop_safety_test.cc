@@ -11,7 +11,6 @@
 #include <protocol/error_code.h>
 #include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <runtime/memory/memory_shards.h>
 
 namespace dohle::metadata {

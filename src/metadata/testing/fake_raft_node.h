@@ -13,23 +13,14 @@
 #include <controller/core/controller_messages.h>
 #include <metadata/delta.h>
 #include <protocol/messages/add_raft_voter_request.h>
-#include <protocol/messages/add_raft_voter_response.h>
 #include <protocol/messages/begin_quorum_epoch_request.h>
-#include <protocol/messages/begin_quorum_epoch_response.h>
 #include <protocol/messages/describe_quorum_request.h>
-#include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/end_quorum_epoch_request.h>
-#include <protocol/messages/end_quorum_epoch_response.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 #include <protocol/messages/fetch_snapshot_request.h>
-#include <protocol/messages/fetch_snapshot_response.h>
 #include <protocol/messages/remove_raft_voter_request.h>
-#include <protocol/messages/remove_raft_voter_response.h>
 #include <protocol/messages/update_raft_voter_request.h>
-#include <protocol/messages/update_raft_voter_response.h>
 #include <protocol/messages/vote_request.h>
-#include <protocol/messages/vote_response.h>
 #include <raft/driver.h>
 #include <runtime/future.h>
 

@@ -16,7 +16,6 @@
 #include <metadata/publisher.h>
 #include <metadata/storage_format.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <raft/driver.h>
 #include <runtime/memory/memory_shards.h>
 #include <storage/log_manager.h>

@@ -6,19 +6,12 @@
 #include <client/admin_results.h>
 #include <client/share_admin.h>
 #include <protocol/messages/alter_client_quotas_request.h>
-#include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/create_acls_request.h>
-#include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/create_partitions_request.h>
-#include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 #include <protocol/messages/describe_client_quotas_request.h>
-#include <protocol/messages/describe_client_quotas_response.h>
 #include <protocol/messages/describe_user_scram_credentials_request.h>
-#include <protocol/messages/describe_user_scram_credentials_response.h>
 
 namespace dohle::mirror {
 namespace {

@@ -8,7 +8,6 @@
 
 #include <fmt/format.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <protocol/mirror_produce.h>
 #include <records/batch.h>
 

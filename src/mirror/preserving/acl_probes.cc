@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 #include <mirror/describing/cluster_admin.h>
 #include <protocol/messages/describe_groups_request.h>
-#include <protocol/messages/describe_groups_response.h>
 #include <security/acl.h>
 
 namespace dohle::mirror {

@@ -3,11 +3,8 @@
 #include <vector>
 
 #include <protocol/messages/create_acls_request.h>
-#include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/delete_acls_request.h>
-#include <protocol/messages/delete_acls_response.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 #include <security/acl.h>
 
 #include "api/cluster_queries.h"

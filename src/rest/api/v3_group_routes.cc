@@ -13,9 +13,7 @@
 #include <client/assignor.h>
 #include <fmt/format.h>
 #include <protocol/messages/consumer_group_describe_request.h>
-#include <protocol/messages/consumer_group_describe_response.h>
 #include <protocol/messages/describe_groups_request.h>
-#include <protocol/messages/describe_groups_response.h>
 #include <runtime/start_all.h>
 
 #include "api/cluster_queries.h"

@@ -4,11 +4,8 @@
 
 #include <base/ascii.h>
 #include <protocol/messages/create_partitions_request.h>
-#include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <security/acl.h>
 
 #include "api/cluster_queries.h"

@@ -7,9 +7,7 @@
 #include <base/log.h>
 #include <fmt/format.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/leave_group_request.h>
-#include <protocol/messages/leave_group_response.h>
 
 #include "runtime/client_types.h"
 #include "runtime/task_offsets.h"

@@ -7,7 +7,6 @@
 #include <base/log.h>
 #include <fmt/format.h>
 #include <protocol/messages/streams_group_describe_request.h>
-#include <protocol/messages/streams_group_describe_response.h>
 
 #include "runtime/client_types.h"
 #include "runtime/topology_upgrade.h"

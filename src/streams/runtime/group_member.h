@@ -8,7 +8,6 @@
 #include <string>
 
 #include <protocol/messages/streams_group_heartbeat_request.h>
-#include <protocol/messages/streams_group_heartbeat_response.h>
 
 #include "runtime/membership.h"
 

@@ -7,7 +7,6 @@
 #include <client/requests.h>
 #include <fmt/format.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 
 namespace dohle::v1::streams::detail {
 

@@ -12,9 +12,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/streams_group_heartbeat_request.h>
-#include <protocol/messages/streams_group_heartbeat_response.h>
 
 #include "runtime/background_member.h"
 #include "runtime/catch_up_time.h"

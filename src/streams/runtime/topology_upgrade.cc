@@ -14,11 +14,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <protocol/messages/join_group_request.h>
-#include <protocol/messages/join_group_response.h>
 #include <protocol/messages/streams_group_describe_request.h>
-#include <protocol/messages/streams_group_describe_response.h>
 #include <protocol/messages/streams_group_heartbeat_request.h>
-#include <protocol/messages/streams_group_heartbeat_response.h>
 
 #include "core/upgrade_check.h"
 #include "runtime/client_types.h"

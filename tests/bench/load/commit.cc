@@ -6,7 +6,6 @@
 #include <deque>
 
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 
 #include "groups.h"
 #include "loads.h"

@@ -9,7 +9,6 @@
 
 #include <protocol/error_code.h>
 #include <protocol/messages/consumer_group_heartbeat_request.h>
-#include <protocol/messages/consumer_group_heartbeat_response.h>
 
 #include "groups.h"
 #include "loads.h"

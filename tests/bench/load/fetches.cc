@@ -1,7 +1,6 @@
 #include "fetches.h"
 
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 #include <records/batch.h>
 
 namespace dohle::load {

@@ -4,7 +4,6 @@
 #include <string>
 
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/fetch_response.h>
 
 #include "caller.h"
 

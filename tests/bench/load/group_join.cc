@@ -6,15 +6,10 @@
 // that has its assignment; its latency counts from the beginning.
 #include <protocol/error_code.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/heartbeat_request.h>
-#include <protocol/messages/heartbeat_response.h>
 #include <protocol/messages/join_group_request.h>
-#include <protocol/messages/join_group_response.h>
 #include <protocol/messages/leave_group_request.h>
-#include <protocol/messages/leave_group_response.h>
 #include <protocol/messages/sync_group_request.h>
-#include <protocol/messages/sync_group_response.h>
 
 #include "groups.h"
 #include "loads.h"

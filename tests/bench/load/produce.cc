@@ -15,7 +15,6 @@
 #include <base/base64.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 
 #include "batches.h"
 #include "loads.h"

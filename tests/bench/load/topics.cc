@@ -14,13 +14,9 @@
 
 #include <protocol/error_code.h>
 #include <protocol/messages/create_partitions_request.h>
-#include <protocol/messages/create_partitions_response.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/metadata_request.h>
-#include <protocol/messages/metadata_response.h>
 
 #include "batches.h"
 #include "loads.h"

@@ -8,13 +8,9 @@
 
 #include <protocol/error_code.h>
 #include <protocol/messages/end_txn_request.h>
-#include <protocol/messages/end_txn_response.h>
 #include <protocol/messages/find_coordinator_request.h>
-#include <protocol/messages/find_coordinator_response.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <records/batch.h>
 
 #include "batches.h"

@@ -3,9 +3,7 @@
 
 #include <client/admin.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 #include <protocol/messages/delete_topics_request.h>
-#include <protocol/messages/delete_topics_response.h>
 #include <protocol/messages/metadata_request.h>
 
 #include "register_client.h"

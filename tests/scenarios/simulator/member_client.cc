@@ -3,7 +3,6 @@
 
 #include <client/consumer.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 
 #include "client_program.h"
 #include "reading.h"

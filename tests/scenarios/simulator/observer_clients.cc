@@ -8,7 +8,6 @@
 
 #include <client/admin.h>
 #include <protocol/messages/list_transactions_request.h>
-#include <protocol/messages/list_transactions_response.h>
 #include <protocol/messages/metadata_request.h>
 
 #include "client_program.h"

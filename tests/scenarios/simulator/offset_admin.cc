@@ -4,11 +4,8 @@
 
 #include <client/admin.h>
 #include <protocol/messages/delete_groups_request.h>
-#include <protocol/messages/delete_groups_response.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 #include <protocol/messages/offset_delete_request.h>
-#include <protocol/messages/offset_delete_response.h>
 
 #include "register_client.h"
 

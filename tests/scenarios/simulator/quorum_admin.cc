@@ -5,9 +5,7 @@
 #include <client/admin.h>
 #include <fmt/format.h>
 #include <protocol/messages/add_raft_voter_request.h>
-#include <protocol/messages/add_raft_voter_response.h>
 #include <protocol/messages/remove_raft_voter_request.h>
-#include <protocol/messages/remove_raft_voter_response.h>
 
 #include "client_program.h"
 

@@ -10,7 +10,6 @@
 #include <client/admin.h>
 #include <client/security_config.h>
 #include <protocol/messages/create_acls_request.h>
-#include <protocol/messages/create_acls_response.h>
 #include <protocol/messages/metadata_request.h>
 
 #include "test_authority.h"

@@ -10,7 +10,6 @@
 #include <client/share_admin.h>
 #include <client/share_consumer.h>
 #include <protocol/messages/create_topics_request.h>
-#include <protocol/messages/create_topics_response.h>
 
 #include "client_program.h"
 #include "keyed.h"

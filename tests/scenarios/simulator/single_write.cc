@@ -1,7 +1,6 @@
 #include "single_write.h"
 
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <records/builder.h>
 
 namespace dohle::scenarios {

@@ -5,17 +5,11 @@
 
 #include <client/admin.h>
 #include <protocol/messages/add_offsets_to_txn_request.h>
-#include <protocol/messages/add_offsets_to_txn_response.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
-#include <protocol/messages/add_partitions_to_txn_response.h>
 #include <protocol/messages/end_txn_request.h>
-#include <protocol/messages/end_txn_response.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <protocol/messages/txn_offset_commit_request.h>
-#include <protocol/messages/txn_offset_commit_response.h>
 #include <records/builder.h>
 
 namespace dohle::scenarios {

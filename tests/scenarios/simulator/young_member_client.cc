@@ -6,11 +6,8 @@
 #include <client/consumer.h>
 #include <fmt/format.h>
 #include <protocol/messages/consumer_group_heartbeat_request.h>
-#include <protocol/messages/consumer_group_heartbeat_response.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 #include <protocol/messages/offset_fetch_request.h>
-#include <protocol/messages/offset_fetch_response.h>
 
 #include "client_program.h"
 #include "reading.h"

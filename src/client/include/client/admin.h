@@ -14,15 +14,11 @@
 #include <protocol/messages/delete_records_response.h>
 #include <protocol/messages/describe_cluster_response.h>
 #include <protocol/messages/describe_configs_request.h>
-#include <protocol/messages/describe_configs_response.h>
 #include <protocol/messages/describe_log_dirs_request.h>
-#include <protocol/messages/describe_log_dirs_response.h>
 #include <protocol/messages/describe_producers_response.h>
 #include <protocol/messages/describe_quorum_response.h>
 #include <protocol/messages/incremental_alter_configs_request.h>
-#include <protocol/messages/incremental_alter_configs_response.h>
 #include <protocol/messages/list_groups_request.h>
-#include <protocol/messages/list_groups_response.h>
 #include <protocol/messages/metadata_response.h>
 
 namespace dohle::client {

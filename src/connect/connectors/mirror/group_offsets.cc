@@ -12,7 +12,6 @@
 #include <mirror/describing/cluster_admin.h>
 #include <mirror/preserving/acl_probes.h>
 #include <protocol/messages/describe_groups_request.h>
-#include <protocol/messages/describe_groups_response.h>
 #include <runtime/start_all.h>
 
 #include "connectors/mirror/copy_evidence.h"

@@ -13,11 +13,9 @@
 
 #include <protocol/messages/consumer_group_describe_response.h>
 #include <protocol/messages/consumer_group_heartbeat_request.h>
-#include <protocol/messages/consumer_group_heartbeat_response.h>
 #include <protocol/messages/heartbeat_request.h>
 #include <protocol/messages/join_group_request.h>
 #include <protocol/messages/leave_group_request.h>
-#include <protocol/messages/leave_group_response.h>
 #include <protocol/messages/sync_group_request.h>
 #include <runtime/random.h>
 

@@ -14,15 +14,10 @@
 #include <coordinator/group/request_context.h>
 #include <protocol/messages/describe_groups_response.h>
 #include <protocol/messages/list_groups_request.h>
-#include <protocol/messages/list_groups_response.h>
 #include <protocol/messages/offset_commit_request.h>
-#include <protocol/messages/offset_commit_response.h>
 #include <protocol/messages/offset_delete_request.h>
-#include <protocol/messages/offset_delete_response.h>
 #include <protocol/messages/offset_fetch_request.h>
-#include <protocol/messages/offset_fetch_response.h>
 #include <protocol/messages/txn_offset_commit_request.h>
-#include <protocol/messages/txn_offset_commit_response.h>
 
 #include "group/classic_groups.h"
 #include "group/consumer/consumer_groups.h"

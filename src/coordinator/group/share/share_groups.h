@@ -10,14 +10,11 @@
 #include <vector>
 
 #include <protocol/messages/alter_share_group_offsets_request.h>
-#include <protocol/messages/alter_share_group_offsets_response.h>
 #include <protocol/messages/delete_share_group_offsets_request.h>
-#include <protocol/messages/delete_share_group_offsets_response.h>
 #include <protocol/messages/delete_share_group_state_request.h>
 #include <protocol/messages/initialize_share_group_state_request.h>
 #include <protocol/messages/share_group_describe_response.h>
 #include <protocol/messages/share_group_heartbeat_request.h>
-#include <protocol/messages/share_group_heartbeat_response.h>
 
 #include "group/group_error.h"
 #include "group/reconciled_groups.h"

@@ -7,9 +7,7 @@
 #include <placement/latency_report.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
-#include <protocol/messages/alter_replica_log_dirs_response.h>
 #include <protocol/messages/describe_log_dirs_request.h>
-#include <protocol/messages/describe_log_dirs_response.h>
 
 namespace dohle::metadata {
 namespace {

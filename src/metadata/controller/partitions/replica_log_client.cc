@@ -13,9 +13,7 @@
 
 #include <base/log.h>
 #include <protocol/messages/describe_configs_request.h>
-#include <protocol/messages/describe_configs_response.h>
 #include <protocol/messages/list_offsets_request.h>
-#include <protocol/messages/list_offsets_response.h>
 
 namespace dohle::metadata {
 namespace {

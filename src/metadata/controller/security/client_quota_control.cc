@@ -12,7 +12,6 @@
 #include <image/record_builders.h>
 #include <metadata/error_responses.h>
 #include <protocol/messages/alter_client_quotas_request.h>
-#include <protocol/messages/alter_client_quotas_response.h>
 #include <security/ip_address.h>
 
 namespace dohle::metadata {

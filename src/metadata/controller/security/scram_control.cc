@@ -9,7 +9,6 @@
 #include <metadata/error_responses.h>
 #include <metadata/scram.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
-#include <protocol/messages/alter_user_scram_credentials_response.h>
 #include <protocol/messages/remove_user_scram_credential_record.h>
 #include <protocol/messages/user_scram_credential_record.h>
 

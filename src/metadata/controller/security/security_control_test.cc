@@ -7,9 +7,7 @@
 #include <gtest/gtest.h>
 
 #include <protocol/messages/alter_client_quotas_request.h>
-#include <protocol/messages/alter_client_quotas_response.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
-#include <protocol/messages/alter_user_scram_credentials_response.h>
 #include <testing/control_fixture.h>
 
 namespace dohle::metadata {

@@ -10,9 +10,7 @@
 #include <controller/security/acl_control.h>
 #include <controller/security/token_control.h>
 #include <protocol/messages/describe_acls_request.h>
-#include <protocol/messages/describe_acls_response.h>
 #include <protocol/messages/describe_delegation_token_request.h>
-#include <protocol/messages/describe_delegation_token_response.h>
 #include <security/sasl_server.h>
 
 namespace dohle::metadata {

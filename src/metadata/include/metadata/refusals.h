@@ -5,9 +5,7 @@
 
 #include <protocol/error_code.h>
 #include <protocol/messages/sasl_authenticate_request.h>
-#include <protocol/messages/sasl_authenticate_response.h>
 #include <protocol/messages/sasl_handshake_request.h>
-#include <protocol/messages/sasl_handshake_response.h>
 
 namespace dohle::metadata {
 

@@ -2,9 +2,7 @@
 #pragma once
 
 #include <protocol/messages/delete_share_group_state_request.h>
-#include <protocol/messages/delete_share_group_state_response.h>
 #include <protocol/messages/initialize_share_group_state_request.h>
-#include <protocol/messages/initialize_share_group_state_response.h>
 #include <runtime/task.h>
 
 namespace dohle::coordinator {

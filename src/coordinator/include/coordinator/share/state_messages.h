@@ -7,15 +7,10 @@
 
 #include <protocol/error_code.h>
 #include <protocol/messages/delete_share_group_state_request.h>
-#include <protocol/messages/delete_share_group_state_response.h>
 #include <protocol/messages/initialize_share_group_state_request.h>
-#include <protocol/messages/initialize_share_group_state_response.h>
 #include <protocol/messages/read_share_group_state_request.h>
-#include <protocol/messages/read_share_group_state_response.h>
 #include <protocol/messages/read_share_group_state_summary_request.h>
-#include <protocol/messages/read_share_group_state_summary_response.h>
 #include <protocol/messages/write_share_group_state_request.h>
-#include <protocol/messages/write_share_group_state_response.h>
 
 namespace dohle::coordinator {
 

@@ -17,14 +17,10 @@
 #include <coordinator/transaction/transaction_config.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/add_partitions_to_txn_request.h>
-#include <protocol/messages/add_partitions_to_txn_response.h>
 #include <protocol/messages/describe_transactions_response.h>
 #include <protocol/messages/end_txn_request.h>
-#include <protocol/messages/end_txn_response.h>
 #include <protocol/messages/init_producer_id_request.h>
-#include <protocol/messages/init_producer_id_response.h>
 #include <protocol/messages/list_transactions_request.h>
-#include <protocol/messages/list_transactions_response.h>
 #include <runtime/settled_clock.h>
 #include <runtime/shard.h>
 #include <runtime/task.h>

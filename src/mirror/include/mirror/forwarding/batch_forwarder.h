@@ -21,7 +21,6 @@
 #include <client/producer_config.h>
 #include <mirror/forwarding/batch_packer.h>
 #include <protocol/messages/produce_request.h>
-#include <protocol/messages/produce_response.h>
 #include <runtime/sync.h>
 
 namespace dohle::mirror {
