@@ -12,7 +12,7 @@
 #include <base/base64.h>
 #include <base/check.h>
 #include <base/hex.h>
-#include <base/shared_library.h>
+#include <base/library_functions.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 
@@ -33,12 +33,11 @@ constexpr std::size_t kDesCryptSize = 13;
 
 // Null if libcrypt is not installed.
 auto crypt_function() {
-  static const auto kFunction = [] {
-    decltype(&crypt_rn) found = nullptr;
-    SharedLibrary("libcrypt.so.1").find("crypt_rn", found);
-    return found;
-  }();
-  return kFunction;
+  struct Libcrypt : LibraryFunctions {
+    decltype(&crypt_rn) hash = symbol("crypt_rn");
+  };
+  static const Libcrypt kLibrary{LibraryFunctions("libcrypt.so.1")};
+  return kLibrary.hash;
 }
 
 std::string digest_bytes(const EVP_MD* algorithm, std::string_view text) {

@@ -1,16 +1,16 @@
 // The base of a struct of function pointers into a shared library. Each member is initialized with symbol("name").
 #pragma once
 
-#include <base/shared_library.h>
+#include <dlfcn.h>
 
 namespace dohle {
 
 class LibraryFunctions {
  public:
   // Opens the library, which stays open for the life of the process.
-  explicit LibraryFunctions(const char* name) : library_(name) {}
+  explicit LibraryFunctions(const char* name) : library_(dlopen(name, RTLD_NOW | RTLD_LOCAL)) {}
   // False if the library or one of the functions is missing; no function may be called then.
-  [[nodiscard]] bool is_complete() const { return library_.is_complete(); }
+  [[nodiscard]] bool is_complete() const { return is_complete_; }
 
  protected:
   struct Symbol {
@@ -23,13 +23,14 @@ class LibraryFunctions {
   };
 
   [[nodiscard]] Symbol symbol(const char* name) {
-    Symbol found;
-    library_.find(name, found.address);
+    const Symbol found{library_ == nullptr ? nullptr : dlsym(library_, name)};
+    if (found.address == nullptr) is_complete_ = false;
     return found;
   }
 
  private:
-  SharedLibrary library_;
+  void* library_;
+  bool is_complete_ = library_ != nullptr;
 };
 
 }  // namespace dohle
