@@ -11,7 +11,6 @@
 #include <security/sasl_server.h>
 #include <tls/tls_context.h>
 #include <transport/peer.h>
-#include <transport/sasl_runtime.h>
 #include <transport/server.h>
 
 #include "echo.h"
@@ -84,7 +83,7 @@ class AuthenticationTest : public testing::Test, public security::CredentialStor
     if (users.empty()) return out;
     for (std::size_t id = 0; id < shards.size(); ++id) {
       out->sasl[id] = std::make_shared<security::SaslServer>(
-          security::read_sasl_server_config(plain_settings(users), {}, "L").value(), sasl_runtime(shards.at(id), {}),
+          security::read_sasl_server_config(plain_settings(users), {}, "L").value(), security::SaslRuntime{&shards.at(id), {}},
           *this, "key");
     }
     return out;
@@ -104,7 +103,7 @@ class AuthenticationTest : public testing::Test, public security::CredentialStor
     if (!password.empty()) {
       client->sasl[0] = std::make_shared<security::SaslClient>(
           security::read_sasl_client_config(plain_settings("username=alice password=" + password), {}).value(),
-          sasl_runtime(shards.at(0), {}));
+          security::SaslRuntime{&shards.at(0), {}});
     }
     peer = std::make_shared<Peer>(
         shards.at(0), runtime::Endpoint{"localhost", port},

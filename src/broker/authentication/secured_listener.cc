@@ -11,7 +11,6 @@
 #include <http/crl_download.h>
 #include <security/options.h>
 #include <tls/store_expiry.h>
-#include <transport/sasl_runtime.h>
 
 namespace dohle::broker {
 namespace {
@@ -130,7 +129,7 @@ void SecuredListener::apply(Prepared prepared) {
   sasl_settings_ = std::move(prepared.sasl_settings);
   if (!protocol_) protocol_ = prepared.protocol;
   for (std::size_t id = 0; id < shards.size(); ++id) {
-    const security::SaslRuntime runtime = transport::sasl_runtime(shards.at(id), make_thread);
+    const security::SaslRuntime runtime{&shards.at(id), make_thread};
     if (prepared.server_sasl != nullptr && !server.sasl.contains(id)) {
       server.sasl[id] = std::make_shared<security::SaslServer>(prepared.server_sasl, runtime,
                                                                *environment_.credentials[id], environment_.salt_key);

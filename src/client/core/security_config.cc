@@ -51,7 +51,7 @@ transport::ClientSecurityRef SecurityConfig::on(runtime::Shard& shard) const {
   auto out = std::make_shared<transport::ClientSecurity>();
   out->tls = tls;
   if (sasl != nullptr) {
-    out->sasl[shard.id()] = std::make_shared<security::SaslClient>(sasl, transport::sasl_runtime(shard, make_thread));
+    out->sasl[shard.id()] = std::make_shared<security::SaslClient>(sasl, security::SaslRuntime{&shard, make_thread});
   }
   return std::make_shared<transport::Reloadable<transport::ClientSecurity>>(std::move(out));
 }

@@ -10,7 +10,6 @@
 
 #include <base/properties.h>
 #include <base/result.h>
-#include <http/tls.h>
 
 namespace dohle::runtime {
 class IoThread;
@@ -38,15 +37,14 @@ using SettingLookup = std::function<std::optional<std::string>(std::string_view 
   };
 }
 
+using ThreadFactory = std::function<std::unique_ptr<runtime::IoThread>(std::string name)>;
+
 struct SaslRuntime {
   // Runs every call. Its clock, random numbers and files are used.
   runtime::Shard* shard = nullptr;
   // Called when a mechanism first has blocking work: HTTP, files, Kerberos, PBKDF2. The thread ends with the SaslServer
   // or SaslClient. If empty, that work runs on the shard.
-  std::function<std::unique_ptr<runtime::IoThread>(std::string name)> make_thread;
-  // Turns the `ssl.*` options of a JAAS entry into TLS settings for the identity provider. Called on the blocking
-  // thread, and only if there are such options. Required.
-  std::function<Result<http::TlsSettings>(const PropertyMap& ssl_options)> load_http_tls;
+  ThreadFactory make_thread;
 };
 
 }  // namespace dohle::security

@@ -9,6 +9,7 @@
 #include <base/text_encoding.h>
 #include <base/trim.h>
 #include <fmt/format.h>
+#include <http/tls.h>
 #include <runtime/shard.h>
 #include <security/http_client_factory.h>
 #include <security/options.h>
@@ -204,7 +205,7 @@ runtime::Task<Result<http::ClientResponse>> OAuthEndpointClient::send(const http
 Result<std::unique_ptr<http::Client>> OAuthEndpointClient::make_client() const {
   http::ClientOptions options{.connect_timeout = endpoint_.connect_timeout};
   if (const PropertyMap& ssl = endpoint_.ssl_options; endpoint_.server->is_https && !ssl.empty()) {
-    DOHLE_ASSIGN(options.tls, runtime_.load_http_tls(ssl));
+    DOHLE_ASSIGN(options.tls, http::load_tls_settings(ssl, runtime_.shard->files()));
   }
   const HttpClientFactory factory(std::move(options), runtime_.shard->files(), endpoint_.system_properties);
   return factory.make(endpoint_.server->is_https);
