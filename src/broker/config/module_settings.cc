@@ -109,7 +109,6 @@ storage::LogConfig log_config(const Values& topic) {
   out.gzip_level = topic.get_int("compression.gzip.level");
   out.lz4_level = topic.get_int("compression.lz4.level");
   out.zstd_level = topic.get_int("compression.zstd.level");
-  out.preallocate = topic.get_bool("preallocate");
   out.timestamp_type = topic.get_string("message.timestamp.type") == "LogAppendTime"
                            ? storage::TimestampType::kLogAppendTime
                            : storage::TimestampType::kCreateTime;

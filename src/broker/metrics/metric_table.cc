@@ -131,7 +131,7 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
      "For how long records have been waiting to be compacted beyond max.compaction.lag.ms.",
      "kafka.log:type=LogCleaner,name=max-compaction-delay-secs"},
     {kDeadCleaners, "kafka_log_logcleaner_deadthreadcount", kGauge, "",
-     "Cleaners that have died while the node is running; each shard has one.",
+     "Always 0: a cleaner skips a partition that it cannot clean, and ends only with the node.",
      "kafka.log:type=LogCleaner,name=DeadThreadCount"},
     {kDirtiestLog, "kafka_log_logcleanermanager_max_dirty_percent", kGauge, "", "Dirty ratio of the dirtiest log.",
      "kafka.log:type=LogCleanerManager,name=max-dirty-percent"},

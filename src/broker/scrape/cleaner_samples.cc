@@ -18,7 +18,7 @@ Samples cleaner_samples(std::span<const storage::CleanerStatus> cleaners, std::s
     out.raise(Metric::kCleanerDelay, {}, static_cast<double>(each.longest_delay_ms) / 1000);
     out.raise(Metric::kDirtiestLog, {}, 100 * each.dirtiest_ratio);
     out.raise(Metric::kCleanerLastRun, {}, static_cast<double>(each.since_look_ms));
-    out.add(Metric::kDeadCleaners, each.has_ended ? 1 : 0);
+    out.add(Metric::kDeadCleaners, 0);
   }
   const auto whole = static_cast<double>(std::max<std::uint64_t>(read, 1));
   out.add(Metric::kCleanerRecopy, 100 * static_cast<double>(written) / whole);

@@ -31,7 +31,6 @@ runtime::Task<void> ShardLogsImpl::keep_clean(ShardLogsImpl* self) {
       if (!co_await clean(self, *dirtiest)) self->not_cleaned_.insert(*dirtiest);
     }
   }
-  self->cleaner_status_->has_ended = !self->stop_.stopped();
 }
 
 void ShardLogsImpl::set_cleaner_config(const CleanerConfig& config) {

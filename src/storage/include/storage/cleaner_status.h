@@ -30,7 +30,6 @@ struct CleanerStatus {
   double dirtiest_ratio = 0;          // of its logs, when it last looked
   std::int64_t longest_delay_ms = 0;  // beyond max.compaction.lag.ms, likewise
   std::int64_t since_look_ms = 0;
-  bool has_ended = false;  // while the node goes on
   std::vector<Uncleanable> uncleanable;
 };
 

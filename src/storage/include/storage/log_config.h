@@ -49,7 +49,6 @@ struct LogConfig {
   std::int32_t gzip_level = -1;  // compression.gzip.level
   std::int32_t lz4_level = 9;    // compression.lz4.level
   std::int32_t zstd_level = 3;   // compression.zstd.level
-  bool preallocate = false;
   TimestampType timestamp_type = TimestampType::kCreateTime;
   std::int32_t segment_reuse_max_ms = 0;  // log.segment.reuse.max.ms of the broker; 0: files are not reused
   std::int64_t timestamp_before_max_ms = kMaxLong;
