@@ -76,7 +76,7 @@ Allowed<Offset> RaftNodeImpl::append_control(const std::vector<ControlRecord>& r
 }
 
 runtime::Task<Allowed<>> RaftNodeImpl::voters_committed(Offset offset, TimeMs limit_ms) {
-  if (offset < core_.high_watermark().value_or(Offset(0))) co_return Allowed<>();
+  // Wait from before the first suspension: after a change of leader, another record may be committed at this offset.
   runtime::Promise<Result<>> promise;
   auto future = promise.future();
   commit_waiters_.emplace(offset, promise);
@@ -84,6 +84,7 @@ runtime::Task<Allowed<>> RaftNodeImpl::voters_committed(Offset offset, TimeMs li
   const auto timer = executor.start_timer(std::chrono::milliseconds(limit_ms), [promise]() mutable {
     promise.try_set(fail(Errc::kTimedOut, "the new voters have not committed it in time"));
   });
+  co_await settle();
   const Result<> done = co_await future;
   executor.cancel_timer(timer);
   if (done) co_return Allowed<>();
@@ -136,8 +137,10 @@ runtime::Task<Allowed<>> RaftNodeImpl::add_voter(Voter voter, std::int32_t timeo
   DOHLE_CO_ASSIGN(const auto offset, append_control({voters_record(voters)}));
   log::info("raft", "node {} is a voter from offset {} on, one of {}", voter.key.to_string(), offset.value(),
             voters.size());
-  co_await settle();
-  if (!until_committed) co_return Allowed<>();
+  if (!until_committed) {
+    co_await settle();
+    co_return Allowed<>();
+  }
   const TimeMs limit = std::clamp<TimeMs>(timeout_ms, config_.request_timeout_ms, kLongestWaitMs);
   co_return co_await voters_committed(offset, limit);
 }
@@ -160,7 +163,6 @@ runtime::Task<Allowed<>> RaftNodeImpl::remove_voter(ReplicaKey voter) {
   DOHLE_CO_ASSIGN(const auto offset, append_control({voters_record(voters)}));
   log::info("raft", "node {} is no longer a voter from offset {} on; {} are left", voter.to_string(), offset.value(),
             voters.size());
-  co_await settle();
   co_return co_await voters_committed(offset, kLongestWaitMs);
 }
 
