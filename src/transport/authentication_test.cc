@@ -83,8 +83,8 @@ class AuthenticationTest : public testing::Test, public security::CredentialStor
     if (users.empty()) return out;
     for (std::size_t id = 0; id < shards.size(); ++id) {
       out->sasl[id] = std::make_shared<security::SaslServer>(
-          security::read_sasl_server_config(plain_settings(users), {}, "L").value(), security::SaslRuntime{&shards.at(id), {}},
-          *this, "key");
+          security::read_sasl_server_config(plain_settings(users), {}, "L").value(),
+          security::SaslRuntime{&shards.at(id), {}}, *this, "key");
     }
     return out;
   }

@@ -15,7 +15,7 @@ namespace dohle::client {
 struct SecurityConfig {
   tls::TlsContextRef tls;                                  // null: no TLS
   std::shared_ptr<const security::SaslClientConfig> sasl;  // null: no SASL
-  security::ThreadFactory make_thread;                    // for blocking work of SASL; empty in simulation
+  security::ThreadFactory make_thread;                     // for blocking work of SASL; empty in simulation
 
   // Reads the stores, and the JAAS file that `jvm_options` names, so it blocks. kInvalidConfig names the setting.
   [[nodiscard]] static Result<SecurityConfig> from(const Properties& properties, runtime::FileSystem& files,
