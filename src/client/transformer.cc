@@ -5,6 +5,7 @@
 #include <base/log.h>
 #include <client/producer.h>
 #include <client/requests.h>
+#include <fmt/core.h>
 #include <runtime/sync.h>
 
 namespace dohle::client {
@@ -121,28 +122,32 @@ class Transformer::Impl {
     const ConsumerRecords& records = *polled;
     if (auto begun = producer_->begin_transaction(); !begun) co_return std::unexpected(std::move(begun).error());
     began_ms_ = now_ms();
-    DOHLE_CO_ASSIGN(const std::size_t count, co_await process(polled, first));
+    const auto count = work_.all ? co_await work_on_all(polled) : co_await work_on_each(records, first);
+    if (!count) co_return count;
     Offsets done;
-    for (std::size_t i = first; i < first + count; ++i) {
+    for (std::size_t i = first; i < first + *count; ++i) {
       done[{std::string(records[i].topic), records[i].partition}] = {records[i].offset + 1, records[i].leader_epoch,
                                                                      ""};
     }
     DOHLE_CO_TRY(co_await producer_->send_offsets(std::move(done), consumer_.group_metadata()));
     DOHLE_CO_TRY(co_await until_known([this] { return producer_->commit_transaction(); }));
-    co_return count;
+    co_return *count;
   }
 
-  // Sends the output of the records from `first` on, until it is time to commit. Returns how many it has processed.
-  Task<Answer<std::size_t>> process(std::shared_ptr<const ConsumerRecords> polled, std::size_t first) {
-    const ConsumerRecords& records = *polled;
+  Task<Answer<std::size_t>> work_on_all(std::shared_ptr<const ConsumerRecords> records) {
+    auto output = work_.all(records);
+    if (!output) co_return refused(std::move(output).error());
+    if (auto sent = co_await send(*output); !sent) co_return std::unexpected(std::move(sent).error());
+    co_return records->size();
+  }
+
+  Task<Answer<std::size_t>> work_on_each(const ConsumerRecords& records, std::size_t first) {
     std::size_t next = first;
     std::int64_t turn_ms = now_ms();
     do {
-      const auto output = work_.all ? work_.all(polled) : work_.each(records[next]);
-      is_refused_ = !output;  // the program's own error is not tried again
-      if (!output) co_return std::unexpected(output.error());
-      DOHLE_CO_TRY(co_await send(*output));
-      if (work_.all) co_return records.size();
+      auto output = work_.each(records[next]);
+      if (!output) co_return refused(std::move(output).error());
+      if (auto sent = co_await send(*output); !sent) co_return std::unexpected(std::move(sent).error());
       ++next;
       if (now_ms() - turn_ms >= kTurnMs) {
         co_await runtime::yield();
@@ -150,6 +155,12 @@ class Transformer::Impl {
       }
     } while (next < records.size() && now_ms() - began_ms_ < kCommitAfterMs && !stopped_);
     co_return next - first;
+  }
+
+  // The program's own error: it is not tried again.
+  std::unexpected<KafkaError> refused(KafkaError error) {
+    is_refused_ = true;
+    return std::unexpected(std::move(error));
   }
 
   Task<Answer<>> send(const TransformWork::Output& output) {
@@ -160,8 +171,9 @@ class Transformer::Impl {
     for (const TransformedRecord& record : output) {
       headers.clear();
       for (const auto& [key, value] : record.headers) headers.push_back({key, view(value)});
-      DOHLE_CO_TRY(co_await producer_->send(
-          {record.topic, record.partition, record.timestamp_ms, view(record.key), view(record.value), headers}));
+      auto sent = co_await producer_->send(
+          {record.topic, record.partition, record.timestamp_ms, view(record.key), view(record.value), headers});
+      if (!sent) co_return sent;
     }
     co_return Answer<>{};
   }

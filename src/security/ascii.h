@@ -6,17 +6,12 @@
 #include <string_view>
 #include <vector>
 
+#include <base/tokens.h>
+
 namespace dohle::security {
 
 [[nodiscard]] inline bool is_ascii_word(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return (c | 0x20) >= 'a' && (c | 0x20) <= 'z'; });
-}
-
-// Removes `prefix` if it is there.
-inline bool consume_prefix(std::string_view& text, std::string_view prefix) {
-  if (!text.starts_with(prefix)) return false;
-  text.remove_prefix(prefix.size());
-  return true;
 }
 
 // Removes and returns the text before the next `separator`, and removes that too. Nothing if there is none.

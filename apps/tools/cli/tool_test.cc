@@ -1,9 +1,8 @@
 #include "cli/tool.h"
 
-#include <unistd.h>
-
 #include <cstdio>
 #include <fstream>
+#include <random>
 
 #include <gtest/gtest.h>
 
@@ -11,7 +10,7 @@ namespace dohle::app {
 namespace {
 
 TEST(ToolProperties, ResolveConfigProviders) {
-  const std::string path = testing::TempDir() + "tool-" + std::to_string(getpid()) + ".properties";
+  const std::string path = testing::TempDir() + "tool-" + std::to_string(std::random_device()()) + ".properties";
   const std::string variable = "${file:" + path + ":name}";
   std::ofstream(path) << "config.providers=file\n"
                       << "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider\n"

@@ -35,7 +35,7 @@ runtime::Task<http::Response> MetricsEndpoint::answer() {
   const auto hold = co_await one_at_a_time_.lock();
   http::Response out{.content_type = prometheus::kContentType};
   prometheus::Page page = (co_await scrape(sources_)).page(sources_.naming);
-  if (sources_.options.process_usage) runtime::add_process_metrics(sources_.options.process_usage(), page);
+  if (sources_.process_usage) runtime::add_process_metrics(sources_.process_usage(), page);
   for (const std::string& family : page.families()) out.body.push_back(Slice::copy_of(as_bytes(family)));
   const auto now = sources_.shards.at(0).clock().now();
   const std::string of_clients = co_await sources_.broker.telemetry()->text(now);

@@ -396,9 +396,13 @@ Result<> NodeOfRoles::open_metrics() {
                                                              .logs = *logs_,
                                                              .server = *server_,
                                                              .health = [this] { return health_->problems(); },
-                                                             .options = options_,
+                                                             .memory_bytes = options_.memory_bytes,
                                                              .buffer_bytes = memory_ ? memory_->buffer_bytes : 0,
-                                                             .naming = naming.value()},
+                                                             .process_usage = options_.process_usage,
+                                                             .shard_traffic = options_.shard_traffic,
+                                                             .kernel_counters = options_.kernel_counters,
+                                                             .naming = naming.value(),
+                                                             .version = options_.version},
                                                *health_, secured);
   const runtime::Endpoint bind{listener->host, static_cast<std::uint16_t>(listener->port)};
   const auto port = metrics_->listen(bind);

@@ -205,7 +205,7 @@ Task<void> add_kernel_counters(const ScrapeSources& sources, std::int64_t now_ms
   runtime::KernelCounters counters;
   double busy_seconds = 0;
   for (std::size_t i = 0; i < sources.shards.size(); ++i) {
-    counters = co_await runtime::submit_to(sources.shards.at(i), [&] { return sources.options.kernel_counters(); });
+    counters = co_await runtime::submit_to(sources.shards.at(i), [&] { return sources.kernel_counters(); });
     busy_seconds += counters.thread_busy_seconds / static_cast<double>(sources.shards.size());
   }
   out.add(Metric::kIdleRatio, std::max(1 - sources.rates->rate("busy", busy_seconds, now_ms), 0.0));
@@ -273,8 +273,8 @@ Task<Samples> scrape(const ScrapeSources& sources) {
   Samples out;
   const std::int64_t now_ms = sources.shards.at(0).clock().now().ms();
   const bool is_broker = sources.broker.config().from_file().is_broker();
-  if (sources.options.shard_traffic) {
-    const runtime::ShardTraffic traffic = sources.options.shard_traffic();
+  if (sources.shard_traffic) {
+    const runtime::ShardTraffic traffic = sources.shard_traffic();
     out.add(Metric::kShardMessages, number(traffic.messages));
     out.add(Metric::kShardWakeups, number(traffic.wakeups));
   }
@@ -285,10 +285,10 @@ Task<Samples> scrape(const ScrapeSources& sources) {
     out.add(Metric::kAuditDrops, number(counts.dropped));
     out.add(Metric::kAuditPendingBytes, number(counts.pending_bytes));
   }
-  out.add(Metric::kMemoryLimit, number(sources.options.memory_bytes));
+  out.add(Metric::kMemoryLimit, number(sources.memory_bytes));
   out.add(Metric::kBufferLimit, number(sources.buffer_bytes));
   out.add(Metric::kShards, number(std::uint64_t{sources.shards.size()}));
-  out.add(Metric::kBuildInfo, label_text({{"version", sources.options.version}}), 1);
+  out.add(Metric::kBuildInfo, label_text({{"version", sources.version}}), 1);
   out.add(Metric::kOfflineDirectories, 0);
   for (const auto& directory : sources.logs.directories()) add_directory(*directory, out);
   for (const auto& path : sources.logs.failed_directories()) add_offline_directory(path, true, out);
@@ -314,7 +314,7 @@ Task<Samples> scrape(const ScrapeSources& sources) {
   if (sources.naming == prometheus::Naming::kNone) co_return out;
   // Published dashboards count the brokers by this metric.
   if (!is_broker) out.erase(Metric::kLeaders);
-  if (sources.options.kernel_counters) co_await add_kernel_counters(sources, now_ms, out);
+  if (sources.kernel_counters) co_await add_kernel_counters(sources, now_ms, out);
   co_await add_listing(sources.broker.at(0).image(), sources.broker.id().value(), out);
   co_return out;
 }

@@ -4,12 +4,15 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
-#include <broker/node.h>
 #include <metadata/controller.h>
 #include <protocol/health_report.h>
 #include <raft/driver.h>
+#include <runtime/kernel_counters.h>
+#include <runtime/process_usage.h>
+#include <runtime/shard_traffic.h>
 #include <runtime/shard.h>
 #include <runtime/task.h>
 #include <storage/log_manager.h>
@@ -34,9 +37,13 @@ struct ScrapeSources {
   storage::LogManager& logs;
   transport::Server& server;
   std::function<runtime::Task<std::vector<protocol::HealthProblem>>()> health;
-  const NodeOptions& options;
+  std::uint64_t memory_bytes = 0;
   std::uint64_t buffer_bytes = 0;
+  std::function<runtime::ProcessUsage()> process_usage;  // empty: nothing is told of it
+  std::function<runtime::ShardTraffic()> shard_traffic;  // may be empty
+  std::function<runtime::KernelCounters()> kernel_counters;  // may be empty
   prometheus::Naming naming = prometheus::Naming::kNone;
+  std::string version;                                   // of the program
   // From one scrape to the next; only one runs at a time.
   std::shared_ptr<std::vector<LagMemory>> lags = std::make_shared<std::vector<LagMemory>>();
   std::shared_ptr<CounterRates> rates = std::make_shared<CounterRates>(shards.at(0).clock().now().ms());

@@ -219,7 +219,11 @@ Task<bool> GroupMembership::beat_once(std::uint64_t ticket) {
   const runtime::MonotonicTime sent = cluster_.now();
   const auto reply = co_await cluster_.send(*coordinator, std::move(request));
   if (ticket != ticket_) co_return false;
-  const ErrorCode code = reply ? protocol::error_code_from(reply->body.error_code) : ErrorCode::kNotCoordinator;
+  if (!reply) {
+    forget_coordinator();
+    co_return true;
+  }
+  const ErrorCode code = protocol::error_code_from(reply->body.error_code);
   if (code == ErrorCode::kNone || code == ErrorCode::kRebalanceInProgress) confirmed_(sent);
   switch (code) {
     case ErrorCode::kNone:

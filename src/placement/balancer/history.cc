@@ -214,9 +214,10 @@ void PendingDeletions::observe(const Cluster& cluster, std::int64_t now_ms) {
 }
 
 std::int64_t PendingDeletions::bytes_on(std::int32_t broker, const Disk& disk) const {
-  const Record record = find_or(records_, {broker, disk.path});
+  const Record* record = find_or_null(records_, {broker, disk.path});
+  if (record == nullptr) return 0;
   std::int64_t sum = 0;
-  for (const auto& [at_ms, bytes] : record.pending) sum = std::min(sum + bytes, disk.total_bytes);
+  for (const auto& [at_ms, bytes] : record->pending) sum = std::min(sum + bytes, disk.total_bytes);
   return sum;
 }
 

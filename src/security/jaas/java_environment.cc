@@ -47,8 +47,8 @@ std::string take_jvm_option(std::string_view& rest) {
 constexpr std::uint64_t kMaxJvmFileBytes = 16U << 20U;
 
 std::string_view jvm_file_path(std::string_view location) {
-  consume_prefix(location, "=");  // tells Java to read no other file
-  if (consume_prefix(location, "file:")) consume_prefix(location, "//");
+  take_prefix(location, "=");  // tells Java to read no other file
+  if (take_prefix(location, "file:")) take_prefix(location, "//");
   return location;
 }
 

@@ -236,7 +236,7 @@ constexpr std::array kStrimziOptions = {
 bool matches_wildcards(std::string_view pattern, std::string_view text) {
   const auto first = consume_until(pattern, '*');
   if (!first) return pattern == text;
-  if (!consume_prefix(text, *first)) return false;
+  if (!take_prefix(text, *first)) return false;
   while (const auto part = consume_until(pattern, '*')) {
     const std::size_t at = text.find(*part);
     if (at == std::string_view::npos) return false;

@@ -43,14 +43,14 @@ std::string consume_listener(std::string_view& text, const std::set<std::string>
 SettingName split_setting_name(std::string_view key, const OptionScope& scope) {
   const Program program = scope.program;
   SettingName out;
-  if (program == Program::kRestServer) consume_prefix(key, "listeners.https.");
+  if (program == Program::kRestServer) take_prefix(key, "listeners.https.");
   const std::string lower = ascii_lower(key);
-  if (std::string_view rest = lower; program != Program::kClient && consume_prefix(rest, "listener.name.")) {
+  if (std::string_view rest = lower; program != Program::kClient && take_prefix(rest, "listener.name.")) {
     out.listener = consume_listener(rest, scope.listeners);
     key = rest;
   }
   for (const std::string_view mechanism : {"plain.", "scram-sha-256.", "scram-sha-512.", "oauthbearer.", "gssapi."}) {
-    if (program != Program::kNode || !consume_prefix(key, mechanism)) continue;
+    if (program != Program::kNode || !take_prefix(key, mechanism)) continue;
     out.mechanism = mechanism.substr(0, mechanism.size() - 1);
     break;
   }
@@ -202,7 +202,7 @@ class OptionReview {
     if (scope_.program == Program::kNode) own = OptionTable::kNodeSetting;
     if (scope_.program == Program::kClient) own = OptionTable::kClientSetting;
     if (own == OptionTable::kNodeSetting && base.starts_with("ldap.ssl.")) {
-      consume_prefix(base, "ldap.");
+      take_prefix(base, "ldap.");
       const OptionRow* row = find_option_row(OptionTable::kCommonSetting, base);
       return row != nullptr ? row : find_option_row(OptionTable::kUnknownSetting, base);
     }

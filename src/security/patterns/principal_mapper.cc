@@ -76,7 +76,7 @@ Result<PrincipalMapper> PrincipalMapper::parse(std::string_view rules) {
     };
     constexpr std::string_view kExpected = "expected DEFAULT or RULE:pattern/replacement/[LU]";
     auto rule = std::make_shared<Rule>();
-    if (consume_prefix(rest, "RULE:")) {
+    if (take_prefix(rest, "RULE:")) {
       const auto pattern = take_rule_part(rest);
       const auto replacement = take_rule_part(rest);
       if (!pattern || !replacement) return invalid(kExpected);
@@ -88,7 +88,7 @@ Result<PrincipalMapper> PrincipalMapper::parse(std::string_view rules) {
         rule->letter_case = rest.front();
         rest.remove_prefix(1);
       }
-    } else if (!consume_prefix(rest, "DEFAULT")) {
+    } else if (!take_prefix(rest, "DEFAULT")) {
       return invalid(kExpected);
     }
     out.rules_.push_back(std::move(rule));

@@ -20,9 +20,9 @@ std::optional<std::string> unescape_sasl_name(std::string_view escaped) {
   if (escaped.empty()) return std::nullopt;
   std::string out;
   while (!escaped.empty()) {
-    if (consume_prefix(escaped, "=2C")) {
+    if (take_prefix(escaped, "=2C")) {
       out += ',';
-    } else if (consume_prefix(escaped, "=3D")) {
+    } else if (take_prefix(escaped, "=3D")) {
       out += '=';
     } else if (escaped.front() == '=' || escaped.front() == '\0') {
       return std::nullopt;
@@ -35,8 +35,8 @@ std::optional<std::string> unescape_sasl_name(std::string_view escaped) {
 }
 
 std::optional<std::string> consume_gs2_header(std::string_view& message) {
-  if (consume_prefix(message, "n,,")) return "";
-  if (!consume_prefix(message, "n,a=")) return std::nullopt;
+  if (take_prefix(message, "n,,")) return "";
+  if (!take_prefix(message, "n,a=")) return std::nullopt;
   const auto name = consume_until(message, ',');
   return name ? unescape_sasl_name(*name) : std::nullopt;
 }

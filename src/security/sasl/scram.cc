@@ -23,7 +23,7 @@ class ScramAttributes {
 
   std::string_view text(std::string_view prefix) {
     std::string_view field = next_ < fields_.size() ? fields_[next_++] : std::string_view();
-    is_valid_ = consume_prefix(field, prefix) && !field.empty() && is_valid_;
+    is_valid_ = take_prefix(field, prefix) && !field.empty() && is_valid_;
     return field;
   }
 
@@ -101,7 +101,7 @@ Result<ScramClientFinal> parse_scram_client_final(std::string_view message) {
 }
 
 Result<std::string> parse_scram_server_final(std::string_view message) {
-  if (consume_prefix(message, "e=")) {
+  if (take_prefix(message, "e=")) {
     return fail(Errc::kPermissionDenied,
                 fmt::format("the server rejected the SCRAM login: {}", message.substr(0, 200)));
   }

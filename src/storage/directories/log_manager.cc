@@ -24,7 +24,7 @@ Result<std::unique_ptr<LogManager>> LogManager::open(runtime::Shards& shards, Lo
   if (!metadata.empty() && std::ranges::find(paths, metadata) == paths.end()) paths.push_back(metadata);
   if (paths.empty()) return fail(Errc::kInvalidConfig, "log.dirs names no directory");
   for (std::size_t i = 0; i < paths.size(); ++i) {
-    if (&*std::ranges::find(paths, paths[i]) != &paths[i]) {
+    if (std::ranges::count(paths, paths[i]) > 1) {
       return fail(Errc::kInvalidConfig, fmt::format("log.dirs names {} twice", paths[i]));
     }
     auto opened = LogDirectory::open(paths[i], shards, i % shards.size());

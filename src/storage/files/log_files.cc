@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <utility>
 
 #include <base/ascii.h>
 #include <fmt/format.h>
@@ -25,8 +24,17 @@ std::optional<Offset> parse_digits(std::string_view digits) {
 }
 
 std::string_view suffix_of(DirectoryKind kind) {
-  constexpr std::array<std::string_view, 4> kSuffixes{"", "-delete", "-future", "-stray"};
-  return kSuffixes.at(std::to_underlying(kind));
+  switch (kind) {
+    case DirectoryKind::kLive:
+      return "";
+    case DirectoryKind::kDelete:
+      return "-delete";
+    case DirectoryKind::kFuture:
+      return "-future";
+    case DirectoryKind::kStray:
+      return "-stray";
+  }
+  return "";
 }
 
 std::unexpected<Error> not_a_partition(std::string_view name) {

@@ -1,6 +1,5 @@
 #include <controller/security/scram_control.h>
 
-#include <algorithm>
 #include <map>
 #include <string>
 #include <string_view>
@@ -45,37 +44,53 @@ ApiError check(const ControlView& view, const Request::ScramCredentialUpsertion&
   return {};
 }
 
-protocol::RemoveUserScramCredentialRecord record_of(const Request::ScramCredentialDeletion& asked) {
-  return {.name = asked.name, .mechanism = asked.mechanism};
+// What becomes of a user; the pointers say what was asked for last and is in order.
+struct Change {
+  ApiError error;
+  const Request::ScramCredentialDeletion* deletion = nullptr;
+  const Request::ScramCredentialUpsertion* upsertion = nullptr;
+};
+
+template <typename Asked>
+void note(const ControlView& view, const Asked& asked, const Asked* Change::* as, std::map<std::string, Change>& out) {
+  Change& change = out[asked.name.str()];
+  if (change.error.failed()) return;
+  if (change.deletion != nullptr || change.upsertion != nullptr) {
+    change.error = {ErrorCode::kDuplicateResource, "A user may be named once in a request."};
+    return;
+  }
+  change.error = check(view, asked);
+  change.*as = &asked;
 }
 
-protocol::UserScramCredentialRecord record_of(const Request::ScramCredentialUpsertion& asked) {
+void write(const Change& change, RecordList& out) {
+  if (change.deletion != nullptr) {
+    protocol::RemoveUserScramCredentialRecord record;
+    record.name = change.deletion->name.str();
+    record.mechanism = change.deletion->mechanism;
+    out.add(record, 0);
+    return;
+  }
+  const auto& asked = *change.upsertion;
   const auto mechanism = static_cast<ScramMechanism>(asked.mechanism);
-  return to_record(asked.name, mechanism,
-                   make_credential(mechanism, asked.salted_password.get(), asked.salt.get(), asked.iterations));
+  out.add(to_record(asked.name, mechanism,
+                    make_credential(mechanism, asked.salted_password.get(), asked.salt.get(), asked.iterations)),
+          0);
 }
 
 }  // namespace
 
 Decision<protocol::AlterUserScramCredentialsResponse> alter_scram_credentials(const ControlView& view,
                                                                               const Request& request) {
-  std::map<std::string, Decision<ApiError>> changes;  // by user
-  const auto add = [&](const auto& asked) {
-    Decision<ApiError>& change = changes[asked.name.str()];
-    if (!change.records.empty()) {
-      change = {.response = {ErrorCode::kDuplicateResource, "A user may be named once in a request."}};
-    }
-    if (!change.response.failed()) change.response = check(view, asked);
-    if (!change.response.failed()) change.records.add(record_of(asked), 0);
-  };
-  std::ranges::for_each(request.deletions, add);
-  std::ranges::for_each(request.upsertions, add);
+  std::map<std::string, Change> changes;
+  for (const auto& deletion : request.deletions) note(view, deletion, &Change::deletion, changes);
+  for (const auto& upsertion : request.upsertions) note(view, upsertion, &Change::upsertion, changes);
   Decision<protocol::AlterUserScramCredentialsResponse> decision;
-  for (auto& [user, change] : changes) {
+  for (const auto& [user, change] : changes) {
     auto& result = decision.response.results.emplace_back();
     result.user = user;
-    set_error(result, change.response);
-    decision.records.append(std::move(change.records));
+    set_error(result, change.error);
+    if (!change.error.failed()) write(change, decision.records);
   }
   return decision;
 }

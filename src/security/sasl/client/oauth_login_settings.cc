@@ -179,13 +179,13 @@ Result<OAuthLoginSettings> read_unsecured_login(const MechanismSettings& setting
     if (option == "unsecuredLoginLifetimeSeconds") {
       out.unsigned_lifetime_seconds = parse_number<std::int32_t>(value).value_or(0);
       is_valid = out.unsigned_lifetime_seconds > 0;
-    } else if (consume_prefix(name, "unsecuredLoginStringClaim_")) {
+    } else if (take_prefix(name, "unsecuredLoginStringClaim_")) {
       out.unsigned_claims.add(std::string(name), value);
-    } else if (consume_prefix(name, "unsecuredLoginNumberClaim_")) {
+    } else if (take_prefix(name, "unsecuredLoginNumberClaim_")) {
       const auto number = parse_number<double>(value);
       is_valid = number && std::isfinite(*number);
       out.unsigned_claims.add(std::string(name), Json::number(fmt::format("{}", number.value_or(0))));
-    } else if (consume_prefix(name, "unsecuredLoginListClaim_")) {
+    } else if (take_prefix(name, "unsecuredLoginListClaim_")) {
       Json items = Json::array();
       if (value.size() > 1) {  // the first character is the separator
         for (const auto item : split_fields(std::string_view(value).substr(1), value.front())) items.add(item);

@@ -37,7 +37,7 @@ std::string escaped_ldap_value(std::string_view value, bool is_account_name = fa
 
 Result<LdapServer> parse_ldap_url(std::string_view text, bool uses_ssl, bool uses_start_tls) {
   const std::string scheme = ascii_lower(consume_until(text, ':').value_or(""));
-  const bool has_scheme = (scheme == "ldap" || scheme == "ldaps") && consume_prefix(text, "//");
+  const bool has_scheme = (scheme == "ldap" || scheme == "ldaps") && take_prefix(text, "//");
   const std::string_view authority = text.substr(0, text.find('/'));
   const auto url = http::parse_url(fmt::format("http://{}", authority));
   if (!has_scheme || !url || !url->user_info.empty() || text.contains('?') || text.contains(",ldap")) {

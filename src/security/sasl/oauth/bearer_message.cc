@@ -14,7 +14,7 @@ namespace dohle::security {
 Result<BearerMessage> parse_bearer_message(std::string_view message) {
   const auto malformed = [] { return fail(Errc::kMalformed, "malformed OAUTHBEARER message"); };
   auto authorization_id = consume_gs2_header(message);
-  if (!authorization_id || !consume_prefix(message, "\x01")) return malformed();
+  if (!authorization_id || !take_prefix(message, "\x01")) return malformed();
   std::string_view auth;
   while (message != "\x01") {
     auto pair = consume_until(message, '\x01');

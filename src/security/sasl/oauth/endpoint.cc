@@ -93,8 +93,8 @@ Result<> follow_redirect(const OAuthEndpoint& endpoint, const http::ClientRespon
 
 Result<OAuthEndpoint> make_oauth_endpoint(const MechanismSettings& settings, PropertyMap ssl_options,
                                           std::string_view setting, const std::string& url) {
-  if (std::string_view path = url; consume_prefix(path, "file:")) {
-    consume_prefix(path, "//");
+  if (std::string_view path = url; take_prefix(path, "file:")) {
+    take_prefix(path, "//");
     return OAuthEndpoint{.description = std::string(setting), .path = std::string(path)};
   }
   auto server = http::parse_url(url);
@@ -119,7 +119,7 @@ Result<OAuthEndpoint> read_oauth_endpoint(const MechanismSettings& settings, con
   PropertyMap ssl_options;
   for (const auto& [option, value] : login.options) {
     std::string_view name = option;
-    consume_prefix(name, "oauth.");
+    take_prefix(name, "oauth.");
     if (name.starts_with("ssl.")) ssl_options.emplace(name, value);
   }
   DOHLE_ASSIGN(OAuthEndpoint endpoint, make_oauth_endpoint(settings, std::move(ssl_options), setting, url));

@@ -45,7 +45,7 @@ class ClaimQueryParser {
 
   Result<ClaimPath> parse_whole_path() {
     ClaimPath path;
-    if (!consume_prefix(rest_, "$") && !rest_.starts_with('[')) DOHLE_TRY(parse_member_name(path));
+    if (!take_prefix(rest_, "$") && !rest_.starts_with('[')) DOHLE_TRY(parse_member_name(path));
     DOHLE_TRY(parse_steps(path));
     if (!rest_.empty() || path.empty()) return error("a path to one claim");
     return path;
@@ -134,12 +134,12 @@ class ClaimQueryParser {
     const char quote = rest_.front();
     std::string text;
     for (rest_.remove_prefix(1); !rest_.empty() && rest_.front() != quote; rest_.remove_prefix(1)) {
-      if (consume_prefix(rest_, "\\") && (rest_.empty() || !std::string_view("\\'\"/").contains(rest_.front()))) {
+      if (take_prefix(rest_, "\\") && (rest_.empty() || !std::string_view("\\'\"/").contains(rest_.front()))) {
         return error("a quote, a slash or a backslash after the backslash");
       }
       text += rest_.front();
     }
-    if (!consume_prefix(rest_, {&quote, 1})) return error("the closing quote");
+    if (!take_prefix(rest_, {&quote, 1})) return error("the closing quote");
     return text;
   }
 
@@ -155,9 +155,9 @@ class ClaimQueryParser {
 
   Result<> parse_steps(ClaimPath& path) {
     while (true) {
-      if (consume_prefix(rest_, "[") || consume_prefix(rest_, ".[")) {
+      if (take_prefix(rest_, "[") || take_prefix(rest_, ".[")) {
         DOHLE_TRY(parse_subscript(path));
-      } else if (consume_prefix(rest_, ".")) {
+      } else if (take_prefix(rest_, ".")) {
         DOHLE_TRY(parse_member_name(path));
       } else {
         return {};
@@ -202,7 +202,7 @@ class ClaimQueryParser {
 
   bool take(std::string_view symbol) {
     skip_spaces();
-    return consume_prefix(rest_, symbol);
+    return take_prefix(rest_, symbol);
   }
 
   [[nodiscard]] std::unexpected<Error> error(std::string_view expected) const {

@@ -132,9 +132,12 @@ Result<OAuthValidatorSettings> read_unsecured_validator(const MechanismSettings&
     if (!scope.empty()) out.rules.required_scopes.emplace_back(scope);
   }
   constexpr std::string_view kSkewOption = "unsecuredValidatorAllowableClockSkewMs";
-  out.rules.clock_skew_ms = parse_number<std::int32_t>(trimmed(find_or(login.options, kSkewOption, "0"))).value_or(-1);
-  if (out.rules.clock_skew_ms >= 0) return out;
-  return settings.login_error(fmt::format("{} is not a non-negative integer", kSkewOption));
+  const auto skew_ms = parse_number<std::int32_t>(trimmed(find_or(login.options, kSkewOption, "0")));
+  if (!skew_ms || *skew_ms < 0) {
+    return settings.login_error(fmt::format("{} is not a non-negative integer", kSkewOption));
+  }
+  out.rules.clock_skew_ms = *skew_ms;
+  return out;
 }
 
 }  // namespace

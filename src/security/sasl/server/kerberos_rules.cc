@@ -45,25 +45,25 @@ Result<KerberosRules::Rule> KerberosRules::parse_rule(std::string_view text) {
     return fail(Errc::kInvalidConfig, "expected DEFAULT or RULE:[n:format](regex)s/pattern/replacement/");
   };
   if (text == "DEFAULT") return Rule{.is_default = true};
-  if (!consume_prefix(text, "RULE:[")) return malformed();
+  if (!take_prefix(text, "RULE:[")) return malformed();
   const auto components = parse_number<std::size_t>(consume_until(text, ':').value_or(""));
   const auto format = consume_until(text, ']');
   if (!components || !format) return malformed();
   Rule rule{.components = *components, .format = std::string(*format)};
-  if (consume_prefix(text, "(")) {
+  if (take_prefix(text, "(")) {
     const auto filter = consume_until(text, ')');
     if (!filter) return malformed();
     DOHLE_ASSIGN(rule.filter, JavaRegex::compile(*filter));
   }
-  if (consume_prefix(text, "s/")) {
+  if (take_prefix(text, "s/")) {
     const auto pattern = consume_until(text, '/');
     const auto replacement = consume_until(text, '/');
     if (!pattern || !replacement) return malformed();
     DOHLE_ASSIGN(rule.pattern, JavaRegex::compile(*pattern));
     rule.replacement = *replacement;
-    rule.replaces_all = consume_prefix(text, "g");
+    rule.replaces_all = take_prefix(text, "g");
   }
-  consume_prefix(text, "/");
+  take_prefix(text, "/");
   rule.to_lower = text == "L";
   rule.to_upper = text == "U";
   if (!text.empty() && !rule.to_lower && !rule.to_upper) return malformed();

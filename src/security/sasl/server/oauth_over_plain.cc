@@ -59,7 +59,7 @@ class OAuthOverPlainServer final : public SingleStepMechanism {
  private:
   // Returns the name of the principal. The arguments must outlive the task.
   runtime::Task<Result<std::string>> authenticate(std::string_view user, std::string_view password) {
-    const bool is_token = consume_prefix(password, "$accessToken:") || !tokens_;
+    const bool is_token = take_prefix(password, "$accessToken:") || !tokens_;
     std::string token(password);
     if (!is_token) {
       DOHLE_CO_ASSIGN(const Json response,
