@@ -16,14 +16,14 @@
 
 namespace dohle::app {
 
-using client::check_item;
 using client::check_items;
+using client::outcome_of;
 using protocol::ConfigScope;
 
 // Turns the top-level error of a response into a failure.
 template <typename Response>
 [[nodiscard]] client::Answer<client::Reply<Response>> check_reply(client::Answer<client::Reply<Response>> reply) {
-  if (reply) DOHLE_TRY(check_item(reply->body));
+  if (reply) DOHLE_TRY(outcome_of(reply->body));
   return reply;
 }
 

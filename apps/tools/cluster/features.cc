@@ -94,7 +94,7 @@ Task<Checked<>> update(Admin& admin, std::string_view command, const ParsedOptio
   std::map<std::string, std::string> errors;
   if (answer) {
     for (const auto& result : answer->body.results) {
-      if (const auto done = check_item(result); !done) errors[result.feature.str()] = done.error().message;
+      if (const auto done = outcome_of(result); !done) errors[result.feature.str()] = done.error().message;
     }
   }
   std::size_t failures = 0;

@@ -99,7 +99,7 @@ int report(std::string_view type, const protocol::ElectLeadersResponse& answer) 
         unchanged.push_back(name);
       } else {
         errors.push_back(fmt::format("Error completing leader election ({}) for partition: {}: {}", type, name,
-                                     exception_text(check_item(result).error())));
+                                     exception_text(outcome_of(result).error())));
       }
     }
   }

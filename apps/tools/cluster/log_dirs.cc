@@ -37,7 +37,7 @@ Json directory_json(const protocol::DescribeLogDirsResponse::DescribeLogDirsResu
     }
   }
   Json error;
-  if (const auto checked = check_item(directory); !checked) {
+  if (const auto checked = outcome_of(directory); !checked) {
     const std::string text = exception_text(checked.error());
     error = Json(text.substr(0, text.find(':')));
   }

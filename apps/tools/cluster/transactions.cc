@@ -111,7 +111,7 @@ Task<Answer<Producers>> producers_of(Admin& admin, std::optional<std::int32_t> b
     DOHLE_CO_ASSIGN(const auto answer, co_await admin.call_node(key.first, request));
     for (const auto& topic : answer->topics) {
       for (const auto& row : topic.partitions) {
-        DOHLE_CO_TRY(check_item(row));
+        DOHLE_CO_TRY(outcome_of(row));
         const TopicPartition partition{topic.name.str(), row.partition_index};
         for (const auto& state : row.active_producers) sorted.emplace(partition, ActiveProducer{partition, state});
       }
@@ -274,7 +274,7 @@ Task<Checked<>> force_terminate(Admin& admin, std::string id) {
   const auto done = co_await admin.cluster().retry(timeout_ms, [&]() -> Task<Answer<>> {
     const auto answer = co_await admin.call_coordinator(client::CoordinatorType::kTransaction, id, request,
                                                         [](const auto& body) { return body.error_code; });
-    co_return answer ? check_item(answer->body) : std::unexpected(answer.error());
+    co_return answer ? outcome_of(answer->body) : std::unexpected(answer.error());
   });
   co_return with_context(done, fmt::format("Failed to force terminate transactionalId `{}`", id));
 }

@@ -285,7 +285,7 @@ Task<Checked<>> describe(Admin& admin, const ConfigEntity& entity, bool all) {
     const std::int8_t dynamic = name.empty() ? kDynamicDefaultBroker : entity.type->dynamic_source;
     for (const auto& answer : answers) {
       for (const auto& result : answer->results) {
-        DOHLE_CO_TRY(check_item(result));
+        DOHLE_CO_TRY(outcome_of(result));
         print_configs(result.configs, all ? std::nullopt : std::optional(dynamic));
       }
     }

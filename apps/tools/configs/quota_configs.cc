@@ -142,7 +142,7 @@ Task<Checked<>> describe_scram(Admin& admin, const ConfigEntity& user) {
   for (const auto& result : answer.body.results) {
     if (result.error_code == number(protocol::ErrorCode::kResourceNotFound)) continue;
     if (result.error_code != 0) {
-      const std::string text = exception_text(check_item(result).error());
+      const std::string text = exception_text(outcome_of(result).error());
       fmt::print("Error retrieving SCRAM credential configs for user-principal '{}': {}\n", result.user.get(),
                  text.substr(text.find_last_of('.', text.find(':')) + 1));
       continue;

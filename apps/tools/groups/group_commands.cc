@@ -258,7 +258,7 @@ Task<int> delete_offsets(Admin& admin, std::string group, std::vector<std::strin
   if (answer) {
     for (const auto& topic : answer->body.topics) {
       for (const auto& partition : topic.partitions) {
-        outcomes[{topic.name.str(), partition.partition_index}] = check_item(partition);
+        outcomes[{topic.name.str(), partition.partition_index}] = outcome_of(partition);
         if (code == ErrorCode::kNone) code = protocol::error_code_from(partition.error_code);
       }
     }

@@ -48,7 +48,7 @@ Task<Answer<DescribedGroup>> describe_classic_group(Admin& admin, std::string gr
   DOHLE_CO_ASSIGN(const auto answer, co_await call_group(admin, group, std::move(request)));
   if (answer->groups.empty()) co_return client::failure(ErrorCode::kUnknownServerError);
   const auto& described = answer->groups.front();
-  DOHLE_CO_TRY(check_item(described));
+  DOHLE_CO_TRY(outcome_of(described));
   DescribedGroup out{.id = group, .state = described.group_state.str(), .protocol = described.protocol_data.str()};
   // Before version 6 a group that is not there is dead.
   if (out.state == "Dead" && answer.version < 6) {
@@ -96,7 +96,7 @@ Task<Answer<DescribedGroup>> describe_group(Admin& admin, std::string group) {
   }
   if (!answer) co_return std::unexpected(answer.error());
   const auto& described = answer->body.groups.front();
-  DOHLE_CO_TRY(check_item(described));
+  DOHLE_CO_TRY(outcome_of(described));
   DOHLE_CO_ASSIGN(auto coordinator, co_await coordinator_text(admin, answer->node));
   DescribedGroup out{.id = std::move(group),
                      .state = described.group_state.str(),

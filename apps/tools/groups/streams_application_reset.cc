@@ -116,7 +116,7 @@ Task<Answer<>> empty_group(Admin& admin, const Job& job) {
     if (!member.instance_id.empty()) leaver.group_instance_id = Text(member.instance_id);
   }
   DOHLE_CO_ASSIGN(const auto answer, co_await call_group(admin, job.group, std::move(request)));
-  co_return check_item(answer.body);
+  co_return outcome_of(answer.body);
 }
 
 // Those of `names` that the cluster has; the others are told.
@@ -226,7 +226,7 @@ Task<Answer<int>> delete_internal_topics(Admin& admin, const Job& job) {
     for (const auto& result : answer.body.responses) {
       if (result.error_code == 0) continue;
       fmt::print(stderr, "ERROR: deleting topic {}\n{}\n", result.name ? result.name->str() : "",
-                 exception_text(check_item(result).error()));
+                 exception_text(outcome_of(result).error()));
     }
     if (!check_items(answer.body.responses)) co_return 1;
   }

@@ -80,7 +80,7 @@ Task<Answer<StreamsGroupView>> describe_streams_group(Admin& admin, std::string 
   DOHLE_CO_ASSIGN(auto reply, co_await call_group(admin, group, std::move(request)));
   if (reply->groups.size() != 1) co_return client::failure(protocol::ErrorCode::kUnknownServerError);
   auto& described = reply.body.groups.front();
-  DOHLE_CO_TRY(check_item(described));
+  DOHLE_CO_TRY(outcome_of(described));
   if (!described.topology) described.topology.emplace();
   if (!described.topology->subtopologies) described.topology->subtopologies.emplace();
   DOHLE_CO_ASSIGN(auto coordinator, co_await coordinator_text(admin, reply.node, " "));

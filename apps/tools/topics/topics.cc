@@ -157,7 +157,7 @@ Task<Checked<>> create(Admin& admin, const ParsedOptions& options) {
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
   for (const auto& topic : answer->topics) {
     if (topic.error_code == number(ErrorCode::kTopicAlreadyExists) && options.has("if-not-exists")) continue;
-    DOHLE_CO_TRY(check_item(topic));
+    DOHLE_CO_TRY(outcome_of(topic));
     fmt::print("Created topic {}.\n", name);
   }
   co_return Checked<>{};

@@ -30,10 +30,19 @@ bool read_topics(Bytes metadata, std::set<std::string, std::less<>>& topics) {
   return reader.ok();
 }
 
-// A group is never in the state kDead, which only describes missing groups.
 bool has_edge(GroupState from, GroupState to) {
-  if (to == GroupState::kPreparingRebalance) return from != to;
-  return from == (to == GroupState::kStable ? GroupState::kCompletingRebalance : GroupState::kPreparingRebalance);
+  switch (to) {
+    case GroupState::kEmpty:
+    case GroupState::kCompletingRebalance:
+      return from == GroupState::kPreparingRebalance;
+    case GroupState::kPreparingRebalance:
+      return from != to;
+    case GroupState::kStable:
+      return from == GroupState::kCompletingRebalance;
+    case GroupState::kDead:  // only describes missing groups
+      break;
+  }
+  return false;
 }
 
 }  // namespace
@@ -47,7 +56,10 @@ void SupportedProtocols::count(const std::vector<MemberProtocol>& protocols, int
 }
 
 const MemberProtocol* SupportedProtocols::first_common(const std::vector<MemberProtocol>& protocols) const {
-  return find_by(protocols, [this](const MemberProtocol& each) { return find_or(supporters_, each.name); }, members_);
+  for (const MemberProtocol& protocol : protocols) {
+    if (find_or(supporters_, protocol.name) == members_) return &protocol;
+  }
+  return nullptr;
 }
 
 const ByteVector* ClassicMember::metadata(std::string_view protocol) const {

@@ -22,15 +22,17 @@ template <typename Value>
 
 // Keys: the record's type, then the key itself, whose only version is 0.
 template <typename Key>
-[[nodiscard]] CoordinatorRecord tombstone(const Key& key) {
+[[nodiscard]] std::vector<std::uint8_t> encode_key(const Key& key) {
   protocol::Writer writer;
   writer.write<std::int16_t>(Key::kType);
   key.encode(writer, 0);
-  return {.key = {writer.bytes().begin(), writer.bytes().end()}};
+  return {writer.bytes().begin(), writer.bytes().end()};
 }
 
+[[nodiscard]] CoordinatorRecord tombstone(const auto& key) { return {.key = encode_key(key)}; }
+
 [[nodiscard]] CoordinatorRecord make_record(const auto& key, const auto& value, std::int16_t version = 0) {
-  return {tombstone(key).key, encode_value(value, version)};
+  return {encode_key(key), encode_value(value, version)};
 }
 
 template <typename Value>

@@ -17,8 +17,8 @@ namespace dohle::mirror {
 namespace {
 
 using client::Answer;
-using client::check_item;
 using client::check_items;
+using client::outcome_of;
 using protocol::ErrorCode;
 using runtime::Task;
 
@@ -57,7 +57,7 @@ Task<Answer<SettingsByName>> describe_settings(client::Admin& admin, ConfigResou
   for (const auto& result : reply->results) {
     if (result.error_code == protocol::number(absent) && resource != ConfigResource::kBroker) continue;
     const std::string name = result.resource_name.str();
-    if (const Answer<> outcome = check_item(result); !outcome)
+    if (const Answer<> outcome = outcome_of(result); !outcome)
       co_return client::failure(outcome.error().code, outcome.error().message + " (" + name + ")");
     described[name] = settings_in(result.configs, resource == ConfigResource::kBroker || !keys.empty());
   }
@@ -205,7 +205,7 @@ Task<Answer<std::set<security::Acl>>> list_acls(client::Admin& admin) {
   constexpr std::int8_t kAny = 1;
   const protocol::DescribeAclsRequest request{kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny};
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(request));
-  DOHLE_CO_TRY(check_item(reply.body));
+  DOHLE_CO_TRY(outcome_of(reply.body));
   std::set<security::Acl> acls;
   for (const auto& resource : reply->resources) {
     for (const auto& acl : resource.acls) {
@@ -235,7 +235,7 @@ Task<Answer<>> create_acls(client::Admin& admin, std::set<security::Acl> acls) {
 
 Task<Answer<Quotas>> list_quotas(client::Admin& admin) {
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(protocol::DescribeClientQuotasRequest{}));
-  DOHLE_CO_TRY(check_item(reply.body));
+  DOHLE_CO_TRY(outcome_of(reply.body));
   Quotas quotas;
   if (!reply->entries) co_return quotas;
   for (const auto& entry : *reply->entries) {
@@ -267,7 +267,7 @@ Task<Answer<ScramUsers>> list_scram_users(client::Admin& admin) {
   protocol::DescribeUserScramCredentialsRequest request;
   request.users.reset();
   DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::move(request)));
-  DOHLE_CO_TRY(check_item(reply.body));
+  DOHLE_CO_TRY(outcome_of(reply.body));
   ScramUsers users;
   for (const auto& result : reply->results) {
     for (const auto& info : result.credential_infos)

@@ -28,6 +28,7 @@ using WireInteger = std::conditional_t<std::same_as<T, bool>, std::uint8_t, T>;
 
 static_assert(boost::pfr::tuple_size_v<HostInfo> == 2 && boost::pfr::tuple_size_v<TaskId> == 2,
               "a new field of a public struct must not change the format");
+static_assert(boost::pfr::tuple_size_v<MemberTasks> == 4 && boost::pfr::tuple_size_v<AssignedTasks> == 3);
 
 template <typename T>
 void append_field(std::string& out, const T& field) {

@@ -49,6 +49,8 @@ bool is_recreated(const client::CommittedOffset& committed, dohle::Uuid id, cons
 runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& instance, TaskId id,
                                        const TopicInfos& first_inputs, TaskOffsets& out) {
   const Subtopology& subtopology = out.plan->subtopologies[id.subtopology];
+  std::map<std::string_view, const client::TopicInfo*> first_by_name;
+  for (const client::TopicInfo& topic : first_inputs) first_by_name[topic.name] = &topic;
   std::vector<Partition> partitions;
   for (std::string& topic : input_topics_of(subtopology)) {
     if (admin.cluster().metadata().partition(topic, id.partition))
@@ -64,7 +66,7 @@ runtime::Task<Result<>> look_up_inputs(client::Admin& admin, const Instance& ins
       out.committed[{partition.topic, partition.partition}] = {offset.offset, offset.leader_epoch, offset.metadata};
     }
     out.inputs[partition] = offset.offset;
-    const client::TopicInfo* first = find_by(first_inputs, &client::TopicInfo::name, partition.topic);
+    const client::TopicInfo* first = find_or(first_by_name, partition.topic);
     if (is_recreated(offset, out.input_ids.at(partition.topic), first)) {
       log::warn("streams", "Topic {} has been re-created; reading partition {} from its beginning", partition.topic,
                 partition.partition);

@@ -7,18 +7,9 @@
 
 namespace dohle::client {
 
-// The error of a response or of one of its items, with the broker's message if it has one.
-[[nodiscard]] Answer<> check_item(const auto& item) {
-  if (item.error_code == 0) return {};
-  if constexpr (requires { item.error_message; }) {
-    if (item.error_message) return failure(item.error_code, item.error_message->str());
-  }
-  return failure(item.error_code);
-}
-
 // Fails with the first error.
 [[nodiscard]] Answer<> check_items(const auto& items) {
-  for (const auto& item : items) DOHLE_TRY(check_item(item));
+  for (const auto& item : items) DOHLE_TRY(outcome_of(item));
   return {};
 }
 
@@ -36,7 +27,7 @@ namespace dohle::client {
   DOHLE_CO_ASSIGN(const auto replies, co_await admin.describe_configs(std::move(request)));
   for (const auto& reply : replies) {
     for (const auto& resource : reply->results) {
-      DOHLE_CO_TRY(check_item(resource));
+      DOHLE_CO_TRY(outcome_of(resource));
       for (const auto& config : resource.configs) visit(resource, config);
     }
   }

@@ -45,7 +45,8 @@ using Answer = std::expected<T, KafkaError>;
 }
 template <typename Part>
 [[nodiscard]] Answer<> outcome_of(const Part& part) {
-  return outcome_of(part.error_code, part.error_message);
+  if constexpr (requires { part.error_message; }) return outcome_of(part.error_code, part.error_message);
+  return outcome_of(part.error_code);
 }
 
 }  // namespace dohle::client

@@ -74,12 +74,13 @@ GroupCounts GroupCoordinator::counts() const {
   for (const std::string_view state : kConsumerStateNames) out.consumer[std::string(state)] = 0;
   for (const std::string_view state : streams::kStateNames) out.streams[std::string(state)] = 0;
   for (const std::string_view state : share::kStateNames) out.share[std::string(state)] = 0;
-  const std::array by_type{&out.classic, &out.consumer, &out.share, &out.streams};  // in the order of GroupType
+  const std::map by_type{std::pair(GroupType::kClassic, &out.classic), std::pair(GroupType::kConsumer, &out.consumer),
+                         std::pair(GroupType::kShare, &out.share), std::pair(GroupType::kStreams, &out.streams)};
   for (const auto& [id, partition] : partitions_.all()) {
     if (partition->state() != PartitionRuntime::State::kActive) continue;
     GroupMachine& machine = partition->machine();
     for (const auto& [name, group] : machine.groups().all()) {
-      ++(*by_type.at(std::to_underlying(group->type())))[std::string(group->state_name())];
+      ++(*by_type.at(group->type()))[std::string(group->state_name())];
     }
     out.share_rebalances += machine.share().rebalances();
     out.streams_rebalances += machine.streams().rebalances();
