@@ -103,7 +103,8 @@ Task<Answer<Producers>> producers_of(Admin& admin, std::optional<std::int32_t> b
   std::map<std::pair<std::int32_t, std::size_t>, protocol::DescribeProducersRequest> requests;  // by node and number
   for (const auto& each : partitions) {
     DOHLE_CO_ASSIGN(const auto node, broker ? Answer<std::int32_t>(*broker) : co_await leader_of(admin, each));
-    auto& request = requests[{node, counts[node]++ / kPartitionsAtOnce}];
+    const auto batch = counts[node]++ / kPartitionsAtOnce;
+    auto& request = requests[{node, batch}];
     client::topic_entry(request.topics, each.topic).partition_indexes.push_back(each.partition);
   }
   std::multimap<TopicPartition, ActiveProducer> sorted;

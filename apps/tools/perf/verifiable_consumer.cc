@@ -112,7 +112,8 @@ Task<int> consume(Session session, client::ConsumerConfig config, const ParsedOp
   };
   print_event("startup_complete");
   const std::int64_t max_messages = options.number("max-messages", -1);
-  for (std::size_t left = max_messages < 0 ? SIZE_MAX : max_messages; signal.number == 0 && left > 0;) {
+  std::size_t left = max_messages < 0 ? SIZE_MAX : max_messages;
+  while (signal.number == 0 && left > 0) {
     const auto records = co_await consumer.poll(kPollMs);
     if (!records) {
       fmt::print(stderr, "Error during processing, terminating consumer process: {}\n",

@@ -202,10 +202,13 @@ std::vector<FoundNode> find_nodes(const MetadataNode& root, const std::string& d
   std::vector<FoundNode> out{FoundNode{.node = &root}};
   for (const std::string& component : components) {
     const auto patterns = alternatives(component);
-    for (const FoundNode& parent : std::exchange(out, {})) {
+    const std::vector<FoundNode> parents = std::exchange(out, {});
+    for (const FoundNode& parent : parents) {
       for (const auto& [name, child] : parent.node->children) {
         const auto fits = [&name](const std::string& pattern) { return matches(pattern, name); };
-        if (std::ranges::any_of(patterns, fits)) out.emplace_back(parent.path, &child).path.push_back(name);
+        if (std::ranges::none_of(patterns, fits)) continue;
+        out.push_back({parent.path, &child});
+        out.back().path.push_back(name);
       }
     }
   }

@@ -71,6 +71,12 @@ Result<Value> validate_in_jvm(const PropertyMap& config, const ConfigLookup& loo
 
 }  // namespace
 
+const ConfigKeys& java_password_keys(const PropertyMap& config) {
+  static const ConfigKeys kNone;
+  const auto found = java_host().find(setting_text(config, "connector.class"), "connector");
+  return found ? (*found)->passwords : kNone;
+}
+
 void append_java_plugins(Value::List& plugins, bool connectors_only) {
   const auto classes = java_host().classes();
   if (!classes) return log::warn("connect", "Cannot list the jars of plugin.path: {}", classes.error().message);

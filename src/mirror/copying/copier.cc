@@ -215,6 +215,7 @@ Task<void> Copier::resume() {
   std::map<TopicPartition, bool> compacted;
   for (const TopicPartition& key : in_state(State::kResuming))
     compacted[key] = partitions_.at(key).assignment().is_compacted;
+  if (compacted.empty()) co_return;
   for (const auto& [key, point] : co_await find_resume_points(options_.source, options_.target, std::move(compacted))) {
     if (partitions_.at(key).on_resumed(point, now_ms())) changed_.insert(key);
     start_if_ready(partitions_.at(key), point && point->is_copy_empty);

@@ -55,10 +55,12 @@ def test_timestamp_offset_of_release_1_0_gets_an_identity(request, worker):
     ("delete from items; insert into items (id, v) values (1, 'unread'), (4, 'c')", False),
     ('delete from items where id = 2', False)], ids=['updated', 'refilled', 'rewound'])
 def test_rebuilt_table_without_the_last_row(request, worker, change, continues):
-    pipeline = started(request, worker, JdbcSource, 'postgres')
+    pipeline = started(request, worker, JdbcSource, 'postgres', {'table.poll.interval.ms': 500})
     pipeline.server.run(f'begin; alter table items add column rebuilt float default random(); {change}; commit')
     if continues:
         eventually(pipeline.copy, {'a', 'b', 'c'}.__eq__)
+        pipeline.server.run("insert into items (id, v) values (2, 'late')")
+        pipeline.connector.wait_for('it has new rows at or below', state='FAILED')
     else:
         pipeline.connector.wait_for('it lacks the row at', health='WAITING')
 

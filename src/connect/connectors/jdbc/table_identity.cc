@@ -134,14 +134,6 @@ void TableIdentity::advance(const SqlRows& rows, std::int64_t cursor) {
   row_ = recent_.back();
 }
 
-Result<bool> TableIdentity::can_continue(Database& database, const SourceQuery& query, std::int64_t position,
-                                         const RowChecksums& survivor) const {
-  if (std::ranges::all_of(recent_, [&](const auto& row) { return has_changed_value(row, survivor); })) return false;
-  const std::string is_above = fmt::format("{} > {}", database.dialect().quoted(query.incrementing), position);
-  DOHLE_ASSIGN(const SqlRows above, database.run(database.dialect().any_row(query.from, is_above)));
-  return above.size() > 0;
-}
-
 Result<> TableIdentity::read_recent_rows(Database& database, const SourceQuery& query) {
   if (cursor_ == kNoRow || storage_queries(database.dialect(), {}).empty()) return {};
   const std::string sql = fmt::format("SELECT * FROM {0} WHERE {1} <= {2} ORDER BY {1} DESC LIMIT {3}", query.from,
@@ -186,15 +178,24 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
   if (is_known_ && found.cursor_ > cursor_) return fail(changed("it has new rows at or below"));
   if (is_known_ && found.storage_ != storage_ && found.cursor_ != kNoRow) {
     if (found.cursor_ < cursor_) {
-      DOHLE_ASSIGN(const bool is_safe, can_continue(database, query, position, found.row_));
-      if (!is_safe) {
+      // The missing rows were updated or deleted if the row below them has been read and new rows go above them.
+      const auto differs = [&](const RowChecksums& row) { return has_changed_value(row, found.row_); };
+      const std::string is_above = fmt::format("{} > {}", dialect.quoted(column), position);
+      DOHLE_ASSIGN(const SqlRows above, database.run(dialect.any_row(query.from, is_above)));
+      if (above.size() == 0 || std::ranges::all_of(recent_, differs)) {
         recent_.clear();  // later rows must not hide that the table has ended before the position
         return fail(Errc::kWouldBlock, changed("it lacks the row at").message);
       }
+      vacated_ = fmt::format("{0} > {1} AND {0} <= {2}", dialect.quoted(column), found.cursor_, position);
     } else if (has_changed_value(row_, found.row_)) {
       return fail(changed("it has another row at"));
     }
   }
+  if (!vacated_.empty()) {  // a restored table may be refilled in any order
+    DOHLE_ASSIGN(const SqlRows refilled, database.run(dialect.any_row(query.from, vacated_)));
+    if (refilled.size() > 0) return fail(changed("it has new rows at or below"));
+  }
+  found.vacated_ = vacated_;
   *this = found;
   is_known_ = true;
   is_expired_ = false;

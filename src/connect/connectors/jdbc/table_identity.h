@@ -50,15 +50,12 @@ class TableIdentity {
   static constexpr std::int64_t kNoRow = INT64_MIN;
   static constexpr std::size_t kRecentRows = 32;
 
-  // Whether the rows between `survivor` and the position were updated or deleted, so that continuing skips nothing:
-  // the survivor has been read, and new rows go above the position.
-  [[nodiscard]] Result<bool> can_continue(Database& database, const SourceQuery& query, std::int64_t position,
-                                          const RowChecksums& survivor) const;
   [[nodiscard]] Result<> read_recent_rows(Database& database, const SourceQuery& query);
 
   std::int64_t cursor_ = kNoRow;  // the greatest at or below the position
   RowChecksums row_;
   std::deque<RowChecksums> recent_;  // the rows up to that one, oldest first; not stored
+  std::string vacated_;  // an SQL condition for cursor values that must stay unused; not stored
   std::uint32_t storage_ = 0;        // a checksum of what the database says about the table's storage
   bool is_known_ = false;
   bool is_expired_ = true;
