@@ -112,7 +112,7 @@ void measure_connector(const Herder& herder, const Herder::View& view, const std
   const bool has_failed = state == "RUNNING" && failed > 0 && failed == connector->tasks.size();
   describe(Sensor::kConnectorStatus, "status", has_failed ? "failed" : ascii_lower(state));
   describe(Sensor::kConnectorClass, "connector_class", plugin == nullptr ? class_name : plugin->class_name);
-  describe(Sensor::kConnectorType, "connector_type", plugin == nullptr ? "unknown" : type_of(connector->config));
+  describe(Sensor::kConnectorType, "connector_type", type_of(connector->config));
   describe(Sensor::kConnectorVersion, "connector_version", kVersion);
 }
 

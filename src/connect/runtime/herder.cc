@@ -270,9 +270,7 @@ void Herder::write_statuses() {
     const bool tells_progress = now - last_progress_ >= kBetweenProgress;
     if (tells_progress) last_progress_ = now;
     const auto statuses = wanted_statuses();
-    sensors_.observe(statuses, [this](const std::string& name) {
-      return services_.find_plugin(setting_text(configs_.find(name)->config, "connector.class")) != nullptr;
-    });
+    sensors_.observe(statuses);
     for (const auto& [id, status] : statuses) {
       const Status* known = statuses_.find(id);
       const auto has_same_progress = [&] {

@@ -11,8 +11,7 @@ WorkerSensors::WorkerSensors(const runtime::Clock& clock) : Sensors(clock, ""), 
   declare({kConnectorStarts, kConnectorStartFailures, kTaskStarts, kTaskStartFailures});
 }
 
-void WorkerSensors::observe(const std::map<TaskId, std::optional<Status>>& statuses,
-                            const std::function<bool(const std::string& connector)>& has_class) {
+void WorkerSensors::observe(const std::map<TaskId, std::optional<Status>>& statuses) {
   const auto hold = monitor_.enter();
   const std::int64_t now_ms = clock_.now().ms();
   std::erase_if(state_.owned,
@@ -21,10 +20,11 @@ void WorkerSensors::observe(const std::map<TaskId, std::optional<Status>>& statu
   state_.observed_ms = now_ms;
   for (const auto& [id, status] : statuses) {
     if (!status) continue;
-    const auto [at, is_new] = state_.owned.try_emplace(id, Owned{"", now_ms});
-    at->second.state = status->state;
-    if (!is_new || id.task != StatusState::kConnector) continue;
-    record(has_class(id.connector) ? Sensor::kConnectorStarts : Sensor::kConnectorStartFailures, 1);
+    std::string& state = state_.owned.try_emplace(id, Owned{"UNASSIGNED", now_ms}).first->second.state;
+    if (id.task == StatusState::kConnector && state == "UNASSIGNED" && status->state != state) {
+      record(status->state == "FAILED" ? Sensor::kConnectorStartFailures : Sensor::kConnectorStarts, 1);
+    }
+    state = status->state;
   }
   record_group_traffic();
 }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,8 +16,7 @@ class WorkerSensors : public Sensors {
   explicit WorkerSensors(const runtime::Clock& clock);
 
   // Called after each change and once a second, with the statuses that this worker is responsible for.
-  void observe(const std::map<TaskId, std::optional<Status>>& statuses,
-               const std::function<bool(const std::string& connector)>& has_class);
+  void observe(const std::map<TaskId, std::optional<Status>>& statuses);
   void begin_rebalance();
   void end_rebalance();
 

@@ -1,6 +1,7 @@
 """When a JVM exists, and what happens without one."""
 import json
 import os
+import re
 import signal
 
 import dohle
@@ -51,8 +52,8 @@ def test_metrics_report_a_java_connector_as_running(dohle_broker, settings, inpu
     worker = Worker(dohle_broker.start_connect(settings))
     worker.put('lines', SOURCE, {'directory': input_file.parent, 'topic': 'lines'})
     worker.wait_for_task('lines', records=1)
-    eventually(lambda: worker.request('GET', '/metrics').text.splitlines(),
-               lambda lines: any(line.startswith('kafka_connect_connector_status{') and 'status="running"' in line for line in lines))
+    for sample in r'connector_status\{.*status="running"', 'connector_type="source"', r'connector_startup_success_total\S* 1\b':
+        eventually(lambda: worker.request('GET', '/metrics').text, re.compile(sample).search)
 
 
 @pytest.mark.long
