@@ -34,7 +34,8 @@ SEEDS = {'speed/speed': 2, 'plain': 4, 'groups': 2, 'kill': 2, 'power': 2, 'topi
 # Functions that ran less often are left out, which halves the profile.
 HOT_COUNT = 1000
 # The loads above cover the node, so a function of these namespaces that never ran is cold, and is compiled as such. Elsewhere it only was not measured.
-COVERED = re.compile(r'_ZZ?NK?5dohle(6broker|8metadata|4raft|11coordinator|11replication|7storage)')
+# The broker-only program cannot validate schemas.
+COVERED = re.compile(r'_ZZ?NK?5dohle(6broker(?!16SchemaValidation)|8metadata|4raft|11coordinator|11replication|7storage)')
 
 
 def build():
