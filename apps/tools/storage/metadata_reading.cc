@@ -83,7 +83,7 @@ Result<metadata::ImageRef> read_metadata_log(runtime::FileSystem& files, const s
 
 Result<metadata::ImageRef> read_metadata_file(runtime::FileSystem& files, const std::string& path) {
   DOHLE_ASSIGN(const std::uint64_t size, files.file_size(path));
-  storage::StoredLog log{.partition = {}, .path = path, .topic_id = {}, .segments = {{path, Offset(0), size}}};
+  storage::StoredLog log{.partition = {}, .path = path, .segments = {{path, Offset(0), size}}};
   metadata::MetadataReplayer replayer;
   DOHLE_TRY(replay_log(files, log, false, Offset(0), replayer));
   return replayer.image();
