@@ -9,7 +9,7 @@ _TABLES = 'src/broker/config/settings/'
 _SECTIONS = {'server': 'Brokers and controllers', 'topic': 'Topics', 'group': 'Groups', 'client-metrics': 'Client metrics subscriptions'}
 _HEAD = """# Configuration
 
-A node reads its settings from `server.properties` at startup. Those marked dynamic can also be changed while it runs, except for `listeners` and their security protocols.
+A node reads its settings from `server.properties` at startup. Those marked dynamic can also be changed while it runs.
 These commands set the retention of one topic and the default of all brokers, and show the topic's settings:
 
 ```sh

@@ -55,7 +55,7 @@ class TableIdentity {
   std::int64_t cursor_ = kNoRow;  // the greatest at or below the position
   RowChecksums row_;
   std::deque<RowChecksums> recent_;  // the rows up to that one, oldest first; not stored
-  std::string vacated_;  // an SQL condition for cursor values that must stay unused; not stored
+  std::string vacated_;              // an SQL condition for cursor values that must stay unused; not stored
   std::uint32_t storage_ = 0;        // a checksum of what the database says about the table's storage
   bool is_known_ = false;
   bool is_expired_ = true;
