@@ -80,4 +80,7 @@ class ClassicGroups {
   runtime::Random& random_;
 };
 
+// Fills `members` for versions before 3, which name one member in the request itself.
+[[nodiscard]] protocol::LeaveGroupRequest normalized(const protocol::LeaveGroupRequest& request, std::int16_t version);
+
 }  // namespace dohle::coordinator

@@ -89,6 +89,11 @@ ErrorCode ClassicGroups::heartbeat(Turn& turn, const protocol::HeartbeatRequest&
   return group->is(GroupState::kPreparingRebalance) ? ErrorCode::kRebalanceInProgress : ErrorCode::kNone;
 }
 
+protocol::LeaveGroupRequest normalized(const protocol::LeaveGroupRequest& request, std::int16_t version) {
+  if (version >= 3) return request;
+  return {.group_id = request.group_id, .members = {{request.member_id}}};
+}
+
 void ClassicGroups::leave(Turn& turn, const protocol::LeaveGroupRequest& request,
                           protocol::LeaveGroupResponse& response) {
   ClassicGroup* group = groups_.find(request.group_id);

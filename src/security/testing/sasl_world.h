@@ -37,8 +37,7 @@ struct SaslWorld : CredentialStore {
                                 4096};
   }
   SaslRuntime sasl_runtime() {
-    return {&shards.at(0), [this](std::string name) { return shards.make_io_thread(std::move(name)); },
-            [this](const PropertyMap& ssl) { return http::load_tls_settings(ssl, shards.files()); }};
+    return {&shards.at(0), [this](std::string name) { return shards.make_io_thread(std::move(name)); }};
   }
   // The listener's name is "L".
   Result<> start_server(const PropertyMap& settings) {

@@ -160,9 +160,7 @@ Task<protocol::LeaveGroupResponse> GroupCoordinator::leave_group(std::int32_t pa
   const auto found = partitions_.pin(partition, check_group_id(request.group_id));
   auto done = co_await found.run([&](Turn& turn) -> Decision<protocol::LeaveGroupResponse> {
     protocol::LeaveGroupResponse out;
-    // Versions before 3 name one member in the request itself.
-    const protocol::LeaveGroupRequest single{.group_id = request.group_id, .members = {{request.member_id}}};
-    found->machine().leave(turn, context.api_version < 3 ? single : request, out);
+    found->machine().leave(turn, normalized(request, context.api_version), out);
     return out;
   });
   if (!done) co_return protocol::LeaveGroupResponse{.error_code = number(done.error())};
