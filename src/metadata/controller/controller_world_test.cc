@@ -213,7 +213,10 @@ TEST_P(ControllerWorld, AControllerRegistersPromptlyAfterALongFirstElection) {
     registrar.start();
   }
   world.shards.advance(std::chrono::milliseconds(5500));
-  world.metadata[0]->add_listener(&late);
+  {
+    const auto scope = world.shards.enter(0);
+    world.metadata[0]->add_listener(&late);
+  }
   world.shards.advance(std::chrono::milliseconds(100));
   EXPECT_TRUE(world.image().cluster().controllers.contains(1));
   world.shards.run(0, [&]() -> runtime::Task<void> { co_await registrar.stop(); });
