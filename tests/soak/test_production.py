@@ -98,9 +98,9 @@ def growing_resources(samples):
     quarter = len(samples) // 4
     assert quarter, 'the run is too short'
     for name, resource in samples[0]:
-        early, late = (statistics.median(sample[name, resource] for sample in part) for part in (samples[quarter:2 * quarter], samples[-quarter:]))
-        print(f'{name}: from {early:.0f} to {late:.0f} {resource}')
-        if late > early * 1.25 + ALLOWANCE[resource]:
+        medians = [statistics.median_low(sample[name, resource] for sample in samples[at * quarter:(at + 1) * quarter]) for at in range(4)]
+        print(f'{name}, {resource} by quarter: {medians}')
+        if medians[3] > medians[1] * 1.25 + ALLOWANCE[resource]:
             yield name, resource
 
 
