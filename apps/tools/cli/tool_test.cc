@@ -2,7 +2,6 @@
 
 #include <cstdio>
 #include <fstream>
-#include <random>
 
 #include <gtest/gtest.h>
 
@@ -10,7 +9,8 @@ namespace dohle::app {
 namespace {
 
 TEST(ToolProperties, ResolveConfigProviders) {
-  const std::string path = testing::TempDir() + "tool-" + std::to_string(std::random_device()()) + ".properties";
+  const std::string path = testing::TempDir() + "tool-" +
+                           std::to_string(testing::UnitTest::GetInstance()->start_timestamp()) + ".properties";
   const std::string variable = "${file:" + path + ":name}";
   std::ofstream(path) << "config.providers=file\n"
                       << "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider\n"
