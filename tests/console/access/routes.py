@@ -25,7 +25,7 @@ def registry():
 
 def connect():
     source = (ROOT / 'src/connect/rest/rest_face.cc').read_text()
-    for method, one, rest in re.findall(r'add\w*\(routes, "(\w+)", (one)?(?: \+ )?(?:"([^"]+)")?', source):
+    for method, one, rest in re.findall(r' add\w*\("(\w+)", (one)?(?: \+ )?(?:"([^"]+)")?', source):
         yield method, ('/connectors/{connector}' if one else '') + rest
 
 
