@@ -7,6 +7,7 @@
 #include <http/crl_download.h>
 #include <runtime/live/io_threads.h>
 #include <runtime/live/system.h>
+#include <runtime/shard.h>
 #include <security/options.h>
 #include <tls/store_expiry.h>
 

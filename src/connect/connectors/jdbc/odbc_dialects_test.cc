@@ -148,7 +148,7 @@ class ZoneHidingOracle final : public Database {
       if (is_plain && (has_row || checks_when_parsing)) return fail(Errc::kInvalidRequest, "any error");
       SqlRows::Cells cells;
       if (has_row) cells.emplace_back("2");
-      return SqlRows({{.name = "HOUR"}}, std::move(cells));
+      return SqlRows({{.name = "HOUR"}}, cells);
     }
     constexpr auto kType = SqlType::kTimestamp;
     return SqlRows({{.name = "PLAIN", .type = kType}, {.name = "ZONED", .type = kType}}, SqlRows::Cells());

@@ -23,8 +23,8 @@ SourceRows reader_in(SourceMode mode, const SourceRows::Options& options = {}) {
 }
 
 // Rows of the columns id and v.
-SqlPart part_with(SqlRows::Column v, SqlRows::Cells cells, bool is_last = true) {
-  return {SqlRows({typed_column("id", SqlType::kDecimal), std::move(v)}, std::move(cells)), is_last};
+SqlPart part_with(SqlRows::Column v, const SqlRows::Cells& cells, bool is_last = true) {
+  return {SqlRows({typed_column("id", SqlType::kDecimal), std::move(v)}, cells), is_last};
 }
 
 const Value& second_field(const SourceRecord& record) { return record.value.value.as<Value::Struct>()->fields[1]; }
