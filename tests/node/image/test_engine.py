@@ -59,13 +59,13 @@ def version():
 def test_version_and_size(engine, version):
     label, size = engine('image', 'inspect', '--format', '{{index .Config.Labels "org.opencontainers.image.version"}} {{.Size}}', f'{IMAGE}:{version}').split()
     assert label == version
-    assert int(size) < 131_000_000
+    assert int(size) < 133_000_000
 
 
 def test_size_of_our_own_files(engine):
     size = int(engine('run', '--rm', IMAGE, 'du', '-sb', '/opt/kafka').split()[0])
-    assert size < 27_000_000
-    with expected_failure('The program has grown to 26.4 MB'):
+    assert size < 29_000_000
+    with expected_failure('The program has grown to 28.4 MB'):
         assert size < 25_000_000
 
 

@@ -8,7 +8,7 @@ const { Wait } = require('testcontainers');
     const container = new KafkaContainer(image);
     if (process.env.DOCKER_HOST?.includes('podman')) {
       // Podman 4.3 reports every EXPOSE of an image as a binding, and the module waits until all are published.
-      container.withExposedPorts(8081, 8083, 9000, 9092).withWaitStrategy(Wait.forLogMessage('Kafka Server started'));
+      container.withExposedPorts(8081, 8082, 8083, 9000, 9092).withWaitStrategy(Wait.forLogMessage('Kafka Server started'));
     }
     const broker = await container.start();
     try {
