@@ -106,7 +106,7 @@ def growing_resources(samples):
 
 def test_nothing_is_lost_and_usage_stays_level(tmp_path):
     word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
-    # With little memory the caches are full early, so later growth is a leak.
+    # With this limit the tail cache takes 32 MiB, which the load fills in about 45 minutes.
     with (production_deployment(broker_settings=BROKER_SETTINGS | {'memory.limit': 256 << 20}) as production,
           dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target):
         cluster = production.cluster
