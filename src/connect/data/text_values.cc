@@ -349,7 +349,8 @@ std::string moment_text(std::int64_t ms) {
 std::optional<std::int64_t> moment_of(const Schema* schema, const Value& value) {
   const auto* number = value.as<std::int64_t>();
   if (schema == nullptr || number == nullptr) return std::nullopt;
-  if (schema->is(kDate)) return *number * kDayMs;
+  // A record may give the name Date to a 64-bit type. Beyond 32 bits the value is a plain number.
+  if (schema->is(kDate) && *number >= INT32_MIN && *number <= INT32_MAX) return *number * kDayMs;
   return schema->is(kTime) || schema->is(kTimestamp) ? std::optional(*number) : std::nullopt;
 }
 

@@ -45,7 +45,8 @@ std::optional<std::int64_t> timestamp_in(const SchemaAndValue& field) {
   if (const auto* text = field.value.as<std::string>()) return parse_timestamp_text(*text);
   const auto* number = field.value.as<std::int64_t>();
   if (number == nullptr || (field.schema && field.schema->is(kTime))) return std::nullopt;
-  return field.schema && field.schema->is(kDate) ? *number * kDayMs : *number;
+  if (!field.schema || !field.schema->is(kDate)) return *number;
+  return *number < INT32_MIN || *number > INT32_MAX ? std::nullopt : std::optional(*number * kDayMs);
 }
 
 // The letters whose meaning differs from SimpleDateFormat's: Y is the calendar year, and weeks are those of ISO 8601.

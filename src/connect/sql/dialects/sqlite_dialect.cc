@@ -92,6 +92,9 @@ class SqliteDialect final : public Dialect {
     const auto* number = value.as<std::int64_t>();
     if (number == nullptr) return Dialect::bound(schema, value);
     constexpr std::int64_t kMsOfDay = 86'400'000;
+    if (schema.is(kDate) && (*number < INT32_MIN || *number > INT32_MAX)) {
+      return fail(Errc::kMalformed, "the date is out of range");
+    }
     return schema.is(kDate) ? *number * kMsOfDay : *number;
   }
 };

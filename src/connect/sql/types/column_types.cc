@@ -83,7 +83,7 @@ std::int32_t numeric_modifier(std::int32_t precision, std::int32_t scale) { retu
 Result<std::string> time_text(const Schema& schema, std::int64_t number) {
   constexpr std::int64_t kMsOfDay = 86'400'000;
   const bool is_day = schema.is(kDate);
-  if (!is_in_calendar(number) || (is_day && !is_in_calendar(number * kMsOfDay))) {
+  if (!is_in_calendar(number) || (is_day && (std::abs(number) > INT32_MAX || !is_in_calendar(number * kMsOfDay)))) {
     return fail(Errc::kMalformed, fmt::format("{} is not a valid date or time", number));
   }
   if (schema.is(kTime)) return time_of_day_text(number * 1000);
