@@ -285,7 +285,7 @@ Checked<int> run(const ParsedOptions& options) {
   const auto execute = [&](Admin& admin, const ResetPlan& file_plan) -> Task<Checked<int>> {
     auto action = options.has("list") ? list(admin, options, states, types) : act_on_groups(admin, options, file_plan);
     const Answer<int> code = co_await std::move(action);
-    // What the tool itself found out about partitions goes without the name of an exception.
+    // Partition errors that the tool detects itself are printed without an exception name.
     if (!code && code.error().code == ErrorCode::kUnknownTopicOrPartition) co_return complain(code.error().message);
     co_return code;
   };

@@ -1,4 +1,4 @@
-// What a request to the REST API does with which resources, for authorization and the audit log. No I/O.
+// The resources and operations of a REST request, for authorization and the audit log. No I/O.
 #include <algorithm>
 #include <array>
 #include <string>

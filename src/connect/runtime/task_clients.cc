@@ -17,7 +17,7 @@
 namespace dohle::connect {
 namespace {
 
-// What the consumer's callbacks write, on its own thread.
+// State written by the consumer's callbacks, on its own thread.
 struct Subscription {
   std::atomic<bool> has_joined = false;
   std::atomic<bool> has_rebalanced = false;

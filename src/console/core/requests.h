@@ -1,4 +1,4 @@
-// What the console's requests to Kafka share.
+// Shared parts of the console's requests to Kafka.
 #pragma once
 
 #include <algorithm>

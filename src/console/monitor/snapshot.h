@@ -262,7 +262,7 @@ struct TieringSummary {
 // Offsets from a peer may be as large as they like.
 [[nodiscard]] std::int64_t saturating_sum(std::int64_t a, std::int64_t b);
 
-// What a user with limited rights may see: no other topics, groups and connectors, and no text that could name them.
+// The view of a user with limited rights: no other topics, groups and connectors, and no text that could name them.
 [[nodiscard]] Snapshot visible_snapshot(Snapshot snapshot, const security::Rights& rights);
 
 }  // namespace dohle::console

@@ -84,7 +84,7 @@ class ConsumerRecords {
   std::size_t bytes_ = 0;
 };
 
-// What one fetch has brought for a partition.
+// The result of one fetch for a partition.
 struct FetchedBatches {
   TopicPartition partition;
   std::int64_t from = 0;  // the position before; the first batch may begin earlier

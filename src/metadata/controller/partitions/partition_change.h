@@ -40,7 +40,7 @@ using ReplicaIds = std::vector<std::int32_t>;
 [[nodiscard]] bool has_lost_directory(const PartitionRegistration& partition, std::int32_t broker,
                                       const BrokerRegistration* previous, std::span<const Uuid> directories);
 
-// What is wanted of a partition. Fields without a value stay as they are.
+// The target state of a partition. Fields without a value stay as they are.
 struct PartitionTarget {
   std::optional<ReplicaIds> isr;
   std::optional<ReplicaIds> replicas;
