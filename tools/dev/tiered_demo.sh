@@ -40,6 +40,7 @@ rlmm.config.remote.log.metadata.topic.num.partitions=1
 remote.log.manager.task.interval.ms=300
 log.retention.check.interval.ms=500
 log.segment.delete.delay.ms=0
+log.segment.reuse.max.ms=0
 END
   bin/kafka-storage.sh format --cluster-id "$cluster_id" --config "$work/$1.properties" "${@:4}" >/dev/null
   bin/kafka-server-start.sh "$work/$1.properties" >"$work/$1.log" 2>&1 &

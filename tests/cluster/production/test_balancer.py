@@ -25,6 +25,7 @@ def test_the_balancer_spreads_a_skewed_topic(production):
 
 def test_a_controller_needs_no_credentials_for_the_brokers():
     """In the shared deployment, the login of the controllers' listener happens to be valid for the brokers too."""
-    with dohle.Broker(controllers=1, security='SASL_SSL', listeners={'CONTROLLER': 'SSL'}, settings=TIMEOUTS) as cluster:
+    settings = TIMEOUTS | {'balancer.disk.limit.percent': 100}  # The machine's disk may be fuller than the default.
+    with dohle.Broker(controllers=1, security='SASL_SSL', listeners={'CONTROLLER': 'SSL'}, settings=settings) as cluster:
         status = json.loads(cluster.run('balance', '--json'))
     assert status['state'] == 'balanced', status['summary']

@@ -136,7 +136,15 @@ def testcontainers(engine, sandbox):
         sandbox.spawn('podman', ['podman', 'system', 'service', '--time=0', variables['DOCKER_HOST']]).wait_until(api.exists)
     engine('tag', IMAGE, f'{IMAGE}:8.0.0')
     sandbox.timeout_s = 300
-    return lambda *command, **more: sandbox.run(command, env=os.environ | variables | more).split().count('delivered')
+
+    def containers():
+        return set(engine('ps', '--all', '--quiet', '--filter', 'label=org.testcontainers=true', '--filter', f'ancestor={IMAGE}').split())
+
+    before = containers()
+    yield lambda *command, **more: sandbox.run(command, env=os.environ | variables | more).split().count('delivered')
+    # Without Ryuk, a container that failed to start remains, and its forwarding rules take ports away from later tests.
+    for name in containers() - before:
+        engine('rm', '--force', '--volumes', name, check=False)
 
 
 def test_starts_as_testcontainers_for_go_starts_it(engine, sandbox):
