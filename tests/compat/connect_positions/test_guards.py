@@ -12,14 +12,24 @@ from fixtures.topics import Topics
 
 from .pipelines import ChangeCapture, FileSource, JdbcSource, JdbcTimestamp, S3Sink, let_seconds_pass
 
+REBUILD = 'alter table items add column rebuilt float default random()'
 
-def started(request, worker, make_pipeline, kind='', settings=None):
+
+def started(request, worker, make_pipeline, kind='', settings=None, values='ab'):
     pipeline = make_pipeline(request.getfixturevalue, worker, kind)
     pipeline.prepare(None)
-    pipeline.write(['a', 'b'])
+    pipeline.write(list(values))
     pipeline.connector.configure(pipeline.settings() | (settings or {}))
-    eventually(pipeline.connector.summary, lambda summary: summary.get('records', 0) >= 2)
+    eventually(pipeline.connector.summary, lambda summary: summary.get('records', 0) >= len(values))
     return pipeline
+
+
+def run_sql(pipeline, sql, is_stopped):
+    if is_stopped:
+        pipeline.connector.stop()
+    pipeline.server.run(sql)
+    if is_stopped:
+        pipeline.connector.resume()
 
 
 def test_patched_offset_is_trusted(request, worker):
@@ -54,15 +64,26 @@ def test_timestamp_offset_of_release_1_0_gets_an_identity(request, worker):
     ("update items set id = 4, v = 'c' where id = 2", True),
     ("delete from items; insert into items (id, v) values (1, 'unread'), (4, 'c')", False),
     ('delete from items where id = 2', False)], ids=['updated', 'refilled', 'rewound'])
-def test_rebuilt_table_without_the_last_row(request, worker, change, continues):
+@pytest.mark.parametrize('is_stopped', [False, True], ids=['running', 'stopped'])
+def test_rebuilt_table_without_the_last_row(request, worker, change, continues, is_stopped):
     pipeline = started(request, worker, JdbcSource, 'postgres', {'table.poll.interval.ms': 500})
-    pipeline.server.run(f'begin; alter table items add column rebuilt float default random(); {change}; commit')
+    run_sql(pipeline, f'begin; {REBUILD}; {change}; commit', is_stopped)
     if continues:
         eventually(pipeline.copy, {'a', 'b', 'c'}.__eq__)
-        pipeline.server.run("insert into items (id, v) values (2, 'late')")
+        run_sql(pipeline, "insert into items (id, v) values (2, 'late')", is_stopped)
         pipeline.connector.wait_for('it has new rows at or below', state='FAILED')
     else:
         pipeline.connector.wait_for('it lacks the row at', health='WAITING')
+
+
+@pytest.mark.parametrize('is_stopped', [False, True], ids=['running', 'stopped'])
+def test_rebuilt_table_without_its_oldest_and_newest_row(request, worker, is_stopped):
+    pipeline = started(request, worker, JdbcTimestamp, 'postgres', values='abcde')
+    run_sql(pipeline, f"begin; {REBUILD}; update items set v = upper(v), at = '2021-01-01' where v <> 'c'; commit", is_stopped)
+    eventually(pipeline.copy, set('abcdeABDE').__eq__)
+    # The task has compared the table by the time that it reads a row after a restart.
+    run_sql(pipeline, "insert into items (id, v, at) values (9, 'f', '2022-01-01')", is_stopped=True)
+    eventually(pipeline.copy, set('abcdeABDEf').__eq__)
 
 
 def test_when_needed_takes_a_snapshot_after_a_reset(request, worker):

@@ -109,11 +109,6 @@ class Scenario:
         if not self.creates_table:
             roomy = [dataclasses.replace(column, nullable=True, size=column.size + 10 * (column.kind == 'varchar')) for column in self.others]
             self.create(self.sink, self.copy, self.keys + self.cursors + self.unique + roomy, constraints)
-        self.mode = self.random.choice(['incrementing', 'timestamp+incrementing'] + ['timestamp'] * (self.way == 'state'))
-        if self.way == 'state' and self.mode != 'incrementing':
-            # The timestamp modes stop if ALTER TABLE coincides with updates of both the oldest and the newest row.
-            self.change(only_key=tuple('z' if column.kind == 'varchar' else 9 for column in self.keys))
-            self.version += 12  # two seconds
         self.change()
         topic = f'topic{self.seed}'
         route = {'transforms': 'route', 'transforms.route.type': 'org.apache.kafka.connect.transforms.RegexRouter',
@@ -135,8 +130,9 @@ class Scenario:
         return {'connection.url': database.url, 'connection.user': 'dohle', 'connection.password': 'secret', 'db.timezone': database.zone.key} | database.SETTINGS
 
     def polling_settings(self):
+        modes = ['incrementing', 'timestamp+incrementing'] + ['timestamp'] * (self.way == 'state')
         return self.connection(self.source) | {
-            'connector.class': 'JdbcSourceConnector', 'table.whitelist': self.table, 'mode': self.mode,
+            'connector.class': 'JdbcSourceConnector', 'table.whitelist': self.table, 'mode': self.random.choice(modes),
             'incrementing.column.name': 'version', 'timestamp.column.name': 'changed', 'poll.interval.ms': 100,
             'batch.max.rows': self.random.choice([1, 3, 1000])}
 
@@ -147,7 +143,7 @@ class Scenario:
                     'time.precision.mode': 'connect', 'transforms': 'route,row', 'transforms.row.type': 'io.debezium.transforms.ExtractNewRecordState',
                     'transforms.row.delete.tombstone.handling.mode': 'delete-to-tombstone'})
 
-    def change(self, only_key=None):
+    def change(self):
         """One transaction, on so few keys and unique values that both are reused."""
         database, draw = self.source, self.random
         table = database.quoted(self.table)
@@ -155,7 +151,7 @@ class Scenario:
         self.version = (self.version // 3 + 1) * 3  # three versions share a timestamp, but never across transactions
         for _ in range(draw.randint(5, 40)):
             self.version += 1
-            key = only_key or tuple(draw.choice(['a', 'A', 'ä', '', '1', '01']) if column.kind == 'varchar' else draw.randint(-1, 4) for column in self.keys)
+            key = tuple(draw.choice(['a', 'A', 'ä', '', '1', '01']) if column.kind == 'varchar' else draw.randint(-1, 4) for column in self.keys)
             where = ' and '.join(f'{database.quoted(column.name)} = {database.literal(column.kind, part)}' for column, part in zip(self.keys, key))
             exists = key in self.badges
             if exists and self.way == 'cdc' and statements and draw.random() < 0.25:
@@ -209,9 +205,6 @@ class Scenario:
             # A restart may repeat records, which a unique column would reject.
             if not self.unique and self.way != 'cdc' and self.random.random() < 0.2:
                 self.reader.request('POST', 'restart?includeTasks=true')
-                # A task that has not polled yet cannot tell an ALTER TABLE with updates from a restored backup.
-                self.change()
-                self.compare()
             self.alter()
             self.change()
             self.compare()

@@ -22,6 +22,8 @@
 namespace dohle::connect {
 namespace {
 
+constexpr std::size_t kRememberedRows = 32;
+
 std::uint32_t last_row_checksum(const SqlRows& rows, std::uint32_t sum) {
   for (std::size_t column = 0; rows.size() > 0 && column < rows.columns().size(); ++column) {
     sum = crc32c(as_bytes(rows.at(rows.size() - 1, column).value_or("")), sum + 1);
@@ -45,6 +47,33 @@ bool has_changed_value(const RowChecksums& before, const RowChecksums& after) {
     const auto has_same_name = [column](std::uint32_t other) { return other >> 16U == column >> 16U; };
     return std::ranges::count(after, column) == 0 && std::ranges::any_of(after, has_same_name);
   });
+}
+
+bool has_row(const std::deque<RowChecksums>& rows, const RowChecksums& wanted) {
+  return std::ranges::any_of(rows, [&](const RowChecksums& row) { return !has_changed_value(row, wanted); });
+}
+
+// Every offset holds this text, so it has fewer rows of a wide table.
+std::string rows_text(const std::deque<RowChecksums>& rows) {
+  constexpr std::size_t kEnoughBytes = 2048;
+  std::string out;
+  for (std::size_t i = 0; i < rows.size() && (i < 2 || out.size() < kEnoughBytes); ++i) {
+    out += fmt::format(" {:x},", fmt::join(rows[i], " "));
+  }
+  return out;
+}
+
+RowChecksums parse_row(std::istream& in) {
+  RowChecksums row;
+  for (std::uint32_t column = 0; in.get() == ' ' && in >> std::hex >> column;) row.push_back(column);
+  return row;
+}
+
+std::deque<RowChecksums> parse_rows(std::istream& in) {
+  std::deque<RowChecksums> rows;
+  for (auto row = parse_row(in); !row.empty() && rows.size() < kRememberedRows; row = parse_row(in))
+    rows.push_back(row);
+  return rows;
 }
 
 // A server rejects those that its version or the user's privileges do not allow. There are none for ODBC.
@@ -94,13 +123,19 @@ Result<> for_each_row(Database& database, const SqlStatement& statement,
   return {};
 }
 
-// The rows between the whole seconds around `micros`. All dialects compare whole seconds exactly.
-SqlStatement rows_near(std::int64_t micros, const SourceQuery& query, const Dialect& dialect) {
+Result<> append_rows(Database& database, const SqlStatement& statement, std::deque<RowChecksums>& out) {
+  return for_each_row(database, statement,
+                      [&](const SqlRows& rows, std::size_t row) { out.push_back(row_checksums(rows, row)); });
+}
+
+// The rows between the whole seconds around a range of microseconds. All dialects compare whole seconds exactly.
+SqlStatement rows_between(std::int64_t first, std::int64_t last, const SourceQuery& query, const Dialect& dialect,
+                          std::string_view suffix = {}) {
   constexpr std::int64_t kSecond = 1'000'000;
-  const std::int64_t start = micros - (((micros % kSecond) + kSecond) % kSecond);
-  return {fmt::format("SELECT * FROM {0} WHERE {1} >= {2} AND {1} <= {3}", query.from, query.time(dialect),
-                      dialect.whole_second_place(1), dialect.whole_second_place(2)),
-          {dialect.time_value(start), dialect.time_value(start + kSecond)}};
+  const auto floor = [](std::int64_t micros) { return micros - (((micros % kSecond) + kSecond) % kSecond); };
+  return {fmt::format("SELECT * FROM {0} WHERE {1} >= {2} AND {1} <= {3} {4}", query.from, query.time(dialect),
+                      dialect.whole_second_place(1), dialect.whole_second_place(2), suffix),
+          {dialect.time_value(floor(first)), dialect.time_value(floor(last) + kSecond)}};
 }
 
 }  // namespace
@@ -118,28 +153,25 @@ IdentifiedSource query_source(std::string_view query, std::vector<SourceTable> t
 
 TableIdentity::TableIdentity(std::string_view text) {
   std::istringstream in{std::string(text)};
-  is_known_ = static_cast<bool>(in >> cursor_ >> storage_);
-  for (std::uint32_t column = 0; in >> std::hex >> column;) row_.push_back(column);
+  is_known_ = in.get() == 'i' && in >> cursor_ >> storage_ >> vacated_above_ >> vacated_through_;
+  if (!is_known_) return;
+  row_ = parse_row(in);
+  recent_ = parse_rows(in);
 }
 
-std::string TableIdentity::text() const { return fmt::format("{} {} {:x}", cursor_, storage_, fmt::join(row_, " ")); }
+std::string TableIdentity::text() const {
+  return fmt::format("i {} {} {} {}{}{}", cursor_, storage_, vacated_above_, vacated_through_, rows_text({row_}),
+                     rows_text(recent_));
+}
 
 void TableIdentity::advance(const SqlRows& rows, std::int64_t cursor) {
   is_known_ = true;
   cursor_ = cursor;
-  for (std::size_t row = rows.size() - std::min(rows.size(), kRecentRows); row < rows.size(); ++row) {
-    if (recent_.size() == kRecentRows) recent_.pop_front();
-    recent_.push_back(row_checksums(rows, row));
+  for (std::size_t row = rows.size() - std::min(rows.size(), kRememberedRows); row < rows.size(); ++row) {
+    if (!row_.empty()) recent_.push_front(std::move(row_));
+    row_ = row_checksums(rows, row);
   }
-  row_ = recent_.back();
-}
-
-Result<> TableIdentity::read_recent_rows(Database& database, const SourceQuery& query) {
-  if (cursor_ == kNoRow || storage_queries(database.dialect(), {}).empty()) return {};
-  const std::string sql = fmt::format("SELECT * FROM {0} WHERE {1} <= {2} ORDER BY {1} DESC LIMIT {3}", query.from,
-                                      database.dialect().quoted(query.incrementing), cursor_, kRecentRows);
-  return for_each_row(database, {sql},
-                      [this](const SqlRows& rows, std::size_t row) { recent_.push_front(row_checksums(rows, row)); });
+  recent_.resize(std::min(recent_.size(), kRememberedRows));
 }
 
 Result<> TableIdentity::verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
@@ -156,20 +188,24 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
   TableIdentity found;
   const std::string sql = fmt::format("SELECT * FROM {0} WHERE {1} = (SELECT MAX({1}) FROM {0} WHERE {1} <= {2})",
                                       query.from, dialect.quoted(column), position);
-  bool has_row = false;  // a join may have several rows with this cursor value
+  bool is_found = false;  // a join may have several rows with this cursor value
   DOHLE_TRY(for_each_row(database, {sql}, [&](const SqlRows& rows, std::size_t row) {
-    for (std::size_t i = 0; !has_row && i < rows.columns().size(); ++i) {
+    for (std::size_t i = 0; !is_found && i < rows.columns().size(); ++i) {
       if (!dialect.same_name(rows.columns()[i].name, column)) continue;
       const std::string_view cursor = rows.at(row, i).value_or("");
       found.cursor_ = parse_number<std::int64_t>(cursor.substr(0, cursor.find('.'))).value_or(kNoRow);
       found.row_ = row_checksums(rows, row);
-      has_row = !has_changed_value(row_, found.row_);
+      is_found = !has_changed_value(row_, found.row_);
     }
   }));
   if (!is_expired_ && found.cursor_ == cursor_ && found.row_ == row_) return {};
   // Before the storage is read, so that it vouches for these rows too.
   if (found.row_ == row_) found.recent_ = recent_;
-  if (found.recent_.empty()) DOHLE_TRY(found.read_recent_rows(database, query));
+  if (found.recent_.empty() && found.cursor_ != kNoRow && !storage_queries(dialect, {}).empty()) {
+    const std::string earlier = fmt::format("SELECT * FROM {0} WHERE {1} < {2} ORDER BY {1} DESC LIMIT {3}", query.from,
+                                            dialect.quoted(column), found.cursor_, kRememberedRows);
+    DOHLE_TRY(append_rows(database, {earlier}, found.recent_));
+  }
   DOHLE_ASSIGN(found.storage_, read_storage_checksum(database, source));
   const auto changed = [&](std::string_view evidence) {
     return source_changed(fmt::format("{} was replaced or rewound: {} the stored position {}={}", source.name, evidence,
@@ -179,23 +215,26 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
   if (is_known_ && found.storage_ != storage_ && found.cursor_ != kNoRow) {
     if (found.cursor_ < cursor_) {
       // The missing rows were updated or deleted if the row below them has been read and new rows go above them.
-      const auto differs = [&](const RowChecksums& row) { return has_changed_value(row, found.row_); };
       const std::string is_above = fmt::format("{} > {}", dialect.quoted(column), position);
       DOHLE_ASSIGN(const SqlRows above, database.run(dialect.any_row(query.from, is_above)));
-      if (above.size() == 0 || std::ranges::all_of(recent_, differs)) {
+      if (above.size() == 0 || !has_row(recent_, found.row_)) {
         recent_.clear();  // later rows must not hide that the table has ended before the position
         return fail(Errc::kWouldBlock, changed("it lacks the row at").message);
       }
-      vacated_ = fmt::format("{0} > {1} AND {0} <= {2}", dialect.quoted(column), found.cursor_, position);
+      vacated_above_ = found.cursor_;
+      vacated_through_ = position;
     } else if (has_changed_value(row_, found.row_)) {
       return fail(changed("it has another row at"));
     }
   }
-  if (!vacated_.empty()) {  // a restored table may be refilled in any order
-    DOHLE_ASSIGN(const SqlRows refilled, database.run(dialect.any_row(query.from, vacated_)));
+  if (vacated_above_ < vacated_through_) {  // a restored table may be refilled in any order
+    const auto is_vacated =
+        fmt::format("{0} > {1} AND {0} <= {2}", dialect.quoted(column), vacated_above_, vacated_through_);
+    DOHLE_ASSIGN(const SqlRows refilled, database.run(dialect.any_row(query.from, is_vacated)));
     if (refilled.size() > 0) return fail(changed("it has new rows at or below"));
   }
-  found.vacated_ = vacated_;
+  found.vacated_above_ = vacated_above_;
+  found.vacated_through_ = vacated_through_;
   *this = found;
   is_known_ = true;
   is_expired_ = false;
@@ -204,51 +243,45 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
 
 TimestampIdentity::TimestampIdentity(std::string_view text) {
   std::istringstream in{std::string(text)};
-  std::string kind;
-  if (!(in >> kind >> storage_) || kind != "t") return;
-  std::size_t columns = 0;
-  for (Sample sample; in >> std::dec >> sample.micros >> columns; sample.row.clear()) {
-    for (std::uint32_t column = 0; sample.row.size() < columns && in >> std::hex >> column;)
-      sample.row.push_back(column);
-    if (is_in_calendar(sample.micros / 1000)) samples_.push_back(sample);
-  }
+  auto& [oldest, newest, rows] = sample_;
+  const bool has_range = in.get() == 's' && in >> storage_ >> oldest >> newest;
+  if (has_range && is_in_calendar(oldest / 1000) && is_in_calendar(newest / 1000)) rows = parse_rows(in);
 }
 
 std::string TimestampIdentity::text() const {
-  std::string out = samples_.empty() ? "" : fmt::format("t {}", storage_);
-  for (const auto& [micros, row] : samples_) out += fmt::format(" {} {} {:x}", micros, row.size(), fmt::join(row, " "));
-  return out;
+  const auto& [oldest, newest, rows] = sample_;
+  return rows.empty() ? "" : fmt::format("s {} {} {}{}", storage_, oldest, newest, rows_text(rows));
 }
 
-Result<std::vector<TimestampIdentity::Sample>> TimestampIdentity::read_samples(Database& database,
-                                                                               const SourceQuery& query) {
+Result<TimestampIdentity::Sample> TimestampIdentity::read_sample(Database& database, const SourceQuery& query) {
   const Dialect& dialect = database.dialect();
   // Rows of the future, such as those of the year 9999, say nothing about what has been read.
   DOHLE_ASSIGN(const SqlRows range,
                database.run(fmt::format("SELECT MIN({0}), MAX({0}) FROM {1} WHERE {0} < {2}", query.time(dialect),
                                         query.from, dialect.settled_time(query.delay_ms, query.zone_offset_ms))));
-  std::vector<Sample> out;
+  std::vector<std::int64_t> times;
   for (std::size_t i = 0; range.size() == 1 && i < range.columns().size(); ++i) {
     const std::string_view text = range.at(0, i).value_or("");
     // SQLite's time_of() gives microseconds.
     const std::int64_t micros = &dialect == &sqlite_dialect() ? parse_number<std::int64_t>(text).value_or(INT64_MIN)
                                                               : dialect.micros_of(text).value_or(INT64_MIN);
-    if (!is_in_calendar(micros / 1000)) continue;
-    SqlStatement one = rows_near(micros, query, dialect);
-    one.sql += " LIMIT 1";
-    DOHLE_TRY(for_each_row(database, one, [&](const SqlRows& rows, std::size_t row) {
-      out.push_back({micros, row_checksums(rows, row)});
-    }));
+    if (is_in_calendar(micros / 1000)) times.push_back(micros);
   }
+  if (times.empty()) return Sample();
+  Sample out{times.front(), times.back(), {}};
+  const std::string oldest = fmt::format("ORDER BY {} LIMIT {}", query.time(dialect), kRememberedRows - 1);
+  DOHLE_TRY(append_rows(database, rows_between(times.back(), times.back(), query, dialect, "LIMIT 1"), out.rows));
+  DOHLE_TRY(append_rows(database, rows_between(times.front(), times.back(), query, dialect, oldest), out.rows));
   return out;
 }
 
-Result<bool> TimestampIdentity::has_any_sample(Database& database, const SourceQuery& query) const {
+Result<bool> TimestampIdentity::has_sampled_row(Database& database, const SourceQuery& query,
+                                                const Sample& found) const {
   bool is_found = false;
-  for (const Sample& sample : samples_) {
-    DOHLE_TRY(for_each_row(database, rows_near(sample.micros, query, database.dialect()),
+  for (const std::int64_t micros : {found.oldest_micros, sample_.oldest_micros, sample_.newest_micros}) {
+    DOHLE_TRY(for_each_row(database, rows_between(micros, micros, query, database.dialect()),
                            [&](const SqlRows& rows, std::size_t row) {
-                             is_found = is_found || !has_changed_value(sample.row, row_checksums(rows, row));
+                             is_found = is_found || has_row(sample_.rows, row_checksums(rows, row));
                            }));
     if (is_found) break;
   }
@@ -259,28 +292,28 @@ Result<> TimestampIdentity::verify(Database& database, const IdentifiedSource& s
                                    std::optional<std::int64_t> position_micros, const runtime::Clock& clock) {
   constexpr int kPausePerSamplingTime = 100;  // a query may be expensive
   constexpr runtime::Duration kPauseAfterFailure = std::chrono::minutes(10);
-  if (!is_expired_ && (!samples_.empty() || !position_micros)) return {};
+  if (!is_expired_ && (!sample_.rows.empty() || !position_micros)) return {};
   if (storage_queries(database.dialect(), {}).empty()) return {};
   DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
-  const bool is_new_storage = storage != storage_ && !samples_.empty();
+  const bool is_new_storage = storage != storage_ && !sample_.rows.empty();
   const runtime::MonotonicTime start = clock.now();
   if (!is_new_storage && start < next_sampling_) return {};
-  auto found = read_samples(database, query);
+  auto found = read_sample(database, query);
   next_sampling_ = clock.now() + (found ? kPausePerSamplingTime * (clock.now() - start) : kPauseAfterFailure);
   // A failure, such as a statement timeout, must not stop a table whose storage is unchanged.
   if (!found) return fail(is_new_storage ? found.error().code : Errc::kClosed, found.error().message);
-  if (is_new_storage && position_micros && !found->empty() &&
-      found->front().micros <= std::min(*position_micros, samples_.back().micros)) {
-    DOHLE_ASSIGN(const bool is_same, has_any_sample(database, query));
+  if (is_new_storage && position_micros && !found->rows.empty() &&
+      found->oldest_micros <= std::min(*position_micros, sample_.newest_micros)) {
+    DOHLE_ASSIGN(const bool is_same, has_sampled_row(database, query, *found));
     if (!is_same) {
       return fail(source_changed(source.name +
                                  " was replaced or rewound: it has rows at or below the stored timestamp, "
-                                 "and neither its oldest nor its newest row of before"));
+                                 "and none of the rows that the task remembers"));
     }
   }
   is_expired_ = false;
-  if (found->empty()) return {};  // it may be empty only until it is reloaded
-  samples_ = std::move(*found);
+  if (found->rows.empty()) return {};  // it may be empty only until it is reloaded
+  sample_ = std::move(*found);
   storage_ = storage;
   return {};
 }

@@ -29,8 +29,8 @@ struct IdentifiedSource {
 // Guesses the tables of a query: those of `tables` whose names are words of its text.
 [[nodiscard]] IdentifiedSource query_source(std::string_view query, std::vector<SourceTable> tables);
 
-// For mode=incrementing. Remembers the last row that was read. A table was rewound if a row appears between that row
-// and the position. A query may be expensive, so its row is compared only when the storage has changed.
+// For mode=incrementing. Remembers the last rows that were read. A table was rewound if a row appears between them
+// and the position. A query may be expensive, so its rows are compared only when the storage has changed.
 class TableIdentity {
  public:
   // From text(). Any other text gives an identity that accepts the first table that it sees.
@@ -48,21 +48,20 @@ class TableIdentity {
 
  private:
   static constexpr std::int64_t kNoRow = INT64_MIN;
-  static constexpr std::size_t kRecentRows = 32;
-
-  [[nodiscard]] Result<> read_recent_rows(Database& database, const SourceQuery& query);
 
   std::int64_t cursor_ = kNoRow;  // the greatest at or below the position
   RowChecksums row_;
-  std::deque<RowChecksums> recent_;  // the rows up to that one, oldest first; not stored
-  std::string vacated_;              // an SQL condition for cursor values that must stay unused; not stored
-  std::uint32_t storage_ = 0;        // a checksum of what the database says about the table's storage
+  std::deque<RowChecksums> recent_;  // the rows before that one, newest first
+  // Cursor values that were missing after a change of storage, and must stay unused.
+  std::int64_t vacated_above_ = 0;
+  std::int64_t vacated_through_ = 0;
+  std::uint32_t storage_ = 0;  // a checksum of what the database says about the table's storage
   bool is_known_ = false;
   bool is_expired_ = true;
 };
 
-// For the timestamp modes, in which an update moves a row past the position. Remembers the oldest and the newest row of
-// the table, and accepts new storage that has either of them, or only rows that the position does not skip.
+// For the timestamp modes, in which an update moves a row past the position. Remembers the newest row of the table and
+// its oldest rows, and accepts new storage that has one of them, or only rows that the position does not skip.
 class TimestampIdentity {
  public:
   // From text(). Any other text gives an identity that accepts the first table that it sees.
@@ -79,13 +78,14 @@ class TimestampIdentity {
 
  private:
   struct Sample {
-    std::int64_t micros = 0;
-    RowChecksums row;
+    std::int64_t oldest_micros = 0;
+    std::int64_t newest_micros = 0;
+    std::deque<RowChecksums> rows;  // the newest, and then the oldest in their order
   };
-  [[nodiscard]] static Result<std::vector<Sample>> read_samples(Database& database, const SourceQuery& query);
-  [[nodiscard]] Result<bool> has_any_sample(Database& database, const SourceQuery& query) const;
+  [[nodiscard]] static Result<Sample> read_sample(Database& database, const SourceQuery& query);
+  [[nodiscard]] Result<bool> has_sampled_row(Database& database, const SourceQuery& query, const Sample& found) const;
 
-  std::vector<Sample> samples_;  // the oldest first
+  Sample sample_;
   std::uint32_t storage_ = 0;
   bool is_expired_ = true;
   runtime::MonotonicTime next_sampling_;
