@@ -10,10 +10,10 @@
 #include <base/java_regex.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
-#include <broker/config/properties.h>
 #include <broker/config/setting.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <base/properties.h>
 
 #include "dohle/container_bitnami.h"
 #include "dohle/container_draft.h"
@@ -292,8 +292,8 @@ TextMap settings_from_variables(const TextMap& environment, std::string_view pre
 Result<std::string> container_properties(const ContainerInput& input) {
   const std::string mounted_text = input.mounted.value_or("");
   DraftSettings settings{settings_of(input), {}};
-  DOHLE_ASSIGN(settings.mounted, broker::config::parse_properties(mounted_text));
-  DOHLE_ASSIGN(const TextMap defaults, broker::config::parse_properties(input.defaults));
+  DOHLE_ASSIGN(settings.mounted, parse_java_properties(mounted_text));
+  DOHLE_ASSIGN(const TextMap defaults, parse_java_properties(input.defaults));
   DOHLE_TRY(resolve_secrets(input, settings.variables));
   if (is_bitnami(input.environment)) DOHLE_TRY(apply_bitnami(input, settings));
   settings.set_default("zookeeper.connect", setting_text(input.environment, "ZOOKEEPER_CONNECT"));
@@ -320,7 +320,7 @@ Result<std::string> container_properties(const ContainerInput& input) {
   out += mounted_text + "\n";
   // As it is, without escapes: the other images do so, and people have written their values for it.
   for (const auto& [key, value] : settings.variables) out += fmt::format("{}={}\n", key, value);
-  DOHLE_ASSIGN(const TextMap result, broker::config::parse_properties(out));
+  DOHLE_ASSIGN(const TextMap result, parse_java_properties(out));
   if (settings.has("zookeeper.connect")) DOHLE_TRY(check_single_broker(input, result));
   return out;
 }

@@ -10,7 +10,7 @@
 #include <base/ascii.h>
 #include <base/bytes.h>
 #include <base/check.h>
-#include <broker/config/properties.h>
+#include <base/properties.h>
 #include <broker/config/server_config.h>
 
 #include "dohle/container_settings.h"
@@ -40,7 +40,7 @@ void check_input(std::string_view text) {
   const auto properties = container_properties(input);
   DOHLE_CHECK(properties || properties.error().code == Errc::kInvalidConfig);
   if (!properties) return;
-  auto settings = broker::config::parse_properties(*properties);
+  auto settings = parse_java_properties(*properties);
   if (settings) static_cast<void>(broker::config::ServerConfig::from(std::move(*settings)));
 }
 

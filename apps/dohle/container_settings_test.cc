@@ -3,10 +3,10 @@
 #include <fstream>
 #include <sstream>
 
-#include <broker/config/properties.h>
 #include <broker/config/server_config.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <base/properties.h>
 
 namespace dohle::app {
 namespace {
@@ -32,7 +32,7 @@ Result<std::string> properties(TextMap environment, std::optional<std::string> m
 // What a node reads from the file.
 TextMap read(const Result<std::string>& text) {
   EXPECT_TRUE(text) << text.error().message;
-  return *broker::config::parse_properties(*text);
+  return *parse_java_properties(*text);
 }
 
 ServerConfig config(const Result<std::string>& text) {

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <runtime/live/system.h>
 #include <storage/meta_properties.h>
+#include <base/properties.h>
 
 #include "dohle/command.h"
 #include "dohle/environment.h"
@@ -66,7 +67,7 @@ Result<> apply_overrides(PropertyMap& settings, std::span<const std::string> arg
 
 Result<broker::config::ServerConfig> read_server_config(const Arguments& arguments) {
   DOHLE_ASSIGN(const std::string text, read_text_file(arguments.front()));
-  auto properties = broker::config::parse_properties(text);
+  auto properties = parse_java_properties(text);
   if (!properties) return fail(properties.error().code, arguments.front() + ": " + properties.error().message);
   DOHLE_TRY(apply_overrides(*properties, std::span(arguments).subspan(1)));
   auto resolved = resolve_variables(std::move(*properties));

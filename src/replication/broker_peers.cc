@@ -3,8 +3,8 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <replication/peer_calls.h>
 
-#include "peer_calls.h"
 
 namespace dohle::replication {
 

@@ -9,10 +9,9 @@
 
 #include <protocol/error_code.h>
 #include <replication/broker_peers.h>
+#include <replication/peer_calls.h>
 #include <replication/replica_repair.h>
 #include <transport/peer.h>
-
-#include "peer_calls.h"
 
 namespace dohle::replication {
 namespace {

@@ -14,9 +14,9 @@
 #include <replication/remote_tier.h>
 #include <runtime/clock.h>
 #include <transport/peer.h>
+#include <replication/peer_calls.h>
 
 #include "fetcher_session.h"
-#include "peer_calls.h"
 
 namespace dohle::replication {
 namespace {

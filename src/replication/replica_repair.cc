@@ -11,8 +11,7 @@
 #include <base/log.h>
 #include <base/mark.h>
 #include <protocol/messages/fetch_request.h>
-
-#include "peer_calls.h"
+#include <replication/peer_calls.h>
 
 namespace dohle::replication {
 

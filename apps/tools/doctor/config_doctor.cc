@@ -8,6 +8,7 @@
 #include <base/collections.h>
 #include <base/log.h>
 #include <base/log_text.h>
+#include <base/properties.h>
 #include <broker/config/properties.h>
 #include <broker/config/server_config.h>
 #include <broker/security_review.h>
@@ -66,7 +67,7 @@ Result<ConfigDoctorArguments> read_config_doctor_arguments(const Arguments& argu
 Result<broker::config::ServerConfig> read_node_config(const ConfigDoctorArguments& given, runtime::FileSystem& files) {
   const auto text = runtime::read_file(files, given.path);
   if (!text) return fail(text.error().code, fmt::format("cannot read {}: {}", given.path, text.error().message));
-  DOHLE_ASSIGN(auto properties, broker::config::parse_properties(*text));
+  DOHLE_ASSIGN(auto properties, parse_java_properties(*text));
   for (const std::string& setting : given.overrides) DOHLE_TRY(broker::config::apply_override(properties, setting));
   DOHLE_ASSIGN(auto resolved, resolve_variables(std::move(properties)));
   return broker::config::ServerConfig::from(std::move(resolved));

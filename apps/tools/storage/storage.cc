@@ -3,11 +3,11 @@
 
 #include <iostream>
 
-#include <broker/config/properties.h>
 #include <broker/config/server_config.h>
 #include <fmt/core.h>
 #include <metadata/storage_format.h>
 #include <runtime/live/system.h>
+#include <base/properties.h>
 
 #include "cli/config_providers.h"
 #include "cli/subcommands.h"
@@ -96,7 +96,7 @@ Checked<int> execute(std::string_view command, const ParsedOptions& options) {
 
 Checked<ServerConfig> load_server_config(const std::string& path) {
   DOHLE_ASSIGN(const auto text, load_text(path));
-  DOHLE_ASSIGN(auto properties, broker::config::parse_properties(text));
+  DOHLE_ASSIGN(auto properties, parse_java_properties(text));
   DOHLE_ASSIGN(auto resolved, resolve_variables(std::move(properties)));
   return ServerConfig::from(std::move(resolved));
 }

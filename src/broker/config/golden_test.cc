@@ -10,7 +10,7 @@
 
 #include <broker/config/alter.h>
 #include <broker/config/describe.h>
-#include <broker/config/properties.h>
+#include <base/properties.h>
 
 namespace dohle::broker::config {
 namespace {
@@ -113,7 +113,7 @@ class Cluster {
 
  private:
   static NodeConfig load() {
-    auto map = parse_properties(read("server.properties"));
+    auto map = parse_java_properties(read("server.properties"));
     auto config = ServerConfig::from(std::move(*map));
     EXPECT_TRUE(config) << config.error().message;
     return NodeConfig(std::move(*config));

@@ -2,11 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <base/properties.h>
-
 namespace dohle::broker::config {
-
-Result<TextMap> parse_properties(std::string_view text) { return parse_java_properties(text); }
 
 Result<> apply_override(TextMap& properties, std::string_view override_text) {
   const auto equals = override_text.find('=');

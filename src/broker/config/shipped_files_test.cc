@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include <broker/config/properties.h>
 #include <broker/config/server_config.h>
+#include <base/properties.h>
 
 namespace dohle::broker::config {
 namespace {
@@ -16,7 +16,7 @@ TEST_P(ShippedFiles, AreAccepted) {
   std::ifstream file(std::string("config/") + GetParam());
   std::stringstream text;
   text << file.rdbuf();
-  auto properties = parse_properties(text.str());
+  auto properties = parse_java_properties(text.str());
   ASSERT_TRUE(properties);
   ASSERT_FALSE(properties->empty());
   const auto config = ServerConfig::from(std::move(*properties));

@@ -9,10 +9,10 @@
 #include <base/mark.h>
 #include <fmt/format.h>
 #include <protocol/messages/fetch_request.h>
-#include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/produce_request.h>
 #include <records/builder.h>
 #include <records/reader.h>
+#include <replication/peer_calls.h>
 #include <transport/peer.h>
 
 namespace dohle::broker {
@@ -35,19 +35,12 @@ std::unexpected<Error> topic_unavailable(std::int32_t source, const Error& error
 // A new leader fails this request until it knows the high watermark, whereas a fetch would return too little.
 Task<Result<Offset>> list_metadata_offset(std::shared_ptr<transport::Peer> peer, std::int32_t partition,
                                           std::int32_t epoch, std::int64_t timestamp) {
-  protocol::ListOffsetsRequest request;
-  request.replica_id = -1;
-  auto& topic = request.topics.emplace_back();
-  topic.name = Text::view(tiering::kMetadataTopic);
-  auto& row = topic.partitions.emplace_back();
-  row.partition_index = partition;
-  row.current_leader_epoch = epoch;
-  row.timestamp = timestamp;
-  DOHLE_CO_ASSIGN(const auto reply, co_await peer->call(request, kMetadataTopicTimeout));
-  const auto& topics = reply.message.topics;
-  if (topics.size() != 1 || topics[0].partitions.size() != 1) co_return fail(Errc::kMalformed, "invalid response");
-  DOHLE_CO_TRY(check_topic_response(topics[0].partitions[0].error_code));
-  co_return Offset(topics[0].partitions[0].offset);
+  const replication::OffsetQuery query{.partition = {std::string(tiering::kMetadataTopic), partition},
+                                       .timestamp = timestamp,
+                                       .current_leader_epoch = LeaderEpoch(epoch)};
+  DOHLE_CO_ASSIGN(const auto row, co_await replication::list_offset(std::move(peer), query, kMetadataTopicTimeout));
+  DOHLE_CO_TRY(check_topic_response(row.error_code));
+  co_return Offset(row.offset);
 }
 
 Task<Result<>> produce_metadata(std::shared_ptr<transport::Peer> peer, TopicIdPartition partition, Slice batch) {

@@ -228,7 +228,6 @@ Plugin datagen_source() {
           .is_source = true,
           .keys = datagen::datagen_keys,
           .check = datagen::check_datagen,
-          .tasks = [](const Config& /*config*/, std::size_t most) { return most; },
           .make_source = datagen::make_datagen_task};
 }
 

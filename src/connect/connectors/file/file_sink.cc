@@ -40,7 +40,6 @@ class FileSinkTask final : public SinkTask {
 Plugin file_sink() {
   return {.class_name = "org.apache.kafka.connect.file.FileStreamSinkConnector",
           .keys = keys,
-          .check = [](const Config& /*config*/) { return ConfigErrors(); },
           // Several would write over each other.
           .tasks = [](const Config& /*config*/, std::size_t /*most*/) { return std::size_t{1}; },
           .make_sink = [](TaskContext context) -> Result<std::unique_ptr<SinkTask>> {

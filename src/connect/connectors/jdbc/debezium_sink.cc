@@ -187,7 +187,6 @@ Plugin debezium_jdbc_sink() {
   return {.class_name = "io.debezium.connector.jdbc.JdbcSinkConnector",
           .keys = debezium_sink_keys,
           .check = check_debezium_sink,
-          .tasks = jdbc_sink().tasks,
           .make_sink = make_debezium_sink,
           .takes_key = [](std::string_view key) { return key.starts_with(kHibernateConnection); }};
 }

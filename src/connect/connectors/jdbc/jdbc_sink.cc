@@ -413,7 +413,6 @@ Plugin jdbc_sink() {
   return {.class_name = "io.confluent.connect.jdbc.JdbcSinkConnector",
           .keys = keys,
           .check = check_sink,
-          .tasks = [](const Config& /*config*/, std::size_t most) { return most; },
           .make_sink = [](TaskContext context) -> Result<std::unique_ptr<SinkTask>> {
             return make_jdbc_sink_task(context, context.config, SinkOptions::from(context.config));
           },

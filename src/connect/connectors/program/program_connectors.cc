@@ -57,9 +57,6 @@ ConfigErrors permit(const PropertyMap& worker, const Config& config) {
   return {{"program", fmt::format("program is '{}'; the worker runs only what its program.path names", program)}};
 }
 
-ConfigErrors no_more(const Config& /*config*/) { return {}; }
-std::size_t all_tasks(const Config& /*config*/, std::size_t most) { return most; }
-
 // A program that has been told what it is to do.
 class Conversation {
  public:
@@ -179,8 +176,6 @@ Plugin program_source() {
   return {.class_name = "dohle.ProgramSourceConnector",
           .is_source = true,
           .keys = source_keys,
-          .check = no_more,
-          .tasks = all_tasks,
           .make_source = make<SourceTask, ProgramSource>,
           .permit = permit,
           .takes_any_key = true};
@@ -189,8 +184,6 @@ Plugin program_source() {
 Plugin program_sink() {
   return {.class_name = "dohle.ProgramSinkConnector",
           .keys = sink_keys,
-          .check = no_more,
-          .tasks = all_tasks,
           .make_sink = make<SinkTask, ProgramSink>,
           .permit = permit,
           .takes_any_key = true};

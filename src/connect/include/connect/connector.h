@@ -154,9 +154,9 @@ struct Plugin {
   bool is_source = false;
   const ConfigKeys& (*keys)() = nullptr;  // its own, beside those of every connector
   // What a look at several settings, or at the other side, tells. May block for some seconds.
-  ConfigErrors (*check)(const Config& config) = nullptr;
+  ConfigErrors (*check)(const Config& config) = [](const Config&) { return ConfigErrors(); };
   // How many tasks there is work for, of at most `most`.
-  std::size_t (*tasks)(const Config& config, std::size_t most) = nullptr;
+  std::size_t (*tasks)(const Config& config, std::size_t most) = [](const Config&, std::size_t most) { return most; };
   Result<std::unique_ptr<SourceTask>> (*make_source)(TaskContext context) = nullptr;
   Result<std::unique_ptr<SinkTask>> (*make_sink)(TaskContext context) = nullptr;
   bool needs_permission = false;  // it reaches the worker's own machine: plugin.path has to name it

@@ -1,4 +1,4 @@
-// A node's properties: from its file and from the command line.
+// A node's properties from the command line. base/properties.h parses those of its file.
 #pragma once
 
 #include <string_view>
@@ -7,9 +7,6 @@
 #include <broker/config/value.h>
 
 namespace dohle::broker::config {
-
-// The text of server.properties; see base/properties.h. The error names the line.
-[[nodiscard]] Result<TextMap> parse_properties(std::string_view text);
 
 // One `--override key=value`; key and value must not be empty.
 [[nodiscard]] Result<> apply_override(TextMap& properties, std::string_view override_text);
