@@ -49,3 +49,16 @@ def test_rows_below_the_offset_are_reported_after_truncate(mysql, jdbc, is_seen_
         mysql.run('truncate t; insert into t () values ()')
         source.resume()
         source.wait_for('shop.t was replaced or rewound: it lacks the row at', state='RUNNING', health='WAITING')
+
+
+def test_old_row_that_exceeds_the_sort_buffer_is_sampled(mysql, jdbc):
+    mysql.run("""create table t (id int primary key, at datetime not null, j json);
+        insert into t values (1, '2020-01-01', json_array(repeat('x', 600000))), (2, '2022-01-01', '2')""")
+    source = jdbc.source(mysql.jdbc(), 't', {'mode': 'timestamp', 'timestamp.column.name': 'at', 'timestamp.initial': 1_600_000_000_000})
+    source.wait_for(records=1, health='HEALTHY')
+    eventually(lambda: source.offset().get('source_identity'))
+
+
+def test_error_during_a_fetch_has_its_text(mysql, jdbc):
+    mysql.run("create table t (at datetime not null, j json); insert into t values ('2020-01-01', json_array(repeat('x', 600000))), ('2022-01-01', '2')")
+    jdbc.source(mysql.jdbc(), 't', {'mode': 'timestamp', 'timestamp.column.name': 'at'}).wait_for('Out of sort memory')

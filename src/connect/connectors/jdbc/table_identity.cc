@@ -55,7 +55,7 @@ bool has_row(const std::deque<RowChecksums>& rows, const RowChecksums& wanted) {
 
 // Every offset holds this text, so it has fewer rows of a wide table.
 std::string rows_text(const std::deque<RowChecksums>& rows) {
-  constexpr std::size_t kEnoughBytes = 2048;
+  constexpr std::size_t kEnoughBytes = 8192;
   std::string out;
   for (std::size_t i = 0; i < rows.size() && (i < 2 || out.size() < kEnoughBytes); ++i) {
     out += fmt::format(" {:x},", fmt::join(rows[i], " "));
@@ -243,22 +243,27 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
 
 TimestampIdentity::TimestampIdentity(std::string_view text) {
   std::istringstream in{std::string(text)};
-  auto& [oldest, newest, rows] = sample_;
-  const bool has_range = in.get() == 's' && in >> storage_ >> oldest >> newest;
-  if (has_range && is_in_calendar(oldest / 1000) && is_in_calendar(newest / 1000)) rows = parse_rows(in);
+  auto& [oldest, last_old, newest, rows] = sample_;
+  if (in.get() != 's' || !(in >> storage_ >> oldest >> last_old >> newest)) return;
+  const auto [least, greatest] = std::minmax({oldest, last_old, newest});
+  if (is_in_calendar(least / 1000) && is_in_calendar(greatest / 1000)) rows = parse_rows(in);
 }
 
 std::string TimestampIdentity::text() const {
-  const auto& [oldest, newest, rows] = sample_;
-  return rows.empty() ? "" : fmt::format("s {} {} {}{}", storage_, oldest, newest, rows_text(rows));
+  const auto& [oldest, last_old, newest, rows] = sample_;
+  return rows.empty() ? "" : fmt::format("s {} {} {} {}{}", storage_, oldest, last_old, newest, rows_text(rows));
 }
 
 Result<TimestampIdentity::Sample> TimestampIdentity::read_sample(Database& database, const SourceQuery& query) {
   const Dialect& dialect = database.dialect();
   // Rows of the future, such as those of the year 9999, say nothing about what has been read.
-  DOHLE_ASSIGN(const SqlRows range,
-               database.run(fmt::format("SELECT MIN({0}), MAX({0}) FROM {1} WHERE {0} < {2}", query.time(dialect),
-                                        query.from, dialect.settled_time(query.delay_ms, query.zone_offset_ms))));
+  const std::string past = fmt::format("FROM {} WHERE {} < {}", query.from, query.time(dialect),
+                                       dialect.settled_time(query.delay_ms, query.zone_offset_ms));
+  // Only the times are sorted, because a large row overflows MySQL's sort buffer.
+  const std::string sql =
+      fmt::format("SELECT MIN(t), MAX(t), (SELECT MAX({0}) {1}) FROM (SELECT {0} AS t {1} ORDER BY 1 LIMIT {2}) oldest",
+                  query.time(dialect), past, kRememberedRows - 1);
+  DOHLE_ASSIGN(const SqlRows range, database.run(sql));
   std::vector<std::int64_t> times;
   for (std::size_t i = 0; range.size() == 1 && i < range.columns().size(); ++i) {
     const std::string_view text = range.at(0, i).value_or("");
@@ -268,23 +273,21 @@ Result<TimestampIdentity::Sample> TimestampIdentity::read_sample(Database& datab
     if (is_in_calendar(micros / 1000)) times.push_back(micros);
   }
   if (times.empty()) return Sample();
-  Sample out{times.front(), times.back(), {}};
-  const std::string oldest = fmt::format("ORDER BY {} LIMIT {}", query.time(dialect), kRememberedRows - 1);
+  Sample out{times.front(), times[times.size() / 2], times.back(), {}};
+  const std::string limit = fmt::format("LIMIT {}", kRememberedRows - 1);
   DOHLE_TRY(append_rows(database, rows_between(times.back(), times.back(), query, dialect, "LIMIT 1"), out.rows));
-  DOHLE_TRY(append_rows(database, rows_between(times.front(), times.back(), query, dialect, oldest), out.rows));
+  DOHLE_TRY(append_rows(database, rows_between(times.front(), out.last_old_micros, query, dialect, limit), out.rows));
   return out;
 }
 
-Result<bool> TimestampIdentity::has_sampled_row(Database& database, const SourceQuery& query,
-                                                const Sample& found) const {
+Result<bool> TimestampIdentity::has_sampled_row(Database& database, const SourceQuery& query) const {
+  const auto& [oldest, last_old, newest, sampled] = sample_;
   bool is_found = false;
-  for (const std::int64_t micros : {found.oldest_micros, sample_.oldest_micros, sample_.newest_micros}) {
-    DOHLE_TRY(for_each_row(database, rows_between(micros, micros, query, database.dialect()),
-                           [&](const SqlRows& rows, std::size_t row) {
-                             is_found = is_found || has_row(sample_.rows, row_checksums(rows, row));
-                           }));
-    if (is_found) break;
-  }
+  const auto compare = [&](const SqlRows& rows, std::size_t row) {
+    is_found = is_found || has_row(sampled, row_checksums(rows, row));
+  };
+  DOHLE_TRY(for_each_row(database, rows_between(newest, newest, query, database.dialect()), compare));
+  if (!is_found) DOHLE_TRY(for_each_row(database, rows_between(oldest, last_old, query, database.dialect()), compare));
   return is_found;
 }
 
@@ -304,7 +307,7 @@ Result<> TimestampIdentity::verify(Database& database, const IdentifiedSource& s
   if (!found) return fail(is_new_storage ? found.error().code : Errc::kClosed, found.error().message);
   if (is_new_storage && position_micros && !found->rows.empty() &&
       found->oldest_micros <= std::min(*position_micros, sample_.newest_micros)) {
-    DOHLE_ASSIGN(const bool is_same, has_sampled_row(database, query, *found));
+    DOHLE_ASSIGN(const bool is_same, has_sampled_row(database, query));
     if (!is_same) {
       return fail(source_changed(source.name +
                                  " was replaced or rewound: it has rows at or below the stored timestamp, "

@@ -79,11 +79,12 @@ class TimestampIdentity {
  private:
   struct Sample {
     std::int64_t oldest_micros = 0;
+    std::int64_t last_old_micros = 0;  // the oldest rows end here
     std::int64_t newest_micros = 0;
-    std::deque<RowChecksums> rows;  // the newest, and then the oldest in their order
+    std::deque<RowChecksums> rows;  // the newest, and then the oldest
   };
   [[nodiscard]] static Result<Sample> read_sample(Database& database, const SourceQuery& query);
-  [[nodiscard]] Result<bool> has_sampled_row(Database& database, const SourceQuery& query, const Sample& found) const;
+  [[nodiscard]] Result<bool> has_sampled_row(Database& database, const SourceQuery& query) const;
 
   Sample sample_;
   std::uint32_t storage_ = 0;

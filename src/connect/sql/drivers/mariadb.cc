@@ -182,7 +182,7 @@ MYSQL_BIND bound(const Value& value) {
 class MariaDbStatement {
  public:
   MariaDbStatement(MYSQL* connection, std::string sql, MariaDbTypeOptions types)
-      : sql_(std::move(sql)), types_(types), statement_(lib_.stmt_init(connection)) {}
+      : sql_(std::move(sql)), types_(types), connection_(connection), statement_(lib_.stmt_init(connection)) {}
   ~MariaDbStatement() { lib_.stmt_close(statement_); }
   MariaDbStatement(const MariaDbStatement&) = delete;
   MariaDbStatement& operator=(const MariaDbStatement&) = delete;
@@ -190,6 +190,9 @@ class MariaDbStatement {
   [[nodiscard]] const std::string& sql() const { return sql_; }
   [[nodiscard]] unsigned error_number() const { return lib_.stmt_number(statement_); }
   [[nodiscard]] Error error() const {
+    if (error_number() == 0) {  // the library leaves the error of a fetch on the connection
+      return error_of(lib_.number(connection_), lib_.state(connection_), lib_.error(connection_));
+    }
     return error_of(lib_.stmt_number(statement_), lib_.stmt_state(statement_), lib_.stmt_error(statement_));
   }
 
@@ -264,6 +267,7 @@ class MariaDbStatement {
   const MariaDbLibrary& lib_ = *mariadb_library();
   std::string sql_;
   MariaDbTypeOptions types_;
+  MYSQL* connection_;
   MYSQL_STMT* statement_;
   std::vector<SqlRows::Column> columns_;
   std::vector<Slot> slots_;
