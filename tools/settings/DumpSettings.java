@@ -126,7 +126,6 @@ public class DumpSettings {
                     .collect(Collectors.joining(" & "));
             case "NonEmptyString": return "non-empty";
             case "NonNullValidator": return "non-null";
-            case "ListSize": return "at-most " + field(v, "maxSize");
             case "LambdaValidator":
                 if (v.toString().equals("[1,...,9] or -1")) return "gzip-level";
                 break;

@@ -49,8 +49,6 @@ class Writer:
             low, high = rest.split('..')
             parts = ['.kind = Rule::Kind::kRange'] + ([f'.min = {low}'] if low else []) + ([f'.max = {high}'] if high else [])
             return f'Rule{{{", ".join(parts)}}}'
-        if word == 'at-most':
-            return f'Rule{{.kind = Rule::Kind::kAtMostItems, .max = {rest}}}'
         if word in ('in', 'in-any-case'):
             kind = 'kOneOf' if word == 'in' else 'kOneOfAnyCase'
             return f'Rule{{.kind = Rule::Kind::{kind}, .words = {self.words(rest)}}}'

@@ -82,8 +82,6 @@ std::string rule_text(const Rule& rule) {
       return "that is not empty";
     case Rule::Kind::kNonNull:
       return "";
-    case Rule::Kind::kAtMostItems:
-      return fmt::format("of at most {:.0f} items", rule.max);
     case Rule::Kind::kGzipLevel:
       return "from 1 to 9, or -1";
     case Rule::Kind::kQuorumVoters:
@@ -137,8 +135,6 @@ bool meets(const Rule& rule, const Value& value) {
       return text == nullptr || !text->empty();
     case Rule::Kind::kNonNull:
       return !std::holds_alternative<std::monostate>(value);
-    case Rule::Kind::kAtMostItems:
-      return items != nullptr && static_cast<double>(items->size()) <= rule.max;
     case Rule::Kind::kGzipLevel:
       return number(value) && (*number(value) == -1 || (*number(value) >= 1 && *number(value) <= 9));
     case Rule::Kind::kQuorumVoters:

@@ -47,7 +47,6 @@ struct Rule {
     kList,          // items non-empty and, if there are words, among them
     kNonEmpty,      // not the empty string
     kNonNull,
-    kAtMostItems,    // at most max items
     kGzipLevel,      // 1..9 or -1
     kQuorumVoters,   // id@host:port,...
     kHostPorts,      // host:port,...
