@@ -225,12 +225,20 @@ void crash_while_recreating(NamedLog& node) {
   crash_and_restart(node, false);
 }
 
+// The directory of the deleted topic keeps its name, and the node continues.
+void recreate_after_failed_removal(NamedLog& node) {
+  node.world.files().inject({.operation = runtime::FileOperation::kRename, .path_part = node.log->path(), .times = 1});
+  static_cast<void>(node.recreate());
+  node.world.files().clear_faults();
+  ASSERT_TRUE(node.open());
+}
+
 void take_random_step(NamedLog& node) {
   runtime::SeededRandom& random = node.random;
   const auto below = [&random](std::int64_t end) {
     return static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(end) + 1));
   };
-  const std::uint64_t step = random.below(20);
+  const std::uint64_t step = random.below(21);
   if (step < 5) return node.append(1 + random.below(25), random.below(4) != 0);
   if (step < 9) return node.wait_ms(random.below(3500));
   if (step < 11 && !node.config.cleanup_compact)
@@ -240,6 +248,7 @@ void take_random_step(NamedLog& node) {
   if (step < 15 && !node.config.cleanup_compact) return node.move_to_other_directory();
   if (step < 18) return crash_and_restart(node, random.below(4) == 0);
   if (step < 19) return crash_while_recreating(node);
+  if (step < 20) return recreate_after_failed_removal(node);
   const Offset start = node.log->log_start();
   node.world.stop_cleanly();
   node.start();

@@ -226,19 +226,19 @@ runtime::Task<Result<>> ShardLogsImpl::remove(TopicPartition partition) {
 runtime::Task<Result<>> ShardLogsImpl::retire(TopicPartition partition) {
   const auto at = logs_.find(partition);
   LogDirectory& directory = *at->second.slot->directory;
-  const std::string from = at->second.log->path();
-  const std::int64_t delay = at->second.log->config().file_delete_delay_ms;
   const std::string to = name_for(directory, partition, DirectoryKind::kDelete);
-  DOHLE_CO_TRY(shard_.files().rename(from, to));
+  // The log is dropped even if this fails, or its offsets would be checkpointed for the next topic of that name.
+  const Result<> renamed = shard_.files().rename(at->second.log->path(), to);
   at->second.slot->logs.fetch_sub(1);
   const auto pass = gate_.enter();
   const std::unique_ptr<Log> log = std::move(at->second.log);
   logs_.erase(at);
   uncleanable_.erase(partition);
   co_await log->quiesce();
-  remove_later(directory, to, delay);
+  if (renamed) remove_later(directory, to, log->config().file_delete_delay_ms);
   DOHLE_CO_TRY(co_await directory.commit_log().commit_names(directory.path()));
-  co_return co_await log->erase_from_journal();
+  DOHLE_CO_TRY(co_await log->erase_from_journal());
+  co_return renamed;
 }
 
 void ShardLogsImpl::remove_later(LogDirectory& directory, std::string path, std::int64_t after_ms) {
