@@ -15,7 +15,7 @@ file(CONFIGURE OUTPUT generated/metric_enum.h CONTENT
 dohle_module(NAME broker NO_EXCEPTIONS DEPS base runtime tls http objects protocol placement records security transport storage tiering raft metadata replication coordinator LIBS fmt::fmt PkgConfig::RE2 SOURCES ${CMAKE_CURRENT_BINARY_DIR}/settings_table.cc)
 target_include_directories(dohle_broker PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/generated)
 if(DOHLE_TESTS)
-  target_link_libraries(dohle_broker_testing PUBLIC dohle_base_testing dohle_sim)
+  target_link_libraries(dohle_broker_testing PUBLIC dohle_base_testing dohle_objects_testing dohle_sim)
   target_link_libraries(broker_test PRIVATE dohle_tiering_testing)
   target_include_directories(dohle_broker_testing PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   # Unit tests are never optimized themselves, so __OPTIMIZE__ does not tell.

@@ -17,6 +17,7 @@ target_include_directories(dohle_connect SYSTEM PRIVATE ${LIBPQ_HEADERS} ${LIBMA
 # The client's public names lie in dohle::v1 here, beside the modules' own.
 target_compile_definitions(dohle_connect PRIVATE DOHLE_LIBRARY_SOURCE)
 if(TARGET connect_test)
+  target_link_libraries(connect_test PRIVATE dohle_objects_testing)
   foreach(target connect_test connector_config_fuzz request_bodies_fuzz)
     target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/include)
     target_compile_definitions(${target} PRIVATE DOHLE_LIBRARY_SOURCE)

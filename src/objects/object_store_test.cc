@@ -2,10 +2,10 @@
 #include <string>
 
 #include <objects/directory_store.h>
-#include <objects/memory_store.h>
 #include <runtime/live/system.h>
 #include <runtime/memory/memory_shards.h>
 
+#include "memory_store.h"
 #include "store_contract_test.h"
 
 namespace dohle::objects {

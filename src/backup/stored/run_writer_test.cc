@@ -7,9 +7,10 @@
 #include <vector>
 
 #include <gtest/gtest.h>
-#include <objects/memory_store.h>
 #include <runtime/memory/memory_shards.h>
 #include <runtime/start_all.h>
+
+#include "memory_store.h"
 
 namespace dohle::backup {
 namespace {

@@ -15,12 +15,13 @@
 #include <base/buffer.h>
 #include <broker/config/server_config.h>
 #include <broker/node.h>
-#include <objects/memory_store.h>
 #include <protocol/error_code.h>
 #include <protocol/messages/fetch_request.h>
 #include <protocol/messages/produce_request.h>
 #include <runtime/memory/memory_shards.h>
 #include <transport/client_connection.h>
+
+#include "memory_store.h"
 
 namespace dohle::broker {
 

@@ -15,9 +15,9 @@
 #include <fmt/ranges.h>
 #include <mirror/log_bounds.h>
 #include <mirror/record_reader.h>
-#include <objects/memory_store.h>
 #include <runtime/start_all.h>
 
+#include "memory_store.h"
 #include "transactional_session.h"
 
 namespace dohle::scenarios {

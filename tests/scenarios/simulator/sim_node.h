@@ -9,12 +9,12 @@
 #include <vector>
 
 #include <broker/node.h>
-#include <objects/memory_store.h>
 #include <runtime/memory/memory_world.h>
 #include <sim/history.h>
 #include <sim/machine.h>
 
 #include "scenario.h"
+#include "memory_store.h"
 
 namespace dohle::scenarios {
 

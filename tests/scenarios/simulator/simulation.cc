@@ -77,6 +77,7 @@ void Simulation::make_nodes(std::size_t shards) {
   for (std::int32_t id = 1; count > 1 && id <= voters; ++id) {
     if (plan.is_controller(id)) plan.voter_directories[id] = random_.uuid().to_string();
   }
+  bucket_.schedule = [this](runtime::Duration after, runtime::Work work) { world_.at(after, std::move(work)); };
   bucket_.faults = [this](objects::Operation operation, std::string_view key) {
     watch_store(operation, key);
     return store_faults_ ? store_faults_(operation, key) : objects::Fault();

@@ -7,8 +7,7 @@
 #include <memory>
 #include <string>
 
-#include <objects/memory_store.h>
-
+#include "memory_store.h"
 #include "simulation.h"
 
 namespace dohle::scenarios {

@@ -14,7 +14,6 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <objects/memory_store.h>
 #include <runtime/memory/manual_clock.h>
 #include <runtime/memory/seeded_random.h>
 
@@ -24,6 +23,7 @@
 #include "connectors/s3/object_partitioner.h"
 #include "connectors/s3/s3_settings.h"
 #include "connectors/s3/s3_sink.h"
+#include "memory_store.h"
 
 namespace dohle::connect {
 namespace {

@@ -1,4 +1,4 @@
-#include <objects/memory_store.h>
+#include "memory_store.h"
 
 #include <algorithm>
 #include <array>
@@ -122,8 +122,7 @@ class MemoryStore final : public ObjectStore {
     const bool is_change =
         operation == Operation::kPut || operation == Operation::kComplete || operation == Operation::kRemove;
     if (fault.kind == kLateEffect && is_change) {
-      runtime::Executor::current()->start_timer(timeouts_.base + fault.delay,
-                                                [effect] { static_cast<void>(effect(kNone)); });
+      bucket_.schedule(timeouts_.base + fault.delay, [effect] { static_cast<void>(effect(kNone)); });
     }
     if (times_out || fault.delay > runtime::Duration::zero()) {
       co_await runtime::sleep_for(times_out ? timeouts_.base : fault.delay, &stop_);

@@ -7,9 +7,11 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <objects/object_store.h>
 #include <runtime/clock.h>
+#include <runtime/executor.h>
 #include <runtime/random.h>
 
 namespace dohle::objects {
@@ -58,6 +60,10 @@ struct MemoryBucket {
   };
   std::map<std::string, Object, std::less<>> objects = {};
   FaultPlan faults = {};  // empty: none
+  // Schedules a late effect. The simulator's outlive the process that made the call.
+  std::function<void(runtime::Duration, runtime::Work)> schedule = [](runtime::Duration after, runtime::Work work) {
+    runtime::Executor::current()->start_timer(after, std::move(work));
+  };
   std::size_t min_part_bytes = kMinPartBytes;
   std::size_t max_page_keys = 1000;
   std::size_t open_uploads = 0;
