@@ -15,13 +15,6 @@ namespace {
 
 using runtime::Task;
 
-Task<Result<>> remove_segment_objects(objects::ObjectStore* store, std::string stem) {
-  for (const std::string_view suffix : tiering::kObjectSuffixes) {
-    DOHLE_CO_TRY(co_await store->remove(stem + std::string(suffix)));
-  }
-  co_return Result<>{};
-}
-
 bool is_recorded(const tiering::RemotePartition& partition, const tiering::ObjectNames::Parsed& name) {
   const auto around = partition.segments_around(name.start);
   return std::ranges::find(around, name.segment_id, &tiering::RemoteSegment::id) != around.end();
@@ -77,6 +70,13 @@ Task<Result<std::string_view>> find_reason_to_remove(RemoteContext* context, Top
 }
 
 }  // namespace
+
+Task<Result<>> remove_segment_objects(objects::ObjectStore* store, std::string stem) {
+  for (const std::string_view suffix : tiering::kObjectSuffixes) {
+    DOHLE_CO_TRY(co_await store->remove(stem + std::string(suffix)));
+  }
+  co_return Result<>{};
+}
 
 Task<Result<>> delete_segments(RemoteContext* context, tiering::RemotePartition::Segments due,
                                TopicIdPartition partition, std::string topic) {

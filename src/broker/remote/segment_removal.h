@@ -12,6 +12,8 @@
 
 namespace dohle::broker {
 
+[[nodiscard]] runtime::Task<Result<>> remove_segment_objects(objects::ObjectStore* store, std::string stem);
+
 // Takes the next step for a batch of `due`, which are of one partition. "Deletion started" is recorded for all of them
 // before any object is removed, so that the decision outlasts an outage of the store and a change of the settings.
 [[nodiscard]] runtime::Task<Result<>> delete_segments(RemoteContext* context, tiering::RemotePartition::Segments due,

@@ -14,6 +14,8 @@
 #include <storage/tiered_log.h>
 #include <tiering/segment_encoder.h>
 
+#include "remote/segment_removal.h"
+
 namespace dohle::broker {
 namespace {
 
@@ -52,6 +54,7 @@ class SegmentUpload {
     DOHLE_CO_ASSIGN(const auto trailer, co_await off_shard([&] { return encoder_->finish(state, aborted); }));
     DOHLE_CO_TRY(co_await write_whole(tiering::kIndexesObject, trailer.indexes));
     DOHLE_CO_TRY(co_await write_whole(tiering::kManifestObject, trailer.manifest));
+    DOHLE_CO_TRY(co_await withdraw_if_deleted());
 
     DOHLE_CO_ASSIGN(ref_.segment.custom_metadata, custom_metadata(stored_bytes_));
     DOHLE_CO_TRY(check_wanted());
@@ -84,6 +87,15 @@ class SegmentUpload {
     const bool is_current = partition_->leader_epoch() == epoch_ && &partition_->log() == log_ &&
                             log_->config().tiering.enabled && log_->log_start() < ref_.segment.end;
     return is_current ? Result<>{} : fail(Errc::kNotLeader, "the upload is no longer needed");
+  }
+
+  // A later leader may have deleted the segment before its objects existed, and the sweep keeps a complete one.
+  Task<Result<>> withdraw_if_deleted() {
+    DOHLE_CO_TRY(co_await context_.metadata.sync(context_.metadata.source_of(ref_.partition)));
+    const tiering::RemoteSegment* recorded = context_.metadata.find(ref_.partition).find(ref_.segment.id);
+    if (recorded != nullptr && recorded->state != tiering::SegmentState::kDeleteStarted) co_return Result<>{};
+    DOHLE_CO_TRY(co_await remove_segment_objects(&store_, stem_));
+    co_return fail(Errc::kNotLeader, "the segment was deleted during its upload");
   }
 
   // Off the shard. True after the last batch.

@@ -501,6 +501,29 @@ TEST_F(TieredClusterTest, FormerLeaderDoesNotConfirmItsStoreWithItsOwnUpload) {
   world_.run_until([&] { return local_start(1) == 4; });
 }
 
+TEST_F(TieredClusterTest, FormerLeaderRemovesAnUploadThatItsSuccessorHasDeleted) {
+  create({1, 2});
+  std::string stem;  // of the first upload, whose first object is delayed
+  int puts = 0;
+  world_.bucket().faults = [&](objects::Operation operation, std::string_view key) {
+    if (operation != objects::Operation::kPut) return objects::Fault();
+    if (stem.empty() && key.ends_with(".log")) stem = key.substr(0, key.rfind('.'));
+    const bool is_first = !stem.empty() && key.starts_with(stem) && ++puts == 1;
+    return objects::Fault{.delay = std::chrono::seconds(is_first ? 4 : 0)};
+  };
+  write(1, 6);
+  world_.run_until([&] { return puts == 1; });
+  world_.cut_off(1, true);
+  world_.elect("t", 2);
+  world_.run_until([&] { return puts == 3; });
+  world_.cut_off(1, false);
+  settle();
+  world_.bucket().faults = {};
+  EXPECT_FALSE(world_.bucket().objects.contains(stem + ".log"));
+  EXPECT_EQ(objects(), 3U);
+  EXPECT_EQ(world_.read(2, "t"), written_);
+}
+
 TEST_F(TieredClusterTest, LeaderUploadsNothingToAStoreThatLacksTheEarlierSegments) {
   create({1});
   write(1, 10);
