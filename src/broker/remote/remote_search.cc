@@ -184,7 +184,10 @@ Task<Result<replication::TieredStart>> RemoteReader::find_start(PartitionRef par
     if (indexes && (*indexes)->stable_end == kNoOffset)
       indexes = fail(Errc::kCorrupt, "a producer snapshot is corrupt");
     if (indexes) {
-      const auto end = co_await find_stored_end(partition, std::max(log_start, partition->log().local_log_start()));
+      // The leader may have deleted segments since it reported its log start offset.
+      const Offset deleted_end = context_.metadata.find(partition->id()).deleted_end();
+      const auto end =
+          co_await find_stored_end(partition, std::max({log_start, deleted_end, partition->log().local_log_start()}));
       if (end) co_return replication::TieredStart{(*indexes)->state, log_start, *end};
       indexes = fail(end.error());
     }

@@ -139,7 +139,9 @@ class ShareMember : public ClientProgram {
   void note_lock(const client::ConsumerRecord& record, const client::AcquisitionLock& lock,
                  runtime::MonotonicTime now) {
     const auto in_history = [&](runtime::MonotonicTime time) {
-      return history().now_us() - std::chrono::duration_cast<std::chrono::microseconds>(now - time).count();
+      // Rounded as the history's own times are, so that one instant always has one value.
+      constexpr std::chrono::microseconds kUnit(1);
+      return history().now_us() - (now.since_start / kUnit) + (time.since_start / kUnit);
     };
     note("acquired", place_of(record)
                          .field("v", name_of(record))
