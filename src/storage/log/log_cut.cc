@@ -124,6 +124,7 @@ Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_star
   DOHLE_TRY(guard(add_empty_segment(offset)));
   end_is_unread = false;
   epochs.clear();
+  epochs.set_unwritten(true);  // without that file, the next start would take the earlier offsets for lost
   producers.clear();
   producers.set_end(offset);
   DOHLE_TRY(guard(snapshots.remove_outside(Offset(kMaxLong), Offset(kMaxLong))));
