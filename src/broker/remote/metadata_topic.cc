@@ -151,7 +151,12 @@ void MetadataTopic::restart(Source& source, const TopicIdPartition& partition) {
     log::warn("tiering", "{}-{} was re-created or truncated; reading it again", tiering::kMetadataTopic,
               partition.partition);
   }
-  source.cache = {.source = partition};
+  // No record says that a topic was deleted, so reading again would not bring that back.
+  const tiering::MetadataCache old = std::exchange(source.cache, {.source = partition});
+  for (const auto& [id, remote] : old.partitions) {
+    if (!remote.is_topic_deleted) continue;
+    source.cache.partitions.try_emplace(id, remote.topic()).first->second.is_topic_deleted = true;
+  }
   source.is_loaded = false;
   source.shared_offset = Offset(0);
 }

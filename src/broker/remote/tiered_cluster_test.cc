@@ -319,6 +319,18 @@ TEST_F(TieredClusterTest, DeletedTopicIsRemovedWithoutItsLeaderAndAfterAnOutage)
   EXPECT_EQ(objects(), 0U);
 }
 
+TEST_F(TieredClusterTest, DeletedTopicIsRemovedWhileTheMetadataTopicIsRecreated) {
+  create({1});
+  write(1, 10);
+  settle();
+  ASSERT_EQ(objects(), 6U);
+  world_.delete_topic(std::string(tiering::kMetadataTopic));
+  world_.delete_topic("t");
+  world_.create_topic(std::string(tiering::kMetadataTopic), {4});
+  world_.advance(std::chrono::minutes(5));
+  EXPECT_EQ(objects(), 0U);
+}
+
 TEST_F(TieredClusterTest, BrokerWithOldMetadataDeletesNothingOfANewTopic) {
   world_.create_topic(std::string(tiering::kMetadataTopic), {4});
   world_.cut_off(4, true);
