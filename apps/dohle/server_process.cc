@@ -86,11 +86,17 @@ void note_recovery(Ending& ending, const storage::LoadProgress& progress) {
   if (ending.recovering && runtime::is_asked_to_end()) Ending::leave_at_once();
 }
 
+// By default the memory of a large request would return to the system before the next one needs it.
+constexpr std::chrono::seconds kRetainFreeMemory{1};
+
 // Freed memory counts against the limit like any other until the system has it back. `log_file` may be null.
 void look_after(runtime::Executor& executor, std::uint64_t limit_bytes, runtime::OutputFile* log_file) {
   constexpr auto kPeriod = std::chrono::milliseconds(500);
   executor.start_timer(kPeriod, [&executor, limit_bytes, log_file] {
-    if (runtime::process_memory().resident_bytes > limit_bytes / 4 * 3) runtime::return_free_memory();
+    const bool is_near_limit = runtime::process_memory().resident_bytes > limit_bytes / 8 * 5;
+    // The delay applies to all shards, whereas return_free_memory() reaches only this one and the shared cache.
+    runtime::retain_free_memory(is_near_limit ? std::chrono::seconds(0) : kRetainFreeMemory);
+    if (is_near_limit) runtime::return_free_memory();
     if (log_file != nullptr) log_file->look_after();
     look_after(executor, limit_bytes, log_file);
   });
@@ -106,8 +112,7 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   options.advertise_peer_address = process.advertise_peer_address;
   const auto limit = process.config.values().get_long("memory.limit");
   options.memory_bytes = limit > 0 ? static_cast<std::uint64_t>(limit) : runtime::memory_bytes();
-  // By default the memory of a large request would return to the system before the next one needs it.
-  runtime::retain_free_memory(std::chrono::seconds(1));
+  runtime::retain_free_memory(kRetainFreeMemory);
   look_after(shards.at(0).executor(), options.memory_bytes, process.log_file.get());
   runtime::start_expiry_warnings(shards.at(0));
   options.jvm_options = security::process_jvm_options();
