@@ -103,12 +103,12 @@ runtime::Task<protocol::FetchResponse> RaftNodeImpl::fetch_now(FetchCall call, s
       reply.head.error = ErrorCode::kUnknownServerError;
     }
   }
-  if (failed_) reply.head.error = ErrorCode::kUnknownServerError;
   if (core_.epoch() != epoch || (reply.head.error == ErrorCode::kNone && !core_.is_leader())) {
     reply = core_.handle(call, now());  // the epoch ended while the log was read
     co_await settle();
     records.clear();
   }
+  if (failed_) reply.head = {.error = ErrorCode::kUnknownServerError};  // its epoch may not be on disk
   auto response = wire::to_response(reply, log_->start(), context);
   response.responses[0].partitions[0].records = protocol::Records(std::move(records));
   co_return response;
@@ -143,6 +143,7 @@ runtime::Task<protocol::FetchSnapshotResponse> RaftNodeImpl::handle(const protoc
   const FetchSnapshotReply reply = core_.handle(*call, static_cast<std::int64_t>(size), now());
   const std::int32_t max_bytes = request.max_bytes;
   co_await settle();
+  if (failed_) co_return Response{.error_code = number(ErrorCode::kUnknownServerError)};
   Response response = wire::to_response(reply, context);
   if (reply.head.error == ErrorCode::kNone) {
     const auto position = static_cast<std::uint64_t>(call->position);

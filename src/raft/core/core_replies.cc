@@ -87,7 +87,9 @@ void Core::begin_applying() {
 FollowerStep Core::on_reply(NodeId from, std::uint64_t correlation, const FetchReply& reply, TimeMs now) {
   if (!connections_.answered(from, correlation)) return {};
   const auto followed = std::pair(epoch_, leader());
-  if (!handle_common(reply.head, now)) {
+  // An epoch without a leader may die with its candidate. An observer in it could neither fetch nor call an election.
+  const bool is_undecided = !is_voter() && reply.head.epoch > epoch_ && !reply.head.leader;
+  if (is_undecided || !handle_common(reply.head, now)) {
     if (followed == std::pair(epoch_, leader())) connections_.pause(from, now);
     return {};
   }

@@ -108,6 +108,20 @@ TEST(Core, ObserverFollowsAndIsReported) {
   EXPECT_EQ(leader.core->observers(cluster.now() + 300'001).size(), 0U);
 }
 
+TEST(Core, ObserverIgnoresAnEpochThatDiesWithItsCandidate) {
+  Cluster cluster(3, 3, 1);
+  cluster.run(5000);
+  Node& observer = *cluster.nodes()[3];
+  const LeaderEpoch epoch = observer.core->epoch();
+  const TimeMs after_timeout = cluster.now() + 60'000;
+  static_cast<void>(observer.core->poll(after_timeout));
+  const auto fetches = observer.core->take_outgoing();
+  ASSERT_EQ(fetches.size(), 1U);
+  const FetchReply reply{.head = {.error = ErrorCode::kFencedLeaderEpoch, .epoch = LeaderEpoch(epoch.value() + 1)}};
+  static_cast<void>(observer.core->on_reply(fetches[0].to, fetches[0].correlation, reply, after_timeout));
+  EXPECT_EQ(observer.core->epoch(), epoch);
+}
+
 // Raft, figure 8: what a new leader finds in its log is not committed by being on a majority, only by a later record of
 // its own epoch.
 TEST(LeaderProgress, OldEpochsAreNotCommittedByCounting) {
