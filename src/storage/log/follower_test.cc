@@ -192,6 +192,37 @@ TEST_F(Follower, StartsAnewBehindAnAppend) {
   EXPECT_EQ(log->log_end(), Offset(50));
 }
 
+TEST_F(Follower, EmptyLogThatRestartedAboveZeroLacksNoSegment) {
+  log = &world.log("empty", 0, config);
+  const auto anew = start_anew(50);
+  world.shards.run_until([&] { return anew->has_value(); });
+  world.stop_cleanly();
+  world.start({}, {.directory_of = [](const TopicPartition&) { return Uuid(); }});
+  log = &world.log("empty", 0, config);
+  EXPECT_EQ(log->log_start(), Offset(50));
+  EXPECT_FALSE(log->has_damage());
+}
+
+TEST_F(Follower, RecoveryKeepsEpochsWhoseBatchesWereCompacted) {
+  log = &world.log("compacted", 0);
+  append_now(0);
+  {
+    const auto scope = world.shards.enter(0);
+    ASSERT_TRUE(log->assign_epoch_start(LeaderEpoch(2), Offset(1)));
+    ASSERT_TRUE(log->assign_epoch_start(LeaderEpoch(3), Offset(5)));
+    ASSERT_TRUE(log->append_as_follower(fetched(8, 3), LeaderEpoch(3)));
+  }
+  ASSERT_TRUE(world.commit(*log));
+  world.stop_cleanly();
+  world.start();
+  world.crash(runtime::CrashLoss::kNothing);
+  world.start();
+  log = &world.log("compacted", 0);
+  ASSERT_EQ(log->log_end(), Offset(9));
+  EXPECT_EQ(log->end_offset_for_epoch(LeaderEpoch(1)).end_offset, Offset(1));
+  EXPECT_EQ(log->end_offset_for_epoch(LeaderEpoch(2)).end_offset, Offset(5));
+}
+
 TEST_F(Follower, WhatWaitsWhenTheLogIsRemovedIsRefused) {
   become_slow();
   const auto under_way = start_append(13);

@@ -344,6 +344,16 @@ Result<> LogLoader::write_snapshot(const ProducerState& state) {
 Result<> LogLoader::note_recovered(const records::BatchView& view, Segment& segment, ProducerState& state) {
   if (view.is_v2() && view.leader_epoch().value() >= 0 &&
       (!log_.epochs.latest() || view.leader_epoch() > log_.epochs.latest()->epoch)) {
+    // Compaction may have removed the first batches of this epoch, and whole epochs before it. A checkpoint that has
+    // this epoch is of the same history.
+    if (state.end() < view.base_offset() && epochs_on_disk_ &&
+        std::ranges::count(*epochs_on_disk_, view.leader_epoch(), &EpochEntry::epoch) > 0) {
+      for (const auto& [epoch, start] : *epochs_on_disk_) {
+        const bool is_in_gap = state.end() <= start && start < view.base_offset();
+        const bool is_new = !log_.epochs.latest() || epoch > log_.epochs.latest()->epoch;
+        if (is_in_gap && is_new && epoch <= view.leader_epoch()) log_.epochs.assign(epoch, start);
+      }
+    }
     log_.epochs.assign(view.leader_epoch(), view.base_offset());
   }
   DOHLE_ASSIGN(const auto aborted, state.replay(view));
