@@ -184,10 +184,12 @@ Task<Result<replication::TieredStart>> RemoteReader::find_start(PartitionRef par
     if (indexes && (*indexes)->stable_end == kNoOffset)
       indexes = fail(Errc::kCorrupt, "a producer snapshot is corrupt");
     if (indexes) {
-      // The leader may have deleted segments since it reported its log start offset.
-      const Offset deleted_end = context_.metadata.find(partition->id()).deleted_end();
-      const auto end =
-          co_await find_stored_end(partition, std::max({log_start, deleted_end, partition->log().local_log_start()}));
+      // The reported log start offset is too low if the leader has deleted segments since, or has just crashed.
+      DOHLE_CO_ASSIGN(auto history, (*indexes)->state.parse_leader_epochs());
+      const Offset retained =
+          tiering::recovered_log_start({context_.metadata.find(partition->id()), std::move(history), ref.segment.end},
+                                       {.log_start = log_start, .local_log_start = ref.segment.end});
+      const auto end = co_await find_stored_end(partition, std::max(retained, partition->log().local_log_start()));
       if (end) co_return replication::TieredStart{(*indexes)->state, log_start, *end};
       indexes = fail(end.error());
     }

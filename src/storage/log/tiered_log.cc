@@ -119,13 +119,18 @@ Task<Result<LogState>> TieredLog::state_at(Offset base) const {
   co_return LogState{base, format_epoch_checkpoint(epochs), std::move(*snapshot)};
 }
 
+Result<std::vector<EpochEntry>> LogState::parse_leader_epochs() const {
+  auto entries = parse_epoch_checkpoint(leader_epochs);
+  if (!entries) return fail(Errc::kCorrupt, "invalid leader epochs: " + entries.error().message);
+  return entries;
+}
+
 // The two files are durable before the segments change. A start ignores what they say beyond the end of the log.
 Task<Result<>> TieredLog::restart_with(LogState state, Offset log_start, std::function<bool()> still_wanted) {
   const auto log = state_;
-  const auto entries = parse_epoch_checkpoint(state.leader_epochs);
-  if (!entries) co_return fail(Errc::kCorrupt, "invalid leader epochs: " + entries.error().message);
+  DOHLE_CO_ASSIGN(const auto entries, state.parse_leader_epochs());
   DOHLE_CO_ASSIGN(const auto producers, parse_producer_snapshot(as_bytes(state.producer_snapshot)));
-  LeaderEpochCache epochs(*entries);
+  LeaderEpochCache epochs(entries);
   epochs.truncate_from_end(state.offset);
   std::optional turn = co_await log->door.lock();
   DOHLE_CO_TRY(log->check_turn(still_wanted, "the log was truncated"));

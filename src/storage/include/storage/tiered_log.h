@@ -34,6 +34,8 @@ struct LogState {
   Offset offset;
   std::string leader_epochs;
   std::string producer_snapshot;
+
+  [[nodiscard]] Result<std::vector<EpochEntry>> parse_leader_epochs() const;
 };
 
 // May outlive the Log; the calls that wait then fail with kClosed.
