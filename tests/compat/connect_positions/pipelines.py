@@ -144,6 +144,10 @@ class JdbcSource(DatabaseSource):
         let_seconds_pass(1)
         self.server.run(f'drop table items; {CREATE_ITEMS}')
 
+    def swapped(self):
+        """One transaction replaces the rows, while the task's query waits for its lock."""
+        self.server.run("begin; truncate items; insert into items select n, 'swapped-' || n from generate_series(1, 20) n; select pg_sleep(1); commit")
+
     def redefined(self):
         let_seconds_pass(1)
         self.server.run('drop table items; ' + CREATE_ITEMS.replace('40', '80'))

@@ -15,10 +15,10 @@ from .pipelines import ChangeCapture, FileSink, FileSource, JavaSink, JdbcQuery,
 # CI runs the events with a star, while the connector is stopped.
 EVENTS = {
     (FileSource, ''): 'replaced* rewound renamed maintained*',
-    (JdbcSource, 'postgres'): 'replaced* redefined* recovered moved renamed maintained* altered failed_over',
+    (JdbcSource, 'postgres'): 'replaced* swapped redefined* recovered moved renamed maintained* altered failed_over',
     (JdbcSource, 'mariadb'): 'replaced redefined recovered renamed maintained altered failed_over',
     (JdbcSource, 'mysql-9'): 'replaced maintained',
-    (JdbcQuery, 'postgres'): 'replaced* recovered moved maintained failed_over',
+    (JdbcQuery, 'postgres'): 'replaced* swapped recovered moved maintained failed_over',
     (JdbcQuery, 'mariadb'): 'replaced maintained',
     (JdbcTimestamp, 'postgres'): 'replaced* moved refreshed* altered failed_over',
     (JdbcTimestamp, 'mariadb'): 'replaced refreshed altered',

@@ -84,8 +84,10 @@ std::vector<SqlStatement> storage_queries(const Dialect& dialect, const std::vec
     out.push_back({"SELECT system_identifier FROM pg_control_system()"});
     out.push_back({"SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8) WHERE NOT pg_is_in_recovery()"});
     for (const SourceTable& table : tables) {
-      out.push_back(
-          {"SELECT to_regclass($1)::oid, pg_relation_filenode(to_regclass($1))", {dialect.quoted(table.parts())}});
+      const SqlParameters name{dialect.quoted(table.parts())};
+      // Returns no row, but waits for a transaction that replaces the table, as the task's query would.
+      out.push_back({"SELECT 1 WHERE pg_relation_size(to_regclass($1)) < 0", name});
+      out.push_back({"SELECT to_regclass($1)::oid, pg_relation_filenode(to_regclass($1))", name});
     }
   } else if (&dialect == &mariadb_dialect()) {
     out.push_back({"SELECT @@server_id"});
@@ -176,7 +178,11 @@ void TableIdentity::advance(const SqlRows& rows, std::int64_t cursor) {
 
 Result<> TableIdentity::verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
                                std::optional<std::int64_t> stored) {
-  if (!stored || (source.is_query && cursor_ != kNoRow)) {
+  // The first rows of an emptied table were read. It may have been filled between the last check and that query.
+  const bool is_refilled = vacated_above_ == kNoRow && cursor_ != kNoRow;
+  if (is_refilled) {
+    is_expired_ = true;
+  } else if (!stored || (source.is_query && cursor_ != kNoRow)) {
     DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
     if (!stored) storage_ = storage;
     if (storage_ == storage) return {};
@@ -212,8 +218,11 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
                                       column, position));
   };
   if (is_known_ && found.cursor_ > cursor_) return fail(changed("it has new rows at or below"));
-  if (is_known_ && found.storage_ != storage_ && found.cursor_ != kNoRow) {
-    if (found.cursor_ < cursor_) {
+  if (is_known_ && found.storage_ != storage_) {
+    if (found.cursor_ == kNoRow) {
+      vacated_above_ = kNoRow;
+      vacated_through_ = position;
+    } else if (found.cursor_ < cursor_) {
       // The missing rows were updated or deleted if the row below them has been read and new rows go above them.
       const std::string is_above = fmt::format("{} > {}", dialect.quoted(column), position);
       DOHLE_ASSIGN(const SqlRows above, database.run(dialect.any_row(query.from, is_above)));
@@ -233,8 +242,10 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
     DOHLE_ASSIGN(const SqlRows refilled, database.run(dialect.any_row(query.from, is_vacated)));
     if (refilled.size() > 0) return fail(changed("it has new rows at or below"));
   }
-  found.vacated_above_ = vacated_above_;
-  found.vacated_through_ = vacated_through_;
+  if (vacated_above_ != kNoRow || found.cursor_ == kNoRow) {
+    found.vacated_above_ = vacated_above_;
+    found.vacated_through_ = vacated_through_;
+  }
   *this = found;
   is_known_ = true;
   is_expired_ = false;

@@ -52,7 +52,8 @@ class TableIdentity {
   std::int64_t cursor_ = kNoRow;  // the greatest at or below the position
   RowChecksums row_;
   std::deque<RowChecksums> recent_;  // the rows before that one, newest first
-  // Cursor values that were missing after a change of storage, and must stay unused.
+  // Cursor values that were missing after a change of storage, and must stay unused. If all were missing, the
+  // range begins at kNoRow, and is checked for the last time after the next rows have been read.
   std::int64_t vacated_above_ = 0;
   std::int64_t vacated_through_ = 0;
   std::uint32_t storage_ = 0;  // a checksum of what the database says about the table's storage
