@@ -67,6 +67,7 @@ void Machine::power_off(runtime::CrashLoss loss, bool reset, std::shared_ptr<voi
     world_->fabric().reset_machine(address_);
   } else {
     world_->fabric().silence_machine(address_);
+    world_->fabric().reset_link(address_, address_);  // neither end of a local connection survives
   }
   process_->freeze();
   world_->fabric().forget_listeners(address_);

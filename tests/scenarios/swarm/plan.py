@@ -24,7 +24,8 @@ ALLOWED = {
     # A partition's files can vanish between the scan and the load. The next start finds them missing.
     'damaged_files': ['start_failed: [^ ]*/[tc]-[0-9]+[^ ]*: no such file or directory'],
     # Queued slow operations can exceed the stall timeout, and the node then hands over as it does for a hung disk.
-    'slow_disk': ['^log: error (storage: log directory [^ ]* has stalled|raft: stalled disk in|broker: Shard [0-9]+ is blocked)'],
+    'slow_disk': ['^log: error (storage: log directory [^ ]* has stalled|raft: stalled disk in|broker: Shard [0-9]+ is blocked)',
+                  '^log: error raft: the disk of the metadata log has stalled; resigning'],
     'unclean': ['^log: error storage: .*/u-[0-9]+: the leader lacks the committed offsets'],
 }
 
