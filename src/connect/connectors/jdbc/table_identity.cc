@@ -176,19 +176,8 @@ void TableIdentity::advance(const SqlRows& rows, std::int64_t cursor) {
   recent_.resize(std::min(recent_.size(), kRememberedRows));
 }
 
-Result<> TableIdentity::verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
-                               std::optional<std::int64_t> stored) {
-  // The first rows of an emptied table were read. It may have been filled between the last check and that query.
-  const bool is_refilled = vacated_above_ == kNoRow && cursor_ != kNoRow;
-  if (is_refilled) {
-    is_expired_ = true;
-  } else if (!stored || (source.is_query && cursor_ != kNoRow)) {
-    DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
-    if (!stored) storage_ = storage;
-    if (storage_ == storage) return {};
-    is_expired_ = true;
-  }
-  const std::int64_t position = stored.value_or(0);
+Result<TableIdentity> TableIdentity::read_last_row(Database& database, const SourceQuery& query,
+                                                   std::int64_t position) const {
   const Dialect& dialect = database.dialect();
   const std::string& column = query.incrementing;
   TableIdentity found;
@@ -204,6 +193,25 @@ Result<> TableIdentity::verify(Database& database, const IdentifiedSource& sourc
       is_found = !has_changed_value(row_, found.row_);
     }
   }));
+  return found;
+}
+
+Result<> TableIdentity::verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
+                               std::optional<std::int64_t> stored) {
+  // The first rows of an emptied table were read. It may have been filled between the last check and that query.
+  const bool is_refilled = vacated_above_ == kNoRow && cursor_ != kNoRow;
+  if (is_refilled) {
+    is_expired_ = true;
+  } else if (!stored || (source.is_query && cursor_ != kNoRow)) {
+    DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
+    if (!stored) storage_ = storage;
+    if (storage_ == storage) return {};
+    is_expired_ = true;
+  }
+  const std::int64_t position = stored.value_or(0);
+  const Dialect& dialect = database.dialect();
+  const std::string& column = query.incrementing;
+  DOHLE_ASSIGN(TableIdentity found, read_last_row(database, query, position));
   if (!is_expired_ && found.cursor_ == cursor_ && found.row_ == row_) return {};
   // Before the storage is read, so that it vouches for these rows too.
   if (found.row_ == row_) found.recent_ = recent_;

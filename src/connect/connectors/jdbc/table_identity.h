@@ -49,6 +49,10 @@ class TableIdentity {
  private:
   static constexpr std::int64_t kNoRow = INT64_MIN;
 
+  // The cursor value and the row that the table now has at or below `position`.
+  [[nodiscard]] Result<TableIdentity> read_last_row(Database& database, const SourceQuery& query,
+                                                    std::int64_t position) const;
+
   std::int64_t cursor_ = kNoRow;  // the greatest at or below the position
   RowChecksums row_;
   std::deque<RowChecksums> recent_;  // the rows before that one, newest first

@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <unistd.h>
+#include <runtime/live/system.h>
 
 #include "sql/drivers/drivers.h"
 
@@ -34,7 +34,7 @@ class TableIdentityTest : public testing::TestWithParam<std::tuple<bool, int>> {
                             {.from = "items", .mode = SourceMode::kIncrementing, .incrementing = "id"}, position_);
   }
 
-  std::string path_ = fmt::format("{}dohle-identity-{}.db", testing::TempDir(), ::getpid());
+  std::string path_ = testing::TempDir() + "dohle-identity-" + runtime::make_system_random()->uuid().to_string();
   std::unique_ptr<Database> database_ = open_sqlite({.kind = "sqlite", .base = path_}, true, {}).value();
   TableIdentity identity_;
   std::int64_t position_ = 0;
