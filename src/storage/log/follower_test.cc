@@ -194,8 +194,8 @@ TEST_F(Follower, StartsAnewBehindAnAppend) {
 
 TEST_F(Follower, EmptyLogThatRestartedAboveZeroLacksNoSegment) {
   log = &world.log("empty", 0, config);
-  const auto anew = start_anew(50);
-  world.shards.run_until([&] { return anew->has_value(); });
+  const auto truncation = start_anew(50);
+  world.shards.run_until([&] { return truncation->has_value(); });
   world.stop_cleanly();
   world.start({}, {.directory_of = [](const TopicPartition&) { return Uuid(); }});
   log = &world.log("empty", 0, config);
