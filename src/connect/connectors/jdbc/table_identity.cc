@@ -85,8 +85,6 @@ std::vector<SqlStatement> storage_queries(const Dialect& dialect, const std::vec
     out.push_back({"SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8) WHERE NOT pg_is_in_recovery()"});
     for (const SourceTable& table : tables) {
       const SqlParameters name{dialect.quoted(table.parts())};
-      // Returns no row, but waits for a transaction that replaces the table, as the task's query would.
-      out.push_back({"SELECT 1 WHERE pg_relation_size(to_regclass($1)) < 0", name});
       out.push_back({"SELECT to_regclass($1)::oid, pg_relation_filenode(to_regclass($1))", name});
     }
   } else if (&dialect == &mariadb_dialect()) {
@@ -140,6 +138,12 @@ SqlStatement rows_between(std::int64_t first, std::int64_t last, const SourceQue
           {dialect.time_value(floor(first)), dialect.time_value(floor(last) + kSecond)}};
 }
 
+Error replaced(const IdentifiedSource& source, const SourceQuery& query, std::string_view evidence,
+               std::int64_t position) {
+  return source_changed(fmt::format("{} was replaced or rewound: {} the stored position {}={}", source.name, evidence,
+                                    query.incrementing, position));
+}
+
 }  // namespace
 
 IdentifiedSource query_source(std::string_view query, std::vector<SourceTable> tables) {
@@ -159,11 +163,16 @@ TableIdentity::TableIdentity(std::string_view text) {
   if (!is_known_) return;
   row_ = parse_row(in);
   recent_ = parse_rows(in);
+  if (LastRow start; in >> std::dec >> start.position >> start.cursor) {
+    query_start_ = {start.position, start.cursor, parse_row(in)};
+  }
 }
 
 std::string TableIdentity::text() const {
-  return fmt::format("i {} {} {} {}{}{}", cursor_, storage_, vacated_above_, vacated_through_, rows_text({row_}),
-                     rows_text(recent_));
+  const auto& [position, cursor, row] = query_start_;
+  return fmt::format("i {} {} {} {}{}{}{}", cursor_, storage_, vacated_above_, vacated_through_, rows_text({row_}),
+                     rows_text(recent_),
+                     has_advanced() ? fmt::format(";{} {}{}", position, cursor, rows_text({row})) : "");
 }
 
 void TableIdentity::advance(const SqlRows& rows, std::int64_t cursor) {
@@ -176,21 +185,21 @@ void TableIdentity::advance(const SqlRows& rows, std::int64_t cursor) {
   recent_.resize(std::min(recent_.size(), kRememberedRows));
 }
 
-Result<TableIdentity> TableIdentity::read_last_row(Database& database, const SourceQuery& query,
-                                                   std::int64_t position) const {
+Result<TableIdentity::LastRow> TableIdentity::read_last_row(Database& database, const SourceQuery& query,
+                                                            const LastRow& expected) {
   const Dialect& dialect = database.dialect();
   const std::string& column = query.incrementing;
-  TableIdentity found;
+  LastRow found{.position = expected.position};
   const std::string sql = fmt::format("SELECT * FROM {0} WHERE {1} = (SELECT MAX({1}) FROM {0} WHERE {1} <= {2})",
-                                      query.from, dialect.quoted(column), position);
+                                      query.from, dialect.quoted(column), expected.position);
   bool is_found = false;  // a join may have several rows with this cursor value
   DOHLE_TRY(for_each_row(database, {sql}, [&](const SqlRows& rows, std::size_t row) {
     for (std::size_t i = 0; !is_found && i < rows.columns().size(); ++i) {
       if (!dialect.same_name(rows.columns()[i].name, column)) continue;
       const std::string_view cursor = rows.at(row, i).value_or("");
-      found.cursor_ = parse_number<std::int64_t>(cursor.substr(0, cursor.find('.'))).value_or(kNoRow);
-      found.row_ = row_checksums(rows, row);
-      is_found = !has_changed_value(row_, found.row_);
+      found.cursor = parse_number<std::int64_t>(cursor.substr(0, cursor.find('.'))).value_or(kNoRow);
+      found.row = row_checksums(rows, row);
+      is_found = !has_changed_value(expected.row, found.row);
     }
   }));
   return found;
@@ -198,63 +207,81 @@ Result<TableIdentity> TableIdentity::read_last_row(Database& database, const Sou
 
 Result<> TableIdentity::verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
                                std::optional<std::int64_t> stored) {
-  // The first rows of an emptied table were read. It may have been filled between the last check and that query.
-  const bool is_refilled = vacated_above_ == kNoRow && cursor_ != kNoRow;
-  if (is_refilled) {
-    is_expired_ = true;
-  } else if (!stored || (source.is_query && cursor_ != kNoRow)) {
+  // An empty table is refilled without another change of storage.
+  const bool was_empty = (has_advanced() ? query_start_.cursor : cursor_) == kNoRow;
+  bool needs_rows = true;
+  if (!stored || (source.is_query && !was_empty)) {
     DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
     if (!stored) storage_ = storage;
-    if (storage_ == storage) return {};
-    is_expired_ = true;
+    needs_rows = storage_ != storage;
+    if (needs_rows) expire();
   }
-  const std::int64_t position = stored.value_or(0);
+  if (!stored) return {};
+  if (needs_rows) {
+    DOHLE_TRY(verify_query_start(database, source, query));
+    DOHLE_TRY(verify_position(database, source, query, *stored));
+  }
+  query_start_ = {*stored, cursor_, row_};
+  return {};
+}
+
+Result<> TableIdentity::verify_query_start(Database& database, const IdentifiedSource& source,
+                                           const SourceQuery& query) const {
+  if (!has_advanced()) return {};
+  const auto& [position, cursor, row] = query_start_;
+  DOHLE_ASSIGN(const LastRow found, read_last_row(database, query, query_start_));
+  if (found.cursor > cursor) return fail(replaced(source, query, "it has new rows at or below", position));
+  if (found.cursor < cursor || !has_changed_value(row, found.row)) return {};
+  DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
+  if (storage != storage_) return fail(replaced(source, query, "it has another row at", position));
+  return {};
+}
+
+Result<> TableIdentity::verify_position(Database& database, const IdentifiedSource& source, const SourceQuery& query,
+                                        std::int64_t position) {
   const Dialect& dialect = database.dialect();
-  const std::string& column = query.incrementing;
-  DOHLE_ASSIGN(TableIdentity found, read_last_row(database, query, position));
-  if (!is_expired_ && found.cursor_ == cursor_ && found.row_ == row_) return {};
+  const std::string column = dialect.quoted(query.incrementing);
+  const LastRow expected{position, cursor_, row_};
+  DOHLE_ASSIGN(LastRow found, read_last_row(database, query, expected));
+  if (!is_expired_ && found.cursor == cursor_ && found.row == row_) return {};
   // Before the storage is read, so that it vouches for these rows too.
-  if (found.row_ == row_) found.recent_ = recent_;
-  if (found.recent_.empty() && found.cursor_ != kNoRow && !storage_queries(dialect, {}).empty()) {
+  auto recent = found.row == row_ ? recent_ : std::deque<RowChecksums>();
+  if (recent.empty() && found.cursor != kNoRow && !storage_queries(dialect, {}).empty()) {
     const std::string earlier = fmt::format("SELECT * FROM {0} WHERE {1} < {2} ORDER BY {1} DESC LIMIT {3}", query.from,
-                                            dialect.quoted(column), found.cursor_, kRememberedRows);
-    DOHLE_TRY(append_rows(database, {earlier}, found.recent_));
+                                            column, found.cursor, kRememberedRows);
+    DOHLE_TRY(append_rows(database, {earlier}, recent));
   }
-  DOHLE_ASSIGN(found.storage_, read_storage_checksum(database, source));
-  const auto changed = [&](std::string_view evidence) {
-    return source_changed(fmt::format("{} was replaced or rewound: {} the stored position {}={}", source.name, evidence,
-                                      column, position));
-  };
-  if (is_known_ && found.cursor_ > cursor_) return fail(changed("it has new rows at or below"));
-  if (is_known_ && found.storage_ != storage_) {
-    if (found.cursor_ == kNoRow) {
-      vacated_above_ = kNoRow;
-      vacated_through_ = position;
-    } else if (found.cursor_ < cursor_) {
+  DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
+  const bool is_new_storage = is_known_ && storage != storage_;
+  if (is_new_storage) {  // the row may still have come from the old storage
+    DOHLE_ASSIGN(found, read_last_row(database, query, expected));
+  }
+  const auto changed = [&](std::string_view evidence) { return replaced(source, query, evidence, position); };
+  if (is_known_ && found.cursor > cursor_) return fail(changed("it has new rows at or below"));
+  if (is_new_storage && found.cursor != kNoRow) {
+    if (found.cursor < cursor_) {
       // The missing rows were updated or deleted if the row below them has been read and new rows go above them.
-      const std::string is_above = fmt::format("{} > {}", dialect.quoted(column), position);
-      DOHLE_ASSIGN(const SqlRows above, database.run(dialect.any_row(query.from, is_above)));
-      if (above.size() == 0 || !has_row(recent_, found.row_)) {
+      DOHLE_ASSIGN(const SqlRows above,
+                   database.run(dialect.any_row(query.from, fmt::format("{} > {}", column, position))));
+      if (above.size() == 0 || !has_row(recent_, found.row)) {
         recent_.clear();  // later rows must not hide that the table has ended before the position
         return fail(Errc::kWouldBlock, changed("it lacks the row at").message);
       }
-      vacated_above_ = found.cursor_;
+      vacated_above_ = found.cursor;
       vacated_through_ = position;
-    } else if (has_changed_value(row_, found.row_)) {
+    } else if (has_changed_value(row_, found.row)) {
       return fail(changed("it has another row at"));
     }
   }
   if (vacated_above_ < vacated_through_) {  // a restored table may be refilled in any order
-    const auto is_vacated =
-        fmt::format("{0} > {1} AND {0} <= {2}", dialect.quoted(column), vacated_above_, vacated_through_);
+    const auto is_vacated = fmt::format("{0} > {1} AND {0} <= {2}", column, vacated_above_, vacated_through_);
     DOHLE_ASSIGN(const SqlRows refilled, database.run(dialect.any_row(query.from, is_vacated)));
     if (refilled.size() > 0) return fail(changed("it has new rows at or below"));
   }
-  if (vacated_above_ != kNoRow || found.cursor_ == kNoRow) {
-    found.vacated_above_ = vacated_above_;
-    found.vacated_through_ = vacated_through_;
-  }
-  *this = found;
+  cursor_ = found.cursor;
+  row_ = std::move(found.row);
+  recent_ = std::move(recent);
+  storage_ = storage;
   is_known_ = true;
   is_expired_ = false;
   return {};
@@ -324,6 +351,8 @@ Result<> TimestampIdentity::verify(Database& database, const IdentifiedSource& s
   next_sampling_ = clock.now() + (found ? kPausePerSamplingTime * (clock.now() - start) : kPauseAfterFailure);
   // A failure, such as a statement timeout, must not stop a table whose storage is unchanged.
   if (!found) return fail(is_new_storage ? found.error().code : Errc::kClosed, found.error().message);
+  DOHLE_ASSIGN(const std::uint32_t storage_after, read_storage_checksum(database, source));
+  if (storage_after != storage) return {};  // the sample may be from either; the next call takes another
   if (is_new_storage && position_micros && !found->rows.empty() &&
       found->oldest_micros <= std::min(*position_micros, sample_.newest_micros)) {
     DOHLE_ASSIGN(const bool is_same, has_sampled_row(database, query));

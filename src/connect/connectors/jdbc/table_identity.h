@@ -49,15 +49,29 @@ class TableIdentity {
  private:
   static constexpr std::int64_t kNoRow = INT64_MIN;
 
-  // The cursor value and the row that the table now has at or below `position`.
-  [[nodiscard]] Result<TableIdentity> read_last_row(Database& database, const SourceQuery& query,
-                                                    std::int64_t position) const;
+  // The last row at or below a position.
+  struct LastRow {
+    std::int64_t position = INT64_MAX;
+    std::int64_t cursor = kNoRow;
+    RowChecksums row = {};
+  };
+
+  // What the table now has at the position of `expected`.
+  [[nodiscard]] static Result<LastRow> read_last_row(Database& database, const SourceQuery& query,
+                                                     const LastRow& expected);
+  [[nodiscard]] bool has_advanced() const { return cursor_ > query_start_.position; }
+  [[nodiscard]] Result<> verify_query_start(Database& database, const IdentifiedSource& source,
+                                            const SourceQuery& query) const;
+  [[nodiscard]] Result<> verify_position(Database& database, const IdentifiedSource& source, const SourceQuery& query,
+                                         std::int64_t position);
 
   std::int64_t cursor_ = kNoRow;  // the greatest at or below the position
   RowChecksums row_;
   std::deque<RowChecksums> recent_;  // the rows before that one, newest first
-  // Cursor values that were missing after a change of storage, and must stay unused. If all were missing, the
-  // range begins at kNoRow, and is checked for the last time after the next rows have been read.
+  // From the last verify(). The table may be replaced between that call and the query, so the next call compares it
+  // again.
+  LastRow query_start_;
+  // Cursor values that were missing after a change of storage, and must stay unused.
   std::int64_t vacated_above_ = 0;
   std::int64_t vacated_through_ = 0;
   std::uint32_t storage_ = 0;  // a checksum of what the database says about the table's storage
