@@ -181,19 +181,19 @@ Task<Result<replication::TieredStart>> RemoteReader::find_start(PartitionRef par
     auto indexes = co_await downloads_.indexes(ref);
     downloads_.evict(ref.segment.id);
     DOHLE_CO_TRY(context_.check_open(*partition));
-    if (indexes && (*indexes)->stable_end == kNoOffset)
-      indexes = fail(Errc::kCorrupt, "a producer snapshot is corrupt");
-    if (indexes) {
+    auto history = indexes ? (*indexes)->state.parse_leader_epochs() : fail(indexes.error());
+    if (history && (*indexes)->stable_end == kNoOffset)
+      history = fail(Errc::kCorrupt, "a producer snapshot is corrupt");
+    if (history) {
       // The reported log start offset is too low if the leader has deleted segments since, or has just crashed.
-      DOHLE_CO_ASSIGN(auto history, (*indexes)->state.parse_leader_epochs());
       const Offset retained =
-          tiering::recovered_log_start({context_.metadata.find(partition->id()), std::move(history), ref.segment.end},
+          tiering::recovered_log_start({context_.metadata.find(partition->id()), std::move(*history), ref.segment.end},
                                        {.log_start = log_start, .local_log_start = ref.segment.end});
       const auto end = co_await find_stored_end(partition, std::max(retained, partition->log().local_log_start()));
       if (end) co_return replication::TieredStart{(*indexes)->state, log_start, *end};
-      indexes = fail(end.error());
+      history = fail(end.error());
     }
-    failure = fail(indexes.error());
+    failure = fail(history.error());
     if (failure.error().code != Errc::kCorrupt) break;
   }
   context_.report("the start of a follower", {partition->topic(), partition->id().partition}, failure.error(),

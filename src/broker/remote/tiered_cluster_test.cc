@@ -1,6 +1,8 @@
 // Tiered storage on three brokers. The numbers in the tests' comments are those of Kafka's bugs.
 #include "remote/tiered_cluster_test.h"
 
+#include <fmt/format.h>
+
 namespace dohle::broker {
 namespace {
 
@@ -94,6 +96,19 @@ TEST_F(TieredClusterTest, DynamicSettingMakesNewReplicaStartAfterTheUploads) {
   world_.run_until([&] { return world_.partition("t").is_in_sync(2); });
   EXPECT_LE(world_.replica_traffic(1).bytes_out - sent_before, 1024U);
   EXPECT_GT(local_start(2), local_start(1));
+}
+
+TEST_F(TieredClusterTest, NewReplicaSkipsASegmentWithCorruptLeaderEpochs) {
+  create({1}, {{"local.retention.bytes", "2500"}});
+  write(1, 30);
+  settle();
+  const std::string last_deleted = fmt::format("/{:020}-", local_start(1) - 4);
+  for (auto& [key, object] : world_.bucket().objects) {
+    if (key.contains(last_deleted) && key.ends_with(".indexes")) object.bytes.back() = 'x';
+  }
+  world_.assign("t", {1, 2});
+  world_.run_until([&] { return world_.partition("t").is_in_sync(2); });
+  EXPECT_EQ(local_start(2), local_start(1) + 4);
 }
 
 // 15351, 16146
