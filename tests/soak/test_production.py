@@ -2,6 +2,7 @@
 
 A restart would hide a leak, so one broker, one controller and most services are never restarted, and those are measured.
 """
+import collections
 import os
 import random
 import re
@@ -13,16 +14,22 @@ import dohle
 import pytest
 from deployment import AUTHORIZER, production_deployment
 from deployment.applications import Archive, FileSink, JobQueue, Mirror, WordCount, compile_word_count, reassign, wait_for_progress
-from deployment.production import BROKER_SETTINGS
-from deployment.traffic import Feed
+from deployment.production import BROKER_SETTINGS, CONTROLLER_SETTINGS
+from deployment.traffic import NOTICES, ORDERS, Feed
 from fixtures import ROOT, eventually_equal
 from fixtures.manual_nodes import restart
 
 DURATION_S = int(os.environ.get('DOHLE_SOAK_SECONDS', '3600'))
 SEED = int(os.environ.get('DOHLE_SEED', '1'))
 MOVING = 'shop.moving'
-# From the second quarter of the run to the last, a resource may grow by a quarter and by this much. The disks keep the orders and the internal topics.
-ALLOWANCE = {'resident KiB': 16 << 10, 'descriptors': 10, 'threads': 2, 'disk KiB': 64 << 10}
+# From the second quarter of the run to the last, a resource may grow by a quarter and by this much.
+ALLOWANCE = {'resident KiB': 16 << 10, 'descriptors': 10, 'threads': 2, 'disk KiB': 64 << 10, 'KiB in all replicas': 1 << 10}
+# These topics keep every record, so they count only towards their nodes' disks.
+UNLIMITED_TOPICS = {ORDERS, NOTICES, MOVING, WordCount.INPUT, WordCount.OUTPUT, JobQueue.TOPIC, '__remote_log_metadata'}
+# With the defaults, the internal logs would not roll within the run, and nothing could be removed from them.
+METADATA_RETENTION = {'metadata.log.segment.ms': 60_000, 'metadata.log.max.snapshot.interval.ms': 60_000, 'metadata.max.retention.ms': 120_000}
+INTERNAL_TOPICS = re.compile(r'__consumer_offsets|__transaction_state|__share_group_state|words-.*')
+INTERNAL_RETENTION = 'segment.ms=60000,delete.retention.ms=60000'
 
 pytestmark = pytest.mark.builds('dohle_streams_library')
 
@@ -81,39 +88,47 @@ class Faults:
 
 
 def usage_of(processes, cluster):
-    """By process name and resource."""
-    usage = {}
+    """By process or topic, and by resource."""
+    usage = collections.Counter()
     for process in processes:
         proc = Path(f'/proc/{process.pid}')
         usage[process.name, 'resident KiB'] = int(re.search(r'RssAnon:\s*(\d+)', (proc / 'status').read_text())[1])
         usage[process.name, 'descriptors'] = len(os.listdir(proc / 'fd'))
         usage[process.name, 'threads'] = len(os.listdir(proc / 'task'))
     for node in cluster.nodes:
-        # du fails if a segment is deleted while it runs, but still prints the sum.
-        usage[node.name, 'disk KiB'] = int(cluster.sandbox.run(['sh', '-c', 'du -sk "$0" || true', node.directory]).split()[0])
+        # du fails if a segment is deleted while it runs, but still prints the sizes.
+        sizes = cluster.sandbox.run(['sh', '-c', 'cd "$0" && du -k --separate-dirs || true', node.directory])
+        for size, path in re.findall(r'(?m)^(\d+)\t(.*)', sizes):
+            partition = re.match(r'\./[^/]+/([^/]+)-\d+(\.\w+-\w+)?(/|$)', path)
+            usage[node.name, 'disk KiB'] += int(size)
+            usage[partition[1] if partition else 'other files', 'KiB in all replicas'] += int(size)
     return usage
 
 
 def growing_resources(samples):
     quarter = len(samples) // 4
     assert quarter, 'the run is too short'
-    for name, resource in samples[0]:
+    for name, resource in sorted(set().union(*samples)):
         medians = [statistics.median_low(sample[name, resource] for sample in samples[at * quarter:(at + 1) * quarter]) for at in range(4)]
         print(f'{name}, {resource} by quarter: {medians}')
-        if medians[3] > medians[1] * 1.25 + ALLOWANCE[resource]:
+        if name not in UNLIMITED_TOPICS and medians[3] > medians[1] * 1.25 + ALLOWANCE[resource]:
             yield name, resource
 
 
 def test_nothing_is_lost_and_usage_stays_level(tmp_path):
     word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
     # With this limit the tail cache takes 32 MiB, which the load fills in about 45 minutes.
-    with (production_deployment(broker_settings=BROKER_SETTINGS | {'memory.limit': 256 << 20}) as production,
+    broker_settings = BROKER_SETTINGS | METADATA_RETENTION | {'memory.limit': 256 << 20}
+    with (production_deployment(broker_settings=broker_settings, controller_settings=CONTROLLER_SETTINGS | METADATA_RETENTION) as production,
           dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target):
         cluster = production.cluster
         killed, lasting = [WordCount(production, word_count), Mirror(production, target)], [FileSink(production), JobQueue(production)]
         applications = [*killed, *lasting, Archive(production, [0, 1, 2])]
         measured = [cluster.nodes[0], cluster.nodes[3], production.console, *cluster.registries, *(program.process for program in lasting)]
         console = production.log_in('admin')
+        wait_for_progress(applications)
+        for topic in filter(INTERNAL_TOPICS.fullmatch, cluster.run('topics', '--list').split()):
+            cluster.run('configs', '--alter', '--topic', topic, '--add-config', INTERNAL_RETENTION)
 
         samples, started = [], time.monotonic()
         for fault in Faults(production, [node for node in cluster.nodes if node not in measured], killed):
