@@ -66,6 +66,11 @@ if(DOHLE_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${launcher})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})
 endif()
+# Clang writes the same objects in less time with mimalloc and huge pages.
+find_library(DOHLE_COMPILER_ALLOCATOR libmimalloc.so DOC "A library to preload into the compiler, or OFF")
+if(DOHLE_COMPILER_ALLOCATOR AND NOT CMAKE_CROSSCOMPILING)
+  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env LD_PRELOAD=${DOHLE_COMPILER_ALLOCATOR} MIMALLOC_LARGE_OS_PAGES=1)
+endif()
 
 # It only detects a hang. Beside the other tiers of `make test`, a test program gets a seventh of a core on a machine with two.
 set(DOHLE_UNIT_TIMEOUT_S 900)
