@@ -54,6 +54,8 @@ exec 9>"$libs/lock"
 flock 9
 if [ ! -e "$libs/complete" ]; then
   command -v mvn >/dev/null || skip "no mvn on this machine; $variable may name a folder with the jars"
+  # For so short a run, the optimizing compiler would double the CPU time.
+  export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
   # All folders share Maven's local repository, which is not safe for concurrent downloads.
   flock "$libs/../maven.lock" timeout 240 mvn -q -B -f "$pom" dependency:copy-dependencies -Dkafka.release="${1:-}" \
     -DoutputDirectory="$libs" >"$libs/mvn.log" 2>&1 ||

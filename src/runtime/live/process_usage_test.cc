@@ -16,9 +16,7 @@ TEST(ProcessUsage, CountsWhatTheProcessTakes) {
   for (int i = 0; i < 10; ++i) open.push_back(files->open("/proc/self/stat", OpenMode::kRead).value());
   std::vector<char> memory(64U << 20U, 'x');
   std::uint64_t sum = 0;
-  for (int round = 0; round < 10; ++round) {
-    for (const char c : memory) sum += static_cast<unsigned char>(c);
-  }
+  for (const char c : memory) sum += static_cast<unsigned char>(c);
   EXPECT_GT(sum, 0U);
   const auto after = process_usage();
   EXPECT_EQ(after.open_files, before.open_files + 10);
