@@ -86,6 +86,14 @@ def test_rebuilt_table_without_its_oldest_and_newest_row(request, worker, is_sto
     eventually(pipeline.copy, set('abcdeABDEf').__eq__)
 
 
+def test_rebuild_after_an_update_of_the_row_before_the_last_poll(request, worker):
+    pipeline = started(request, worker, JdbcSource, 'postgres', {'poll.interval.ms': 600_000})
+    run_sql(pipeline, "insert into items (id, v) values (3, 'c')", is_stopped=True)
+    eventually(pipeline.copy, set('abc').__eq__)
+    run_sql(pipeline, f"update items set v = 'B' where id = 2; {REBUILD}; insert into items (id, v) values (4, 'd')", is_stopped=True)
+    eventually(pipeline.copy, set('abcd').__eq__)
+
+
 def test_when_needed_takes_a_snapshot_after_a_reset(request, worker):
     pipeline = started(request, worker, ChangeCapture, 'mariadb', {'snapshot.mode': 'when_needed'})
     eventually(pipeline.copy, {'a', 'b'}.__eq__)

@@ -251,6 +251,9 @@ class JdbcSourceTask final : public SourceTask {
     }
     const auto max_rows = static_cast<std::size_t>(config_.number("batch.max.rows"));
     DOHLE_ASSIGN(SqlPart part, session_.database().fetch_part(max_rows, kMaxPartBytes));
+    // Before the position moves, so that these rows are read again after a failure.
+    if (part.is_last && (open_->had_rows || part.rows.size() > 0))
+      DOHLE_TRY(open_->row_identity.verify_result(session_.database(), open_->source, current_query(*open_)));
     mark_instants(part.rows, open_->table);
     DOHLE_ASSIGN(std::vector<SourceRecord> out, open_->rows.convert(part));
     add_identity(*open_, part.rows, out);
@@ -460,11 +463,16 @@ class JdbcSourceTask final : public SourceTask {
     return at == none.columns().end() ? SqlRows::Column() : *at;
   }
 
-  Result<> open(Reading& reading) {
+  static SourceQuery current_query(const Reading& reading) {
     SourceQuery query = reading.rows.query();
+    if (!reading.table.name.empty()) query.from = reading.table.from;
+    return query;
+  }
+
+  Result<> open(Reading& reading) {
     // Such a query lists the columns, and must not miss a new one.
     if (!reading.table.utc_columns.empty()) DOHLE_TRY(read_columns(session_.database(), reading.table));
-    if (!reading.table.name.empty()) query.from = reading.table.from;
+    SourceQuery query = current_query(reading);
     SourcePosition position = reading.rows.position();
     const TimeZone& zone = options_.times.zone;
     if (!zone.is_utc() && mode_ >= SourceMode::kTimestamp) {

@@ -85,6 +85,8 @@ std::vector<SqlStatement> storage_queries(const Dialect& dialect, const std::vec
     out.push_back({"SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8) WHERE NOT pg_is_in_recovery()"});
     for (const SourceTable& table : tables) {
       const SqlParameters name{dialect.quoted(table.parts())};
+      // Returns no row, but waits for a transaction that replaces the table, as the task's query would.
+      out.push_back({"SELECT 1 WHERE pg_relation_size(to_regclass($1)) < 0", name});
       out.push_back({"SELECT to_regclass($1)::oid, pg_relation_filenode(to_regclass($1))", name});
     }
   } else if (&dialect == &mariadb_dialect()) {
@@ -207,33 +209,38 @@ Result<TableIdentity::LastRow> TableIdentity::read_last_row(Database& database, 
 
 Result<> TableIdentity::verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
                                std::optional<std::int64_t> stored) {
-  // An empty table is refilled without another change of storage.
-  const bool was_empty = (has_advanced() ? query_start_.cursor : cursor_) == kNoRow;
-  bool needs_rows = true;
-  if (!stored || (source.is_query && !was_empty)) {
-    DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
-    if (!stored) storage_ = storage;
-    needs_rows = storage_ != storage;
-    if (needs_rows) expire();
+  if (!stored) {
+    DOHLE_ASSIGN(storage_, read_storage_checksum(database, source));
+    return {};
   }
-  if (!stored) return {};
-  if (needs_rows) {
-    DOHLE_TRY(verify_query_start(database, source, query));
-    DOHLE_TRY(verify_position(database, source, query, *stored));
-  }
+  if (has_advanced()) DOHLE_TRY(verify_result(database, source, query));
+  DOHLE_ASSIGN(const bool is_needed, needs_comparison(database, source, cursor_));
+  if (is_needed) DOHLE_TRY(verify_position(database, source, query, *stored));
   query_start_ = {*stored, cursor_, row_};
   return {};
 }
 
-Result<> TableIdentity::verify_query_start(Database& database, const IdentifiedSource& source,
-                                           const SourceQuery& query) const {
-  if (!has_advanced()) return {};
-  const auto& [position, cursor, row] = query_start_;
-  DOHLE_ASSIGN(const LastRow found, read_last_row(database, query, query_start_));
-  if (found.cursor > cursor) return fail(replaced(source, query, "it has new rows at or below", position));
-  if (found.cursor < cursor || !has_changed_value(row, found.row)) return {};
+Result<bool> TableIdentity::needs_comparison(Database& database, const IdentifiedSource& source, std::int64_t cursor) {
+  // An empty table is refilled without another change of storage.
+  if (!source.is_query || cursor == kNoRow) return true;
   DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
-  if (storage != storage_) return fail(replaced(source, query, "it has another row at", position));
+  if (storage != storage_) expire();
+  return storage != storage_;
+}
+
+Result<> TableIdentity::verify_result(Database& database, const IdentifiedSource& source, const SourceQuery& query) {
+  const auto& [position, cursor, row] = query_start_;
+  if (position == kNoPosition) return {};
+  DOHLE_ASSIGN(const bool is_needed, needs_comparison(database, source, cursor));
+  if (is_needed) {
+    DOHLE_ASSIGN(const LastRow found, read_last_row(database, query, query_start_));
+    if (found.cursor > cursor) return fail(replaced(source, query, "it has new rows at or below", position));
+    if (has_changed_value(row, found.row) && !has_row(recent_, found.row)) {
+      DOHLE_ASSIGN(const std::uint32_t storage, read_storage_checksum(database, source));
+      if (storage != storage_) return fail(replaced(source, query, "it has other rows at or below", position));
+    }
+  }
+  query_start_ = {};
   return {};
 }
 

@@ -45,13 +45,16 @@ class TableIdentity {
   // the table ends before the position, as on a lagging replica.
   [[nodiscard]] Result<> verify(Database& database, const IdentifiedSource& source, const SourceQuery& query,
                                 std::optional<std::int64_t> stored);
+  // Follows each query that returned rows, and blocks. kSourceChanged if the table was replaced after verify().
+  [[nodiscard]] Result<> verify_result(Database& database, const IdentifiedSource& source, const SourceQuery& query);
 
  private:
   static constexpr std::int64_t kNoRow = INT64_MIN;
+  static constexpr std::int64_t kNoPosition = INT64_MAX;
 
   // The last row at or below a position.
   struct LastRow {
-    std::int64_t position = INT64_MAX;
+    std::int64_t position = kNoPosition;
     std::int64_t cursor = kNoRow;
     RowChecksums row = {};
   };
@@ -60,17 +63,15 @@ class TableIdentity {
   [[nodiscard]] static Result<LastRow> read_last_row(Database& database, const SourceQuery& query,
                                                      const LastRow& expected);
   [[nodiscard]] bool has_advanced() const { return cursor_ > query_start_.position; }
-  [[nodiscard]] Result<> verify_query_start(Database& database, const IdentifiedSource& source,
-                                            const SourceQuery& query) const;
+  // Whether the row with this cursor value must be read again.
+  [[nodiscard]] Result<bool> needs_comparison(Database& database, const IdentifiedSource& source, std::int64_t cursor);
   [[nodiscard]] Result<> verify_position(Database& database, const IdentifiedSource& source, const SourceQuery& query,
                                          std::int64_t position);
 
   std::int64_t cursor_ = kNoRow;  // the greatest at or below the position
   RowChecksums row_;
   std::deque<RowChecksums> recent_;  // the rows before that one, newest first
-  // From the last verify(). The table may be replaced between that call and the query, so the next call compares it
-  // again.
-  LastRow query_start_;
+  LastRow query_start_;              // from verify() until verify_result(); stored, because a query may be interrupted
   // Cursor values that were missing after a change of storage, and must stay unused.
   std::int64_t vacated_above_ = 0;
   std::int64_t vacated_through_ = 0;

@@ -58,7 +58,7 @@ class ChangingDatabase final : public Database {
   std::deque<std::pair<int, Script>> pending_;
 };
 
-// The mode, whether the source is a query, and whether the task restarts before each poll.
+// The mode, whether the source is a query, and whether the task restarts before the end of each query.
 class TableIdentityTest : public testing::TestWithParam<std::tuple<SourceMode, bool, bool>> {
  protected:
   static constexpr int kMaxDelay = 8;  // statements; more than a poll has
@@ -93,6 +93,7 @@ class TableIdentityTest : public testing::TestWithParam<std::tuple<SourceMode, b
                   : time_identity_.verify(database, source, query, position_ * 1000, *clock_));
     const SqlRows rows = database.run(fmt::format("SELECT * FROM items WHERE id > {} ORDER BY id", position_)).value();
     if (rows.size() == 0) return {};
+    if (!restarts) DOHLE_TRY(row_identity_.verify_result(database, source, query));
     position_ = std::stoll(std::string(rows.text(rows.size() - 1, 0)));
     row_identity_.advance(rows, position_);
     return {};
@@ -107,7 +108,7 @@ class TableIdentityTest : public testing::TestWithParam<std::tuple<SourceMode, b
 TEST_P(TableIdentityTest, StopsOnlyIfAReloadHasSkippedRows) {
   for (const auto& [rows, has_skipped_rows] :
        {std::pair{"(1, 'v'), (2, 'w'), (3, 'x'), (4, 'y')", true}, std::pair{"(3, 'x'), (4, 'y')", true},
-        std::pair{"(4, 'y'), (5, 'z')", false}}) {
+        std::pair{"(2, 'w'), (4, 'y')", true}, std::pair{"(4, 'y'), (5, 'z')", false}}) {
     for (int drop_delay = 0; drop_delay < kMaxDelay; ++drop_delay) {
       for (int reload_delay = 0; reload_delay < kMaxDelay; ++reload_delay) {
         EXPECT_EQ(stops(drop_delay, reload_delay, rows), has_skipped_rows)
