@@ -68,7 +68,7 @@ if(DOHLE_CCACHE)
 endif()
 # Clang writes the same objects in less time with mimalloc and huge pages.
 find_library(DOHLE_COMPILER_ALLOCATOR libmimalloc.so DOC "A library to preload into the compiler, or OFF")
-if(DOHLE_COMPILER_ALLOCATOR AND NOT CMAKE_CROSSCOMPILING)
+if(DOHLE_COMPILER_ALLOCATOR AND NOT CMAKE_CROSSCOMPILING AND NOT DEFINED ENV{LD_PRELOAD})
   list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env LD_PRELOAD=${DOHLE_COMPILER_ALLOCATOR} MIMALLOC_LARGE_OS_PAGES=1)
 endif()
 
