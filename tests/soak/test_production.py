@@ -28,7 +28,7 @@ ALLOWANCE = {'resident KiB': 16 << 10, 'descriptors': 10, 'threads': 2, 'disk Ki
 UNLIMITED_TOPICS = {ORDERS, NOTICES, MOVING, WordCount.INPUT, WordCount.OUTPUT, JobQueue.TOPIC, '__remote_log_metadata'}
 # With the defaults, the internal logs would not roll within the run, and nothing could be removed from them.
 METADATA_RETENTION = {'metadata.log.segment.ms': 60_000, 'metadata.log.max.snapshot.interval.ms': 60_000, 'metadata.max.retention.ms': 120_000}
-INTERNAL_TOPICS = re.compile(r'__consumer_offsets|__transaction_state|__share_group_state|words-.*')
+INTERNAL_TOPICS = re.compile(r'__consumer_offsets|__transaction_state|__share_group_state|connect-.*|words-.*')
 INTERNAL_RETENTION = 'segment.ms=60000,delete.retention.ms=60000'
 
 pytestmark = pytest.mark.builds('dohle_streams_library')

@@ -145,6 +145,20 @@ TEST(ShareCoordinator, ColdSnapshotsLetTheLogBePrunedPastAnIdlePartition) {
   EXPECT_EQ(world.read(1, 0).start_offset, 20);
 }
 
+TEST(ShareCoordinator, PrunesWhenElectionsAreMoreFrequentThanTheInterval) {
+  ShareWorld world;
+  ASSERT_EQ(world.initialize(0, 1, 7), ErrorCode::kNone);
+  ASSERT_EQ(world.initialize(1, 1, 0), ErrorCode::kNone);
+  for (int i = 1; i <= 20; ++i) {
+    ASSERT_EQ(world.write(1, {.state_epoch = 1, .start_offset = i}), ErrorCode::kNone);
+    world.shards.advance(ShareWorld::kInterval / 4);
+    world.reload();
+  }
+  EXPECT_GT(world.log.start, Offset(10));
+  EXPECT_EQ(world.read(0, 0).start_offset, 7);
+  EXPECT_EQ(world.read(1, 0).start_offset, 20);
+}
+
 TEST(ShareCoordinator, DoesNotPruneUpToAnUncommittedSnapshot) {
   ShareWorld world;
   ASSERT_EQ(world.initialize(0, 1, 7), ErrorCode::kNone);
