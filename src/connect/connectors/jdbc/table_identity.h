@@ -59,7 +59,7 @@ class TableIdentity {
     RowChecksums row = {};
   };
 
-  // What the table now has at the position of `expected`.
+  // Returns the current last row at or below the position of `expected`.
   [[nodiscard]] static Result<LastRow> read_last_row(Database& database, const SourceQuery& query,
                                                      const LastRow& expected);
   [[nodiscard]] bool has_advanced() const { return cursor_ > query_start_.position; }
