@@ -169,8 +169,9 @@ TEST(OffsetExpiry, OfACommitFromTheBeginningOfTime) {
   const auto record = offset_record("group", "orders", 0, ancient);
   UndoLog undo;
   ASSERT_TRUE(tester.machine->replay({.offset = Offset(100), .key = record.key, .value = Bytes(*record.value)}, undo));
-  EXPECT_EQ(tester.committed(), 9);
-  tester.advance(600'000);
+  tester.advance(590'000);
+  EXPECT_EQ(tester.committed(), 9) << "the first check comes a whole interval after loading";
+  tester.advance(10'000);
   EXPECT_EQ(tester.committed(), -1);
 }
 

@@ -221,21 +221,14 @@ void ShareMachine::snapshot_cold_partitions(Turn& turn) const {
 }
 
 void ShareMachine::on_loaded(Turn& turn) {
-  // Each election restarts the timers. The first run is early, so that frequent elections do not prevent pruning.
-  const auto schedule = [&turn](const std::string& key, std::int64_t interval_ms, const TimerAction& action) {
-    turn.timers().schedule(key, (interval_ms / 10) + 1, [=](Turn& fired) {
-      schedule_periodic(fired, key, interval_ms, action);
-      action(fired);
-    });
-  };
-  schedule("cold snapshots", config_.cold_snapshot_interval_ms, [this](Turn& fired) {
+  schedule_periodic(turn, "cold snapshots", config_.cold_snapshot_interval_ms, [this](Turn& fired) {
     if (deleted_topics_.empty()) {
       snapshot_cold_partitions(fired);
     } else {
       remove_deleted_topics(fired);  // the first attempt failed
     }
   });
-  schedule("pruning", config_.prune_interval_ms, [this](Turn& fired) {
+  schedule_periodic(turn, "pruning", config_.prune_interval_ms, [this](Turn& fired) {
     // The snapshots that make older records redundant may not be committed yet.
     fired.on_outcome([this, offset = first_needed_offset()](Turn& /*turn*/, ErrorCode error) {
       if (error == ErrorCode::kNone && offset > Offset(0)) prune_(offset);

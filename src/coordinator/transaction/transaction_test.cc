@@ -288,6 +288,17 @@ TEST_F(TransactionTest, TimeOutsAbort) {
   EXPECT_EQ(init("slow", std::nullopt, 0).first, ErrorCode::kInvalidTransactionTimeout);
 }
 
+TEST_F(TransactionTest, TimesOutWhenElectionsAreMoreFrequentThanTheCheck) {
+  const auto [error, producer] = init("slow", std::nullopt, 20'000);
+  ASSERT_EQ(error, ErrorCode::kNone);
+  ASSERT_EQ(add("slow", producer), ErrorCode::kNone);
+  for (int i = 0; i < 6; ++i) {
+    move();
+    advance(seconds(5));
+  }
+  EXPECT_EQ(state("slow"), "CompleteAbort");
+}
+
 TEST_F(TransactionTest, IdleIdsAreForgotten) {
   start_producer("idle");
   const Producer open = start_producer("open");

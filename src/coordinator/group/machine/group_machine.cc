@@ -68,8 +68,9 @@ void GroupMachine::on_loaded(Turn& turn) {
   consumer_.on_loaded(turn);
   share_.on_loaded(turn);
   streams_.on_loaded(turn);
-  schedule_periodic(turn, "expire-offsets", config_.offsets_retention_check_interval_ms,
-                    [this](Turn& later) { expire(later); });
+  // Not early: as in Kafka, consumers have a whole interval to return after a long outage.
+  const std::int64_t interval_ms = config_.offsets_retention_check_interval_ms;
+  schedule_periodic(turn, "expire-offsets", interval_ms, [this](Turn& later) { expire(later); }, interval_ms);
 }
 
 }  // namespace dohle::coordinator

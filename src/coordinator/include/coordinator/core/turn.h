@@ -97,10 +97,12 @@ class Turn {
   bool atomic_ = true;
 };
 
-// Runs `action` every `interval_ms`, each time in a turn of its own.
-inline void schedule_periodic(Turn& turn, const std::string& key, std::int64_t interval_ms, const TimerAction& action) {
-  turn.timers().schedule(key, interval_ms, [key, interval_ms, action](Turn& later) {
-    schedule_periodic(later, key, interval_ms, action);
+// Runs `action` every `interval_ms`, each time in a turn of its own. By default the first run is early: each election
+// restarts the timers, and frequent elections must not prevent the action.
+inline void schedule_periodic(Turn& turn, const std::string& key, std::int64_t interval_ms, const TimerAction& action,
+                              std::optional<std::int64_t> first_delay_ms = {}) {
+  turn.timers().schedule(key, first_delay_ms.value_or(interval_ms / 10), [key, interval_ms, action](Turn& later) {
+    schedule_periodic(later, key, interval_ms, action, interval_ms);
     action(later);
   });
 }
