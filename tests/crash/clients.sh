@@ -4,6 +4,7 @@
 #   has_acked COUNT         whether so many records are acknowledged
 #   end_workload            lets the clients finish against the running node
 #   judge [options]         reads everything back and asks verify.py
+#   in_rounds SECONDS CASE  repeats a case for that long, each time with an empty history and a duration in $ROUND_SECONDS
 crash_here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 HISTORY=$WORK/history
 WORKLOAD=
@@ -40,8 +41,22 @@ judge() {
   python3 "$crash_here/verify.py" "$HISTORY" "$@"
 }
 
+# verify.py holds a whole history in memory, and an hour has about 17 million records.
+in_rounds() {
+  local end=$((SECONDS + $1)) rounds=0
+  ROUND_SECONDS=$(($1 < 120 ? $1 : 120))
+  while :; do
+    rm -f "$HISTORY"
+    "${@:2}" || return 1
+    rounds=$((rounds + 1))
+    # A short run has one round, even if that ends early.
+    [ "$ROUND_SECONDS" -lt "$1" ] && [ "$SECONDS" -lt "$end" ] || break
+  done
+  echo "rounds: $rounds"
+}
+
 # A random number of milliseconds below $1, as seconds.
 random_below_ms() {
-  local ms=$((RANDOM % $1))
+  local ms=$((SRANDOM % $1))
   printf '%d.%03d' $((ms / 1000)) $((ms % 1000))
 }
