@@ -57,11 +57,11 @@ def shellcheck(repository: Repository, paths: list[str]) -> list[Finding]:
 
 def _sources_to_compile(repository: Repository, paths: list[str], built: set[str]) -> tuple[set[str], list[str]]:
     """The sources among `paths`, and one more for each header that none of them includes; then the files that no built source reaches."""
-    headers = Headers(repository, paths)
+    files_reached_by = functools.cache(Headers(repository, paths).files_reached_by)
     chosen = built.intersection(paths)
     unreached = []
     for path in sorted(set(paths) - built):
-        includer = next((source for source in [*sorted(chosen), *sorted(built)] if path in headers.files_reached_by(source)), None)
+        includer = next((source for source in [*sorted(chosen), *sorted(built)] if path in files_reached_by(source)), None)
         if includer is None:
             unreached.append(path)
         else:
@@ -107,7 +107,7 @@ def _identity_of_checks(config: str) -> str:
 def _tidy_batches(repository: Repository, batches: dict[str, list[str]], paths: list[str], exempt: set[str]) -> set[Finding]:
     """`batches` has the flags of each batch. An `exempt` source is only read for its header, and has no findings unless it does not compile."""
     def check(batch: str) -> list[Finding]:
-        found = _run(repository, 'clang-tidy', [*tidy, batch, '--', *batches[batch]], dict(os.environ, DOHLE_LINT_FILES=only_these))
+        found = _run(repository, 'clang-tidy', [*tidy, batch, '--', *batches[batch]], dict(os.environ, DOHLE_LINT_FILES='\n'.join(paths)))
         found = [finding for finding in found if finding.path not in exempt or 'clang-diagnostic-error' in finding.message]
         if not found:
             clean.add(batch)

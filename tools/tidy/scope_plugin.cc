@@ -1,6 +1,6 @@
-// A Clang plugin that limits clang-tidy's checks to the declarations of the files that match the regular expression
-// DOHLE_LINT_FILES. Without it, clang-tidy spends most of its time checking the standard library's templates, and then
-// discards those findings.
+// A Clang plugin that limits clang-tidy's checks to the declarations of the files in DOHLE_LINT_FILES, which has one
+// relative path on each line. Without it, clang-tidy spends most of its time checking the standard library's templates,
+// and then discards those findings.
 #include <clang/AST/ASTConsumer.h>
 #include <clang/AST/ASTContext.h>
 #include <clang/AST/DeclTemplate.h>
@@ -8,7 +8,9 @@
 #include <clang/Frontend/CompilerInstance.h>
 #include <clang/Frontend/FrontendPluginRegistry.h>
 #include <llvm/ADT/DenseMap.h>
-#include <llvm/Support/Regex.h>
+#include <llvm/ADT/StringExtras.h>
+#include <llvm/ADT/StringSet.h>
+#include <llvm/Support/ErrorHandling.h>
 
 #include <cstdlib>
 #include <memory>
@@ -19,7 +21,9 @@ namespace {
 
 class ScopeConsumer : public clang::ASTConsumer {
  public:
-  ScopeConsumer(const clang::SourceManager& sources, const char* pattern) : sources_(sources), pattern_(pattern) {}
+  ScopeConsumer(const clang::SourceManager& sources, llvm::StringRef paths) : sources_(sources) {
+    for (const llvm::StringRef path : llvm::split(paths, '\n')) paths_.insert(path);
+  }
 
   // Clang also passes each instantiated function here.
   bool HandleTopLevelDecl(clang::DeclGroupRef group) override {
@@ -44,8 +48,13 @@ class ScopeConsumer : public clang::ASTConsumer {
     const clang::SourceLocation location = sources_.getExpansionLoc(declaration.getLocation());
     if (location.isInvalid()) return false;
     const auto [entry, is_new] = is_linted_.try_emplace(sources_.getFileID(location));
-    if (is_new) entry->second = pattern_.match(sources_.getFilename(location));
+    if (is_new) entry->second = ends_with_linted_path(sources_.getFilename(location));
     return entry->second;
+  }
+
+  bool ends_with_linted_path(llvm::StringRef file) const {
+    while (!file.empty() && !paths_.contains(file)) file = file.split('/').second;
+    return !file.empty();
   }
 
   // The checks reach an instantiation through the first declaration of its template, which may be in another file.
@@ -60,7 +69,7 @@ class ScopeConsumer : public clang::ASTConsumer {
   }
 
   const clang::SourceManager& sources_;
-  llvm::Regex pattern_;
+  llvm::StringSet<> paths_;
   llvm::DenseMap<clang::FileID, bool> is_linted_;
   std::vector<clang::Decl*> scope_;
 };
@@ -68,8 +77,9 @@ class ScopeConsumer : public clang::ASTConsumer {
 class ScopeAction : public clang::PluginASTAction {
  public:
   std::unique_ptr<clang::ASTConsumer> CreateASTConsumer(clang::CompilerInstance& compiler, llvm::StringRef) override {
-    const char* pattern = std::getenv("DOHLE_LINT_FILES");
-    return std::make_unique<ScopeConsumer>(compiler.getSourceManager(), pattern != nullptr ? pattern : ".");
+    const char* paths = std::getenv("DOHLE_LINT_FILES");
+    if (paths == nullptr) llvm::report_fatal_error("DOHLE_LINT_FILES is not set");
+    return std::make_unique<ScopeConsumer>(compiler.getSourceManager(), paths);
   }
   bool ParseArgs(const clang::CompilerInstance&, const std::vector<std::string>&) override { return true; }
   ActionType getActionType() override { return AddBeforeMainAction; }
