@@ -96,8 +96,9 @@ storage::LogConfig log_config(const Values& topic) {
   out.max_message_bytes = topic.get_int("max.message.bytes");
   out.max_decompressed_message_bytes = topic.get_int("max.decompressed.message.bytes");
   out.index_interval_bytes = topic.get_int("index.interval.bytes");
-  out.file_delete_delay_ms = topic.get_long("file.delete.delay.ms");
-  out.delete_retention_ms = topic.get_long("delete.retention.ms");
+  out.file_delete_delay_ms = topic.get_delay_ms("file.delete.delay.ms");
+  // The cleaner adds the current time, and an overflow would remove tombstones at once.
+  out.delete_retention_ms = std::min(topic.get_long("delete.retention.ms"), storage::kMaxLong / 2);
   out.min_compaction_lag_ms = topic.get_long("min.compaction.lag.ms");
   out.max_compaction_lag_ms = topic.get_long("max.compaction.lag.ms");
   out.min_cleanable_dirty_ratio = topic.get_double("min.cleanable.dirty.ratio");
@@ -121,7 +122,7 @@ storage::LogConfig log_config(const Values& topic) {
 storage::CleanerConfig cleaner_config(const ServerConfig& server) {
   const Values& v = server.values();
   return {.enabled = v.get_bool("log.cleaner.enable"),
-          .backoff_ms = v.get_long("log.cleaner.backoff.ms"),
+          .backoff_ms = v.get_delay_ms("log.cleaner.backoff.ms"),
           .buffer_bytes = static_cast<std::uint64_t>(v.get_long("log.cleaner.dedupe.buffer.size")),
           .buffer_load_factor = v.get_double("log.cleaner.io.buffer.load.factor"),
           .bytes_per_second = v.get_double("log.cleaner.io.max.bytes.per.second")};
@@ -135,7 +136,10 @@ storage::LogManagerConfig log_manager_config(const ServerConfig& server) {
   out.retention_check_interval_ms = v.get_long("log.retention.check.interval.ms");
   out.recovery_checkpoint_interval_ms = v.get_int("log.flush.offset.checkpoint.interval.ms");
   out.start_offset_checkpoint_interval_ms = v.get_int("log.flush.start.offset.checkpoint.interval.ms");
-  out.high_watermark_checkpoint_interval_ms = v.get_long("replica.high.watermark.checkpoint.interval.ms");
+  // The other checkpoints and the upkeep of the directories run on the same timer, so it cannot be turned off.
+  constexpr std::int64_t kMinuteMs = 60'000;
+  const auto checkpoint_ms = v.get_long("replica.high.watermark.checkpoint.interval.ms");
+  out.high_watermark_checkpoint_interval_ms = checkpoint_ms > 0 ? std::min(checkpoint_ms, kMinuteMs) : kMinuteMs;
   out.journal_bytes = static_cast<std::uint64_t>(v.get_long("log.dir.journal.bytes"));
   out.reserve_bytes = static_cast<std::uint64_t>(v.get_long("log.dir.reserve.bytes"));
   out.cleaner = cleaner_config(server);
@@ -190,7 +194,7 @@ replication::ReplicationConfig replication_config(const ServerConfig& server) {
                       .response_bytes = v.get_int("replica.fetch.response.max.bytes"),
                       .backoff = std::chrono::milliseconds(v.get_int("replica.fetch.backoff.ms")),
                       .timeout = std::chrono::milliseconds(v.get_int("replica.socket.timeout.ms"))},
-          .lag_time_max = std::chrono::milliseconds(v.get_long("replica.lag.time.max.ms")),
+          .lag_time_max = std::chrono::milliseconds(v.get_delay_ms("replica.lag.time.max.ms")),
           .inter_broker_listener = server.inter_broker_listener(),
           .log_dirs = server.log_dirs()};
 }
@@ -214,7 +218,7 @@ coordinator::GroupConfig group_config(const ServerConfig& server) {
   out.append_linger_ms = v.get_int("group.coordinator.append.linger.ms");
   out.offset_metadata_max_bytes = v.get_int("offset.metadata.max.bytes");
   out.offsets_retention_ms = v.get_int("offsets.retention.minutes") * kMinuteMs;
-  out.offsets_retention_check_interval_ms = v.get_long("offsets.retention.check.interval.ms");
+  out.offsets_retention_check_interval_ms = v.get_delay_ms("offsets.retention.check.interval.ms");
   out.offsets_commit_timeout_ms = v.get_int("offsets.commit.timeout.ms");
   out.offsets_load_buffer_bytes = v.get_int("offsets.load.buffer.size");
   out.offsets_topic_partitions = v.get_int("offsets.topic.num.partitions");
@@ -262,14 +266,13 @@ transport::ConnectionLimitOptions connection_limits(const ServerConfig& server) 
 }
 
 transport::ServerOptions server_options(const ServerConfig& server) {
-  constexpr std::chrono::milliseconds kForever = std::chrono::hours(24 * 365);
   const Values& v = server.values();
   transport::ServerOptions out;
   out.max_frame_bytes = static_cast<std::uint32_t>(v.get_int("socket.request.max.bytes"));
   if (const auto queued = v.get_long("queued.max.request.bytes"); queued > 0)
     out.request_bytes = static_cast<std::uint64_t>(queued);
-  const auto idle_ms = v.get_long("connections.max.idle.ms");
-  out.max_idle = idle_ms < 0 ? kForever : std::min(kForever, std::chrono::milliseconds(idle_ms));
+  const auto idle_ms = v.get_delay_ms("connections.max.idle.ms");
+  out.max_idle = std::chrono::milliseconds(idle_ms < 0 ? kMaxDelayMs : idle_ms);
   out.max_unauthenticated_frame_bytes = static_cast<std::uint32_t>(v.get_int("sasl.server.max.receive.size"));
   out.failed_authentication_delay = std::chrono::milliseconds(v.get_int("connection.failed.authentication.delay.ms"));
   out.limits = connection_limits(server);

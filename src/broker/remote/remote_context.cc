@@ -29,8 +29,7 @@ RemoteContext::RemoteContext(BrokerShard& shard, TieredStorage& tiered_storage)
 }
 
 runtime::Duration RemoteContext::duration_setting(std::string_view name) const {
-  constexpr std::int64_t kYearMs = 365LL * 24 * 3600 * 1000;
-  return std::chrono::milliseconds(std::min(*settings().find_integer(name), kYearMs));
+  return std::chrono::milliseconds(settings().get_delay_ms(name));
 }
 
 void RemoteContext::refresh_settings() {

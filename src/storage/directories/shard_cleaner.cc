@@ -13,12 +13,10 @@ namespace dohle::storage {
 
 runtime::Task<void> ShardLogsImpl::keep_clean(ShardLogsImpl* self) {
   const auto pass = self->gate_.enter();
-  constexpr std::int64_t kMaxBackoffMs = 365LL * 24 * 3600 * 1000;  // prevents an overflow in nanoseconds
   self->cleaner_looked_ = self->shard_.clock().now();
   self->cleaner_status_.emplace();
   while (!self->stop_.stopped()) {
-    const std::chrono::milliseconds backoff(
-        std::clamp<std::int64_t>(self->cleaner_config_.backoff_ms, 1, kMaxBackoffMs));
+    const std::chrono::milliseconds backoff(std::max<std::int64_t>(self->cleaner_config_.backoff_ms, 1));
     runtime::StopSource pause;
     self->cleaner_pause_ = &pause;
     const bool has_elapsed = co_await runtime::sleep_for(backoff, &pause);
