@@ -4,16 +4,7 @@ add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/settings_table.cc
           ${CMAKE_CURRENT_SOURCE_DIR}/config/settings ${CMAKE_CURRENT_BINARY_DIR}/settings_table.cc
   DEPENDS ${settings} ${CMAKE_SOURCE_DIR}/tools/settings/generate.py VERBATIM)
 
-# The enum Metric has an enumerator for each row of the table, in the table's order.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS metrics/metric_table.cc)
-file(READ metrics/metric_table.cc metric_table)
-string(REGEX MATCHALL "\n    {k[A-Za-z0-9]+," metric_rows "${metric_table}")
-string(REPLACE "{" "" metric_enumerators ${metric_rows})
-file(CONFIGURE OUTPUT generated/metric_enum.h CONTENT
-  "#pragma once\nnamespace dohle::broker {\nenum class Metric : unsigned short {${metric_enumerators}\n    kEnd,\n};\n}\n")
-
 dohle_module(NAME broker NO_EXCEPTIONS DEPS base runtime tls http objects protocol placement records security transport storage tiering raft metadata replication coordinator LIBS fmt::fmt PkgConfig::RE2 SOURCES ${CMAKE_CURRENT_BINARY_DIR}/settings_table.cc)
-target_include_directories(dohle_broker PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/generated)
 if(DOHLE_TESTS)
   target_link_libraries(dohle_broker_testing PUBLIC dohle_base_testing dohle_objects_testing dohle_sim)
   target_link_libraries(broker_test PRIVATE dohle_tiering_testing)

@@ -88,9 +88,11 @@ struct PerResource : First {
 // The response to a request that is denied as a whole.
 template <typename Request>
 [[nodiscard]] Request::Response denied_response(const Request& request, std::int16_t /*version*/, ErrorCode error) {
-  if constexpr (Request::kName.contains("ShareGroupState")) {
+  if constexpr (OneOf<Request, protocol::InitializeShareGroupStateRequest, protocol::ReadShareGroupStateRequest,
+                      protocol::WriteShareGroupStateRequest, protocol::DeleteShareGroupStateRequest,
+                      protocol::ReadShareGroupStateSummaryRequest>) {
     return coordinator::state_error_response(request, error);
-  } else if constexpr (Request::kName.contains("OffsetCommit")) {
+  } else if constexpr (OneOf<Request, protocol::OffsetCommitRequest, protocol::TxnOffsetCommitRequest>) {
     return coordinator::commit_error(request, error);
   } else {
     return metadata::error_response(request, metadata::ApiError::without_message(error));

@@ -12,7 +12,7 @@
 
 #include "handlers/controller_requests.h"
 #include "handlers/handlers.h"
-#include "shard/partition_calls.h"
+#include "shard/pending_rows.h"
 
 namespace dohle::broker {
 namespace {
@@ -29,20 +29,12 @@ constexpr std::chrono::seconds kMaxFlushWait{30};  // the default request.timeou
 
 struct Item {
   TopicIdPartition id;
-  ListOffsetsResponse::ListOffsetsPartitionResponse* row = nullptr;
   LeaderEpoch current_leader_epoch;
   std::int64_t timestamp = 0;
   std::optional<replication::Isolation> isolation;
   bool leader_only = true;
   std::int32_t timeout_ms = 0;  // 0 or less: the broker's
   ErrorCode not_available = ErrorCode::kOffsetNotAvailable;  // as the request's version reports it
-
-  [[nodiscard]] ErrorCode succeed(const storage::TimestampOffset& found) const {
-    row->timestamp = found.timestamp;
-    row->offset = found.offset.value();
-    row->leader_epoch = found.epoch.value();
-    return ErrorCode::kNone;
-  }
 };
 
 // The first request version that knows each special timestamp.
@@ -102,45 +94,52 @@ runtime::Task<FoundOffset> search_within_timeout(runtime::Executor* executor, Pa
   co_return found;
 }
 
-runtime::Task<ErrorCode> look_up(BrokerShard& shard, Item item) {
+runtime::Task<RowResult<storage::TimestampOffset>> look_up(BrokerShard& shard, Item item) {
   const auto known = shard.replica_of(item.id);
-  if (!known) co_return known.error();
+  if (!known) co_return std::unexpected(known.error());
   const PartitionRef partition = (*known)->shared_from_this();
   const LeaderEpoch epoch = item.current_leader_epoch;
   if (auto agrees = item.leader_only ? partition->check_leader(epoch) : partition->check_epoch(epoch); !agrees) {
-    co_return protocol::error_code_of(agrees.error(), protocol::ErrorFamily::kPartition);
+    co_return std::unexpected(protocol::error_code_of(agrees.error(), protocol::ErrorFamily::kPartition));
   }
   if (item.timestamp == replication::kCleanedEndTimestamp) {
     const Offset end = std::max(partition->log().cleaned_end(), partition->log().log_start());
-    co_return item.succeed({replication::kCleanedEndTimestamp, end, kNoLeaderEpoch});
+    co_return storage::TimestampOffset{replication::kCleanedEndTimestamp, end, kNoLeaderEpoch};
   }
   if (item.timestamp == replication::kPurgedEndTimestamp) {
-    co_return item.succeed({replication::kPurgedEndTimestamp, partition->purged_end(), kNoLeaderEpoch});
+    co_return storage::TimestampOffset{replication::kPurgedEndTimestamp, partition->purged_end(), kNoLeaderEpoch};
   }
   const bool wants_start = item.timestamp == storage::kEarliestTimestamp;
   if (const auto end = partition->unflushed_acknowledged_end(); end && item.isolation && !wants_start) {
     const auto visible = co_await partition->wait_visible(*end, kMaxFlushWait);
-    if (!visible) co_return protocol::error_code_of(visible.error(), protocol::ErrorFamily::kPartition);
+    if (!visible)
+      co_return std::unexpected(protocol::error_code_of(visible.error(), protocol::ErrorFamily::kPartition));
   }
   // Until its followers have confirmed what a new leader began with, a client might be told less than others have read.
   const bool is_late = item.isolation && partition->is_catching_up();
-  if (is_late && item.timestamp == storage::kLatestTimestamp) co_return item.not_available;
+  if (is_late && item.timestamp == storage::kLatestTimestamp) co_return std::unexpected(item.not_available);
   if (!item.leader_only && item.timestamp == storage::kLatestTimestamp && is_leaderless(shard, item.id)) {
-    co_return item.succeed(end_with_last_epoch(partition->log()));
+    co_return end_with_last_epoch(partition->log());
   }
   const bool has_timeout = item.timeout_ms > 0 && partition->log().config().tiering.enabled;
   auto search = has_timeout ? search_within_timeout(&shard.shard().executor(), partition, item)
                             : partition->offset_for_timestamp(item.timestamp, item.isolation);
   const auto found = co_await std::move(search);
-  if (!found) co_return protocol::error_code_of(found.error(), protocol::ErrorFamily::kPartition);
-  if (is_late && !*found) co_return item.not_available;
-  co_return item.succeed(found->value_or(storage::TimestampOffset{}));
+  if (!found) co_return std::unexpected(protocol::error_code_of(found.error(), protocol::ErrorFamily::kPartition));
+  if (is_late && !*found) co_return std::unexpected(item.not_available);
+  co_return found->value_or(storage::TimestampOffset{});
 }
 
 std::optional<replication::Isolation> isolation_of(const ListOffsetsRequest& request) {
   if (request.replica_id != kConsumerReplicaId) return std::nullopt;
   return request.isolation_level == 1 ? replication::Isolation::kReadCommitted
                                       : replication::Isolation::kReadUncommitted;
+}
+
+void fill_offset(ListOffsetsResponse::ListOffsetsPartitionResponse& row, const storage::TimestampOffset& found) {
+  row.timestamp = found.timestamp;
+  row.offset = found.offset.value();
+  row.leader_epoch = found.epoch.value();
 }
 
 }  // namespace
@@ -168,8 +167,9 @@ Answer<ListOffsetsResponse> handle_list_offsets(RequestContext& ctx, const ListO
                                                 const Access& access) {
   const auto image = ctx.here.image();
   ListOffsetsResponse out;
-  std::vector<Item> items;
-  out.topics.reserve(request.topics.size());  // items point into the response
+  PendingRows<Item> pending;
+  const ErrorCode not_available =
+      ctx.version() < kFirstVersionWithNotAvailable ? ErrorCode::kLeaderNotAvailable : ErrorCode::kOffsetNotAvailable;
   // Other nodes compare the logs of replicas this way.
   const bool is_node =
       request.replica_id == kDebuggingReplicaId && access.allows_cluster(AclOperation::kClusterAction, Audit::kSilent);
@@ -178,7 +178,6 @@ Answer<ListOffsetsResponse> handle_list_offsets(RequestContext& ctx, const ListO
     const auto* known = image->topics().find(topic.name.get());
     auto& result = out.topics.emplace_back();
     result.name = topic.name;
-    result.partitions.reserve(topic.partitions.size());
     std::map<std::int32_t, int> asked;
     for (const auto& partition : topic.partitions) ++asked[partition.partition_index];
     for (const auto& partition : topic.partitions) {
@@ -197,17 +196,17 @@ Answer<ListOffsetsResponse> handle_list_offsets(RequestContext& ctx, const ListO
       } else if (known == nullptr || known->find(partition.partition_index) == nullptr) {
         row.error_code = number(ErrorCode::kUnknownTopicOrPartition);
       } else {
-        items.push_back({{known->id, partition.partition_index},
-                         &row,
-                         LeaderEpoch(partition.current_leader_epoch),
-                         partition.timestamp,
-                         isolation_of(request),
-                         request.replica_id != kDebuggingReplicaId, request.timeout_ms});
-        if (ctx.version() < kFirstVersionWithNotAvailable) items.back().not_available = ErrorCode::kLeaderNotAvailable;
+        pending.add(out, {{known->id, partition.partition_index},
+                          LeaderEpoch(partition.current_leader_epoch),
+                          partition.timestamp,
+                          isolation_of(request),
+                          request.replica_id != kDebuggingReplicaId,
+                          request.timeout_ms,
+                          not_available});
       }
     }
   }
-  co_await complete_rows(ctx.here, std::move(items), &look_up);
+  co_await pending.complete(ctx.here, out, &look_up, &fill_offset);
   co_return out;
 }
 

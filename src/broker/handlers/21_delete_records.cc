@@ -7,7 +7,7 @@
 #include <protocol/messages/delete_records_request.h>
 
 #include "handlers/handlers.h"
-#include "shard/partition_calls.h"
+#include "shard/pending_rows.h"
 
 namespace dohle::broker {
 namespace {
@@ -18,27 +18,31 @@ using protocol::ErrorCode;
 
 struct Item {
   TopicIdPartition id;
-  DeleteRecordsResponse::DeleteRecordsPartitionResult* row = nullptr;
   Offset offset;
   std::int32_t timeout_ms = 0;
 };
 
-runtime::Task<ErrorCode> delete_one(BrokerShard& shard, Item item) {
+runtime::Task<RowResult<Offset>> delete_one(BrokerShard& shard, Item item) {
   const auto found = shard.leader_of(item.id);
-  if (!found) co_return found.error();
+  if (!found) co_return std::unexpected(found.error());
   const PartitionRef partition = (*found)->shared_from_this();
-  if (!partition->log().config().cleanup_delete) co_return ErrorCode::kPolicyViolation;
+  if (!partition->log().config().cleanup_delete) co_return std::unexpected(ErrorCode::kPolicyViolation);
   const bool needs_end = item.offset == kNoOffset || item.offset > partition->high_watermark();
   if (const auto end = partition->unflushed_acknowledged_end(); end && needs_end) {
     const auto visible = co_await partition->wait_visible(*end, std::chrono::milliseconds(item.timeout_ms));
-    if (!visible) co_return protocol::error_code_of(visible.error(), protocol::ErrorFamily::kPartition);
+    if (!visible)
+      co_return std::unexpected(protocol::error_code_of(visible.error(), protocol::ErrorFamily::kPartition));
   }
   const auto start = partition->delete_records_before(item.offset);
-  if (!start) co_return protocol::error_code_of(start.error(), protocol::ErrorFamily::kPartition);
+  if (!start) co_return std::unexpected(protocol::error_code_of(start.error(), protocol::ErrorFamily::kPartition));
   const auto everywhere = co_await partition->wait_deleted_before(*start, std::chrono::milliseconds(item.timeout_ms));
-  if (!everywhere) co_return protocol::error_code_of(everywhere.error(), protocol::ErrorFamily::kPartition);
-  item.row->low_watermark = start->value();
-  co_return ErrorCode::kNone;
+  if (!everywhere)
+    co_return std::unexpected(protocol::error_code_of(everywhere.error(), protocol::ErrorFamily::kPartition));
+  co_return *start;
+}
+
+void fill_low_watermark(DeleteRecordsResponse::DeleteRecordsPartitionResult& row, Offset start) {
+  row.low_watermark = start.value();
 }
 
 }  // namespace
@@ -47,14 +51,12 @@ Answer<DeleteRecordsResponse> handle_delete_records(RequestContext& ctx, const D
                                                     const Access& access) {
   const auto image = ctx.here.image();
   DeleteRecordsResponse out;
-  std::vector<Item> items;
-  out.topics.reserve(request.topics.size());  // items point into the response
+  PendingRows<Item> pending;
   for (const auto& topic : request.topics) {
     const bool is_allowed = access.allows_topic(AclOperation::kDelete, topic.name);
     const auto* known = image->topics().find(topic.name.get());
     auto& result = out.topics.emplace_back();
     result.name = topic.name;
-    result.partitions.reserve(topic.partitions.size());
     for (const auto& partition : topic.partitions) {
       auto& row = result.partitions.emplace_back();
       row.partition_index = partition.partition_index;
@@ -66,12 +68,12 @@ Answer<DeleteRecordsResponse> handle_delete_records(RequestContext& ctx, const D
       } else if (is_internal_topic(known->name)) {
         row.error_code = number(ErrorCode::kInvalidTopicException);
       } else {
-        items.push_back(
-            {{known->id, partition.partition_index}, &row, Offset(partition.offset), std::max(request.timeout_ms, 0)});
+        pending.add(
+            out, {{known->id, partition.partition_index}, Offset(partition.offset), std::max(request.timeout_ms, 0)});
       }
     }
   }
-  co_await complete_rows(ctx.here, std::move(items), &delete_one);
+  co_await pending.complete(ctx.here, out, &delete_one, &fill_low_watermark);
   co_return out;
 }
 

@@ -3,7 +3,7 @@
 #include <protocol/messages/offset_for_leader_epoch_request.h>
 
 #include "handlers/handlers.h"
-#include "shard/partition_calls.h"
+#include "shard/pending_rows.h"
 
 namespace dohle::broker {
 namespace {
@@ -14,21 +14,22 @@ using protocol::OffsetForLeaderEpochResponse;
 
 struct Item {
   TopicIdPartition id;
-  OffsetForLeaderEpochResponse::EpochEndOffset* row = nullptr;
   LeaderEpoch current_leader_epoch;
   LeaderEpoch epoch;
 };
 
-runtime::Task<ErrorCode> find_end(BrokerShard& shard, Item item) {
+runtime::Task<RowResult<storage::EpochEndOffset>> find_end(BrokerShard& shard, Item item) {
   const auto partition = shard.replica_of(item.id);
-  if (!partition) co_return partition.error();
+  if (!partition) co_return std::unexpected(partition.error());
   if (auto leader = (*partition)->check_leader(item.current_leader_epoch); !leader) {
-    co_return protocol::error_code_of(leader.error(), protocol::ErrorFamily::kPartition);
+    co_return std::unexpected(protocol::error_code_of(leader.error(), protocol::ErrorFamily::kPartition));
   }
-  const storage::EpochEndOffset end = (*partition)->log().end_offset_for_epoch(item.epoch);
-  item.row->leader_epoch = end.epoch.value();
-  item.row->end_offset = end.end_offset.value();
-  co_return ErrorCode::kNone;
+  co_return (*partition)->log().end_offset_for_epoch(item.epoch);
+}
+
+void fill_epoch_end(OffsetForLeaderEpochResponse::EpochEndOffset& row, const storage::EpochEndOffset& end) {
+  row.leader_epoch = end.epoch.value();
+  row.end_offset = end.end_offset.value();
 }
 
 }  // namespace
@@ -38,15 +39,13 @@ Answer<OffsetForLeaderEpochResponse> handle_offset_for_leader_epoch(RequestConte
                                                                     const Access& access) {
   const auto image = ctx.here.image();
   OffsetForLeaderEpochResponse out;
-  std::vector<Item> items;
-  out.topics.reserve(request.topics.size());  // items point into the response
+  PendingRows<Item> pending;
   const bool is_broker = access.allows_cluster(AclOperation::kClusterAction, Audit::kSilent);
   for (const auto& topic : request.topics) {
     const bool is_allowed = is_broker || access.allows_topic(AclOperation::kDescribe, topic.topic);
     const auto* known = image->topics().find(topic.topic.get());
     auto& result = out.topics.emplace_back();
     result.topic = topic.topic;
-    result.partitions.reserve(topic.partitions.size());
     for (const auto& partition : topic.partitions) {
       auto& row = result.partitions.emplace_back();
       row.partition = partition.partition;
@@ -55,14 +54,13 @@ Answer<OffsetForLeaderEpochResponse> handle_offset_for_leader_epoch(RequestConte
       } else if (known == nullptr || known->find(partition.partition) == nullptr) {
         row.error_code = number(ErrorCode::kUnknownTopicOrPartition);
       } else {
-        items.push_back({{known->id, partition.partition},
-                         &row,
-                         LeaderEpoch(partition.current_leader_epoch),
-                         LeaderEpoch(partition.leader_epoch)});
+        pending.add(out, {{known->id, partition.partition},
+                          LeaderEpoch(partition.current_leader_epoch),
+                          LeaderEpoch(partition.leader_epoch)});
       }
     }
   }
-  co_await complete_rows(ctx.here, std::move(items), &find_end);
+  co_await pending.complete(ctx.here, out, &find_end, &fill_epoch_end);
   co_return out;
 }
 

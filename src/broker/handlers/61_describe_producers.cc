@@ -5,7 +5,7 @@
 #include <protocol/messages/describe_producers_request.h>
 
 #include "handlers/handlers.h"
-#include "shard/partition_calls.h"
+#include "shard/pending_rows.h"
 
 namespace dohle::broker {
 namespace {
@@ -15,14 +15,18 @@ using protocol::ErrorCode;
 
 struct Item {
   TopicIdPartition id;
-  DescribeProducersResponse::PartitionResponse* row = nullptr;
 };
 
-runtime::Task<ErrorCode> look_up(BrokerShard& shard, Item item) {
+runtime::Task<RowResult<std::vector<storage::ProducerInfo>>> look_up(BrokerShard& shard, Item item) {
   const auto partition = shard.replica_of(item.id);
-  if (!partition) co_return partition.error();
-  for (const storage::ProducerInfo& producer : (*partition)->log().producer_states()) {
-    auto& out = item.row->active_producers.emplace_back();
+  if (!partition) co_return std::unexpected(partition.error());
+  co_return (*partition)->log().producer_states();
+}
+
+void fill_producers(DescribeProducersResponse::PartitionResponse& row,
+                    const std::vector<storage::ProducerInfo>& producers) {
+  for (const storage::ProducerInfo& producer : producers) {
+    auto& out = row.active_producers.emplace_back();
     out.producer_id = producer.id.value();
     out.producer_epoch = producer.epoch;
     out.last_sequence = producer.last_sequence;
@@ -30,7 +34,6 @@ runtime::Task<ErrorCode> look_up(BrokerShard& shard, Item item) {
     out.coordinator_epoch = producer.coordinator_epoch;
     out.current_txn_start_offset = producer.current_txn_first_offset.value();
   }
-  co_return ErrorCode::kNone;
 }
 
 }  // namespace
@@ -40,15 +43,13 @@ Answer<DescribeProducersResponse> handle_describe_producers(RequestContext& ctx,
                                                             const Access& access) {
   const auto image = ctx.here.image();
   DescribeProducersResponse response;
-  std::vector<Item> items;
-  response.topics.reserve(request.topics.size());  // items point into the response
+  PendingRows<Item> pending;
   for (const auto& topic : request.topics) {
     const auto valid = validate_topic_name(topic.name.get());
     const bool is_allowed = valid && access.allows_topic(AclOperation::kRead, topic.name);
     const auto* known = image->topics().find(topic.name.get());
     auto& out = response.topics.emplace_back();
     out.name = Text(topic.name.get());
-    out.partitions.reserve(topic.partition_indexes.size());
     for (const std::int32_t partition : topic.partition_indexes) {
       auto& row = out.partitions.emplace_back();
       row.partition_index = partition;
@@ -60,11 +61,11 @@ Answer<DescribeProducersResponse> handle_describe_producers(RequestContext& ctx,
         row.error_code = number(ErrorCode::kUnknownTopicOrPartition);
         if (known == nullptr) row.error_message = Text(protocol::message(ErrorCode::kUnknownTopicOrPartition));
       } else {
-        items.push_back({{known->id, partition}, &row});
+        pending.add(response, {{known->id, partition}});
       }
     }
   }
-  co_await complete_rows(ctx.here, std::move(items), &look_up);
+  co_await pending.complete(ctx.here, response, &look_up, &fill_producers);
   co_return response;
 }
 

@@ -37,7 +37,7 @@ enum class AnswerOnce : std::uint8_t {
 // The response if no controller could be reached.
 template <typename Request>
 [[nodiscard]] Request::Response forwarding_error(const Request& request, protocol::ErrorCode error) {
-  if constexpr (Request::kName.contains("AlterConfigs")) {
+  if constexpr (OneOf<Request, protocol::AlterConfigsRequest, protocol::IncrementalAlterConfigsRequest>) {
     typename Request::Response response;
     for (const auto& resource : request.resources) {
       response.responses.push_back({.error_code = number(error),

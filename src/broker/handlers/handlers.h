@@ -9,6 +9,7 @@
 #pragma once
 
 #include <algorithm>
+#include <concepts>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,9 @@ class DirectoryMover;
 }
 
 namespace dohle::broker {
+
+template <typename Request, typename... Requests>
+concept OneOf = (std::same_as<Request, Requests> || ...);
 
 class AutoTopicCreator;
 class FetchSessions;

@@ -11,7 +11,6 @@ using enum Metric;
 constexpr auto kCounter = prometheus::Type::kCounter;
 constexpr auto kGauge = prometheus::Type::kGauge;
 
-// The first word of each row becomes an enumerator of Metric; see CMakeLists.txt.
 constexpr std::array<MetricRow, kMetricCount> kTable{{
     {kMessagesIn, "kafka_server_brokertopicmetrics_messagesin_total", kCounter, "topic",
      "Records that were appended; without a topic, the total of all topics, including deleted ones.",
@@ -544,6 +543,14 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
      "Times that another shard or an I/O thread woke a shard."},
     {kBuildInfo, "dohle_build_info", kGauge, "version", "Always 1; the label is the release that this node runs."},
 }};
+
+constexpr bool is_in_order() {
+  for (std::size_t i = 0; i < kTable.size(); ++i) {
+    if (kTable[i].metric != static_cast<Metric>(i)) return false;
+  }
+  return true;
+}
+static_assert(is_in_order(), "The table needs one row for each Metric, in the order of the enum");
 
 }  // namespace
 

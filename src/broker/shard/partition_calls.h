@@ -144,13 +144,4 @@ runtime::Task<CallResults<typename Called::value_type>> call_partitions(
   co_return co_await start_calls(here, std::span(items), work, services...);
 }
 
-// For items whose member `row` points to their partition in a response. `work` sets the row's results on the
-// partition's shard, and returns its error code.
-template <typename Item>
-runtime::Task<void> complete_rows(BrokerShard& here, std::vector<Item> items,
-                                  runtime::Task<protocol::ErrorCode> (*work)(BrokerShard&, Item)) {
-  const auto errors = co_await call_partitions(here, items, work);
-  for (std::size_t i = 0; i < items.size(); ++i) items[i].row->error_code = number(errors[i]);
-}
-
 }  // namespace dohle::broker

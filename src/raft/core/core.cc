@@ -1,10 +1,10 @@
 #include "core/core.h"
 
 #include <algorithm>
-#include <array>
 #include <limits>
 
 #include <base/check.h>
+#include <base/overloaded.h>
 
 namespace dohle::raft {
 
@@ -179,29 +179,46 @@ void Core::adopt(LeaderEpoch epoch, std::optional<NodeId> told, std::vector<Vote
 // ---- state
 
 std::string_view Core::role_name() const {
-  static constexpr std::array kNames{"unattached", "prospective", "candidate", "leader", "follower", "resigned"};
-  static_assert(kNames.size() == std::variant_size_v<Role>);
-  return kNames[role_.index()];
+  return std::visit(Overloaded{[](const Unattached&) { return "unattached"; },
+                               [](const Prospective&) { return "prospective"; },
+                               [](const Candidate&) { return "candidate"; },
+                               [](const Leading&) { return "leader"; },
+                               [](const Following&) { return "follower"; },
+                               [](const Resigned&) { return "resigned"; }},
+                    role_);
 }
 
 std::optional<NodeId> Core::leader() const {
-  if (const auto* state = std::get_if<Unattached>(&role_)) return state->leader;
-  if (const auto* state = std::get_if<Prospective>(&role_)) return state->leader;
-  if (const auto* state = std::get_if<Following>(&role_)) return state->leader;
-  return std::holds_alternative<Candidate>(role_) ? std::nullopt : std::optional(config_.node_id);
+  using Id = std::optional<NodeId>;
+  return std::visit(Overloaded{[](const Unattached& role) { return role.leader; },
+                               [](const Prospective& role) { return role.leader; },
+                               [](const Candidate&) { return Id(); },
+                               [this](const Leading&) { return Id(config_.node_id); },
+                               [](const Following& role) { return Id(role.leader); },
+                               [this](const Resigned&) { return Id(config_.node_id); }},
+                    role_);
 }
 
 std::vector<VoterEndpoint> Core::leader_endpoints() const {
-  if (const auto* state = std::get_if<Prospective>(&role_)) return state->leader_endpoints;
-  if (const auto* state = std::get_if<Following>(&role_)) return state->leader_endpoints;
-  return is_leader() || std::holds_alternative<Resigned>(role_) ? config_.endpoints : std::vector<VoterEndpoint>();
+  using List = std::vector<VoterEndpoint>;
+  return std::visit(Overloaded{[](const Unattached&) { return List(); },
+                               [](const Prospective& role) { return role.leader_endpoints; },
+                               [](const Candidate&) { return List(); },
+                               [this](const Leading&) { return config_.endpoints; },
+                               [](const Following& role) { return role.leader_endpoints; },
+                               [this](const Resigned&) { return config_.endpoints; }},
+                    role_);
 }
 
 std::optional<ReplicaKey> Core::voted() const {
-  if (const auto* state = std::get_if<Unattached>(&role_)) return state->voted;
-  if (const auto* state = std::get_if<Prospective>(&role_)) return state->voted;
-  if (const auto* state = std::get_if<Following>(&role_)) return state->voted;
-  return std::holds_alternative<Candidate>(role_) ? std::optional(self()) : std::nullopt;
+  using Key = std::optional<ReplicaKey>;
+  return std::visit(Overloaded{[](const Unattached& role) { return role.voted; },
+                               [](const Prospective& role) { return role.voted; },
+                               [this](const Candidate&) { return Key(self()); },
+                               [](const Leading&) { return Key(); },
+                               [](const Following& role) { return role.voted; },
+                               [](const Resigned&) { return Key(); }},
+                    role_);
 }
 
 ElectionState Core::election() const {
