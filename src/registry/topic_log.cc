@@ -216,7 +216,7 @@ void TopicLog::take(const client::ConsumerRecords& records) {
 }
 
 Task<Answer<>> TopicLog::wait_for(std::int64_t offset, std::int64_t timeout_ms) {
-  const std::int64_t deadline_ms = cluster_.now().ms() + timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(cluster_.now().ms(), timeout_ms);
   while (applied_ < offset) {
     const std::int64_t left_ms = deadline_ms - cluster_.now().ms();
     if (left_ms <= 0) co_return failure(ErrorCode::kRequestTimedOut, "the topic was not read up to its end in time");
@@ -298,7 +298,7 @@ Task<Answer<std::int64_t>> TopicLog::produce_once(Slice batch, std::int64_t time
 }
 
 Task<Answer<std::int64_t>> TopicLog::produce(Slice batch, std::int64_t timeout_ms) {
-  const std::int64_t deadline_ms = cluster_.now().ms() + timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(cluster_.now().ms(), timeout_ms);
   co_return co_await cluster_.retry(timeout_ms, [&]() -> Task<Answer<std::int64_t>> {
     co_return co_await produce_once(batch, std::max<std::int64_t>(deadline_ms - cluster_.now().ms(), 1));
   });

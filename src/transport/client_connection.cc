@@ -264,7 +264,6 @@ Task<Result<>> ClientConnection::Core::secure(tls::TlsConnection* encrypted) {
 }
 
 Task<Result<>> ClientConnection::Core::authenticate() {
-  constexpr std::int64_t kMaxLifetimeMs = std::int64_t{365} * 86'400'000;
   ClientConnection handle(shared_from_this(), false);
   const auto client = options_.security->get()->sasl.at(shard_->id());
   DOHLE_CO_ASSIGN(const std::int64_t lifetime_ms,
@@ -274,7 +273,7 @@ Task<Result<>> ClientConnection::Core::authenticate() {
   // At 85 to 95 % of the lifetime (KIP-368). A server accepts one re-authentication per second.
   const auto percent = 85 + static_cast<std::int64_t>(shard_->random().below(11));
   const std::int64_t after_ms =
-      std::max<std::int64_t>(std::min(lifetime_ms, kMaxLifetimeMs) * percent / 100, held_ ? 1000 : 0);
+      std::max<std::int64_t>(runtime::from_ms(lifetime_ms).ms() * percent / 100, held_ ? 1000 : 0);
   reauthenticate_at_ = shard_->clock().now() + std::chrono::milliseconds(after_ms);
   co_return Result<>{};
 }

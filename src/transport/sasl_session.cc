@@ -19,7 +19,6 @@ using StepState = security::SaslServerStep::State;
 constexpr int kMaxVersionRequests = 3;
 constexpr int kMaxAuthenticationFrames = 16;
 constexpr auto kMinReauthenticationInterval = std::chrono::seconds(1);
-constexpr std::int64_t kMaxSessionMs = std::int64_t{100} * 365 * 86'400'000;  // fits a Duration
 constexpr std::size_t kMaxLoggedMechanism = 40;
 
 template <typename Response>
@@ -183,7 +182,7 @@ std::int64_t SaslSession::begin_session(const security::SaslIdentity& identity) 
   }
   expires_at_.reset();
   if (lifetime_ms) {
-    lifetime_ms = std::min(*lifetime_ms, kMaxSessionMs);
+    lifetime_ms = runtime::from_ms(*lifetime_ms).ms();  // Java clients convert it to nanoseconds too
     expires_at_ = shard_->clock().now() + std::chrono::milliseconds(*lifetime_ms);
   }
   state_ = State::kAuthenticated;

@@ -207,7 +207,7 @@ Task<Checked<bool>> start_directory(Admin& admin, const Replica& replica, const 
 
 // A replica that is still on its way to the broker is asked for until it is there.
 Task<Checked<>> start_directories(Admin& admin, Directories wanted, std::int64_t timeout_ms) {
-  const std::int64_t deadline_ms = admin.cluster().now().ms() + timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(admin.cluster().now().ms(), timeout_ms);
   for (;;) {
     for (const auto& [replica, result] : co_await admin.alter_replica_directories(wanted)) {
       DOHLE_CO_ASSIGN(const auto started, co_await start_directory(admin, replica, wanted.at(replica), result));

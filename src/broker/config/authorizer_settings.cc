@@ -67,7 +67,7 @@ metadata::TokenConfig token_config(const ServerConfig& server) {
   return {.secret_key = values.find_string("delegation.token.secret.key").value_or(""),
           .max_lifetime_ms = values.get_long("delegation.token.max.lifetime.ms"),
           .expiry_time_ms = values.get_long("delegation.token.expiry.time.ms"),
-          .expiry_check_interval_ms = values.get_delay_ms("delegation.token.expiry.check.interval.ms")};
+          .expiry_check_interval_ms = values.get_duration("delegation.token.expiry.check.interval.ms").ms()};
 }
 
 }  // namespace dohle::broker::config

@@ -96,9 +96,8 @@ storage::LogConfig log_config(const Values& topic) {
   out.max_message_bytes = topic.get_int("max.message.bytes");
   out.max_decompressed_message_bytes = topic.get_int("max.decompressed.message.bytes");
   out.index_interval_bytes = topic.get_int("index.interval.bytes");
-  out.file_delete_delay_ms = topic.get_delay_ms("file.delete.delay.ms");
-  // The cleaner adds the current time, and an overflow would remove tombstones at once.
-  out.delete_retention_ms = std::min(topic.get_long("delete.retention.ms"), storage::kMaxLong / 2);
+  out.file_delete_delay_ms = topic.get_duration("file.delete.delay.ms").ms();
+  out.delete_retention_ms = topic.get_duration("delete.retention.ms").ms();
   out.min_compaction_lag_ms = topic.get_long("min.compaction.lag.ms");
   out.max_compaction_lag_ms = topic.get_long("max.compaction.lag.ms");
   out.min_cleanable_dirty_ratio = topic.get_double("min.cleanable.dirty.ratio");
@@ -122,7 +121,7 @@ storage::LogConfig log_config(const Values& topic) {
 storage::CleanerConfig cleaner_config(const ServerConfig& server) {
   const Values& v = server.values();
   return {.enabled = v.get_bool("log.cleaner.enable"),
-          .backoff_ms = v.get_delay_ms("log.cleaner.backoff.ms"),
+          .backoff_ms = v.get_duration("log.cleaner.backoff.ms").ms(),
           .buffer_bytes = static_cast<std::uint64_t>(v.get_long("log.cleaner.dedupe.buffer.size")),
           .buffer_load_factor = v.get_double("log.cleaner.io.buffer.load.factor"),
           .bytes_per_second = v.get_double("log.cleaner.io.max.bytes.per.second")};
@@ -194,7 +193,7 @@ replication::ReplicationConfig replication_config(const ServerConfig& server) {
                       .response_bytes = v.get_int("replica.fetch.response.max.bytes"),
                       .backoff = std::chrono::milliseconds(v.get_int("replica.fetch.backoff.ms")),
                       .timeout = std::chrono::milliseconds(v.get_int("replica.socket.timeout.ms"))},
-          .lag_time_max = std::chrono::milliseconds(v.get_delay_ms("replica.lag.time.max.ms")),
+          .lag_time_max = v.get_duration("replica.lag.time.max.ms"),
           .inter_broker_listener = server.inter_broker_listener(),
           .log_dirs = server.log_dirs()};
 }
@@ -218,7 +217,7 @@ coordinator::GroupConfig group_config(const ServerConfig& server) {
   out.append_linger_ms = v.get_int("group.coordinator.append.linger.ms");
   out.offset_metadata_max_bytes = v.get_int("offset.metadata.max.bytes");
   out.offsets_retention_ms = v.get_int("offsets.retention.minutes") * kMinuteMs;
-  out.offsets_retention_check_interval_ms = v.get_delay_ms("offsets.retention.check.interval.ms");
+  out.offsets_retention_check_interval_ms = v.get_duration("offsets.retention.check.interval.ms").ms();
   out.offsets_commit_timeout_ms = v.get_int("offsets.commit.timeout.ms");
   out.offsets_load_buffer_bytes = v.get_int("offsets.load.buffer.size");
   out.offsets_topic_partitions = v.get_int("offsets.topic.num.partitions");
@@ -271,8 +270,8 @@ transport::ServerOptions server_options(const ServerConfig& server) {
   out.max_frame_bytes = static_cast<std::uint32_t>(v.get_int("socket.request.max.bytes"));
   if (const auto queued = v.get_long("queued.max.request.bytes"); queued > 0)
     out.request_bytes = static_cast<std::uint64_t>(queued);
-  const auto idle_ms = v.get_delay_ms("connections.max.idle.ms");
-  out.max_idle = std::chrono::milliseconds(idle_ms < 0 ? kMaxDelayMs : idle_ms);
+  const auto idle_ms = v.get_long("connections.max.idle.ms");
+  out.max_idle = idle_ms < 0 ? runtime::Duration::max() : runtime::from_ms(idle_ms);
   out.max_unauthenticated_frame_bytes = static_cast<std::uint32_t>(v.get_int("sasl.server.max.receive.size"));
   out.failed_authentication_delay = std::chrono::milliseconds(v.get_int("connection.failed.authentication.delay.ms"));
   out.limits = connection_limits(server);

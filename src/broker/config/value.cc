@@ -174,9 +174,8 @@ std::optional<std::int64_t> Values::find_integer(std::string_view name) const {
   return std::nullopt;
 }
 
-std::int64_t Values::get_delay_ms(std::string_view name, std::int64_t unit_ms) const {
-  const std::int64_t limit = kMaxDelayMs / unit_ms;
-  return std::clamp(find_integer(name).value(), -limit, limit) * unit_ms;
+runtime::Duration Values::get_duration(std::string_view name) const {
+  return runtime::from_ms(find_integer(name).value());
 }
 
 }  // namespace dohle::broker::config

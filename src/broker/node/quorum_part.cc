@@ -27,9 +27,9 @@ metadata::ControllerConfig controller_config(const config::ServerConfig& server,
   out.broker_session_timeout = milliseconds(values.get_int("broker.session.timeout.ms"));
   out.max_idle_interval = milliseconds(values.get_int("metadata.max.idle.interval.ms"));
   out.leader_imbalance_check = values.get_bool("auto.leader.rebalance.enable")
-                                   ? milliseconds(values.get_delay_ms("leader.imbalance.check.interval.seconds", 1000))
-                                   : milliseconds(0);
-  out.unclean_election_check = milliseconds(values.get_delay_ms("unclean.leader.election.interval.ms"));
+                                   ? std::chrono::seconds(values.get_long("leader.imbalance.check.interval.seconds"))
+                                   : std::chrono::seconds(0);
+  out.unclean_election_check = values.get_duration("unclean.leader.election.interval.ms");
   out.mutation_burst = std::chrono::seconds(values.get_int("controller.quota.window.size.seconds")) *
                        values.get_int("controller.quota.window.num");
   out.default_partitions = values.get_int("num.partitions");
@@ -50,7 +50,7 @@ metadata::ControllerConfig controller_config(const config::ServerConfig& server,
 metadata::SnapshotPolicy snapshot_policy(const config::ServerConfig& server) {
   metadata::SnapshotPolicy out;
   out.max_new_bytes = server.values().get_long("metadata.log.max.record.bytes.between.snapshots");
-  out.max_interval = milliseconds(server.values().get_delay_ms("metadata.log.max.snapshot.interval.ms"));
+  out.max_interval = server.values().get_duration("metadata.log.max.snapshot.interval.ms");
   return out;
 }
 

@@ -28,9 +28,7 @@ RemoteContext::RemoteContext(BrokerShard& shard, TieredStorage& tiered_storage)
   resources.context = this;
 }
 
-runtime::Duration RemoteContext::duration_setting(std::string_view name) const {
-  return std::chrono::milliseconds(settings().get_delay_ms(name));
-}
+runtime::Duration RemoteContext::duration_setting(std::string_view name) const { return settings().get_duration(name); }
 
 void RemoteContext::refresh_settings() {
   const auto& configs = here.image()->configs();

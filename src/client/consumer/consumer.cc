@@ -405,7 +405,7 @@ template <typename Out>
 Task<Answer<Out>> Consumer::Impl::poll(std::int64_t timeout_ms) {
   const auto pass = gate_.enter();
   last_poll_ = cluster_.now();
-  const std::int64_t deadline_ms = now_ms() + timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), timeout_ms);
   for (;;) {
     if (in_group()) DOHLE_CO_TRY(co_await work_for_group());
     if (auto error = fetcher_.take_error()) co_return std::unexpected(std::move(*error));
@@ -423,7 +423,7 @@ Task<Answer<Out>> Consumer::Impl::poll(std::int64_t timeout_ms) {
 
 Task<Answer<std::int64_t>> Consumer::Impl::position(TopicPartition partition, std::int64_t timeout_ms) {
   const auto pass = gate_.enter();
-  const std::int64_t deadline_ms = now_ms() + timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), timeout_ms);
   for (;;) {
     if (!fetcher_.has(partition))
       co_return failure(ErrorCode::kUnknownTopicOrPartition, "The partition is not assigned");

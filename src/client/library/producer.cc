@@ -143,7 +143,7 @@ Task<void> OwnProducer::wait_for_room(runtime::Gate::Pass pass) {
   const auto inside = std::move(pass);
   std::vector<records::Header> headers;
   const client::ProducerRecord record = taken_.record(next_, headers);
-  const std::int64_t left_ms = taken_at_ms_ + config_.max_block_ms - now_ms();
+  const std::int64_t left_ms = runtime::deadline_ms(taken_at_ms_, config_.max_block_ms) - now_ms();
   const auto room = co_await producer_.wait_for_room(record, std::max<std::int64_t>(left_ms, 0));
   if (!room) {
     if (Delivery& callback = taken_.callback(next_++)) callback(std::unexpected(room.error()));
@@ -178,7 +178,7 @@ void OwnProducer::wait_in_lane(const client::ProducerRecord& record, Delivery ca
   for (const auto& header : record.headers) copy.headers.push_back({header.key, view_of(header.value)});
   Queued& queued = lane->second.emplace_back();
   queued.record.add(copy, std::move(callback));
-  queued.deadline_ms = now_ms() + config_.max_block_ms;
+  queued.deadline_ms = runtime::deadline_ms(now_ms(), config_.max_block_ms);
   {
     const auto hold = intake_->monitor.enter();
     intake_->waiting_bytes += queued.record.bytes();
@@ -227,7 +227,7 @@ Task<void> OwnProducer::end(std::int64_t timeout_ms) {
     intake_->monitor.notify();
   }
   collect();
-  const std::int64_t deadline_ms = now_ms() + timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), timeout_ms);
   for (; is_behind() && now_ms() < deadline_ms; collect()) {
     const auto timer =
         cluster_.shard().executor().start_timer(std::chrono::milliseconds(deadline_ms - now_ms()), [this] {
@@ -334,7 +334,7 @@ class ProducerCore : public ClientCore<OwnProducer> {
   // Inside the monitor.
   bool wait_for_room() {
     const runtime::Clock& clock = loop().shard().clock();
-    const std::int64_t deadline_ms = clock.now().ms() + config_.max_block_ms;
+    const std::int64_t deadline_ms = runtime::deadline_ms(clock.now().ms(), config_.max_block_ms);
     while (intake_->waiting_bytes >= limit() && !intake_->closed) {
       const std::int64_t left_ms = deadline_ms - clock.now().ms();
       if (left_ms <= 0) return false;

@@ -53,7 +53,7 @@ std::optional<Answer<>> Producer::Impl::send_now(const ProducerRecord& record, C
 
 Task<Answer<>> Producer::wait_to_send(ProducerRecord record, std::int64_t timeout_ms) {
   const auto pass = impl_->gate_.enter();
-  const std::int64_t deadline_ms = impl_->now_ms() + timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(impl_->now_ms(), timeout_ms);
   const std::int32_t partition = record.partition.value_or(0);
   if (impl_->cluster_.metadata().topic_with_partition(record.topic, partition) == nullptr) {
     const auto found = co_await impl_->cluster_.topic(std::string(record.topic), timeout_ms, true, partition);
@@ -64,7 +64,8 @@ Task<Answer<>> Producer::wait_to_send(ProducerRecord record, std::int64_t timeou
 
 Task<Answer<>> Producer::wait_for_room(ProducerRecord record, std::int64_t timeout_ms) {
   const auto pass = impl_->gate_.enter();
-  if (!co_await impl_->wait_for_bytes(Accumulator::charge_of(record), impl_->now_ms() + timeout_ms)) {
+  if (!co_await impl_->wait_for_bytes(Accumulator::charge_of(record),
+                                      runtime::deadline_ms(impl_->now_ms(), timeout_ms))) {
     co_return impl_->lose_record(
         {ErrorCode::kRequestTimedOut, "No room for the record within max.block.ms: buffer.memory is exhausted"});
   }
@@ -73,7 +74,7 @@ Task<Answer<>> Producer::wait_for_room(ProducerRecord record, std::int64_t timeo
 
 Task<Answer<>> Producer::send(ProducerRecord record, Callback callback) {
   const auto pass = impl_->gate_.enter();
-  const std::int64_t deadline_ms = impl_->now_ms() + impl_->config_.max_block_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(impl_->now_ms(), impl_->config_.max_block_ms);
   for (;;) {
     if (auto sent = send_now(record, callback)) co_return std::move(*sent);
     DOHLE_CO_TRY(co_await wait_to_send(record, std::max<std::int64_t>(deadline_ms - impl_->now_ms(), 0)));
@@ -119,7 +120,7 @@ Task<void> Producer::Impl::close(std::int64_t timeout_ms) {
     closing_ = true;
     ++flushing_;
     alarm_->ring();
-    const std::int64_t deadline_ms = timeout_ms == INT64_MAX ? INT64_MAX : now_ms() + timeout_ms;
+    const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), timeout_ms);
     if (transactions_) co_await leave_transaction(std::min(timeout_ms, config_.max_block_ms));
     co_await wait_while([this] { return accumulator_.unsettled() > 0; }, deadline_ms);
     stopped_ = true;

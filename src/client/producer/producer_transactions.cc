@@ -56,7 +56,8 @@ Task<Answer<>> Producer::init_transactions() {
   if (!impl_->transactions_) co_return not_transactional();
   TransactionManager& manager = impl_->transactions_->manager();
   DOHLE_CO_TRY(manager.start_initializing());
-  DOHLE_CO_TRY(co_await impl_->transactions_->initialize(impl_->now_ms() + impl_->config_.max_block_ms));
+  DOHLE_CO_TRY(
+      co_await impl_->transactions_->initialize(runtime::deadline_ms(impl_->now_ms(), impl_->config_.max_block_ms)));
   impl_->accumulator_.set_producer_id(manager.identity().id, manager.identity().epoch);
   co_return Answer<>{};
 }
@@ -69,7 +70,7 @@ Answer<> Producer::begin_transaction() {
 Task<Answer<>> Producer::send_offsets(Offsets offsets, GroupMetadata group) {
   const auto pass = impl_->gate_.enter();
   if (!impl_->transactions_) co_return not_transactional();
-  const std::int64_t deadline_ms = impl_->now_ms() + impl_->config_.max_block_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(impl_->now_ms(), impl_->config_.max_block_ms);
   co_return co_await impl_->transactions_->send_offsets(std::move(offsets), std::move(group), deadline_ms);
 }
 
@@ -79,7 +80,7 @@ Task<Answer<>> Producer::Impl::end_transaction(bool commit, std::int64_t timeout
   TransactionManager& manager = transactions_->manager();
   if (ending_) co_return failure(ErrorCode::kInvalidRequest, "The transaction is being ended by another call");
   if (auto started = manager.start_ending(commit); !started) co_return started;
-  const std::int64_t deadline_ms = now_ms() + timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), timeout_ms);
   const auto is_unknown = [this] {
     return accumulator_.unsettled() > 0 || accumulator_.under_way() > 0 || adding_partitions_;
   };

@@ -22,9 +22,6 @@ using std::chrono::milliseconds;
 
 namespace {
 
-// Keeps time points from overflowing when a caller passes the largest time-out.
-constexpr std::int64_t kMaxShareTimeoutMs = std::int64_t{1} << 40U;
-
 bool has_result(const std::shared_ptr<Acknowledgements>& acknowledgements) {
   return acknowledgements->result.has_value();
 }
@@ -46,7 +43,7 @@ class ShareConsumer::Impl {
   Task<PerPartition<void>> commit_sync(std::int64_t timeout_ms);
   Task<void> unsubscribe();
   [[nodiscard]] runtime::MonotonicTime after(std::int64_t ms) const {
-    return cluster_.now() + milliseconds(std::clamp<std::int64_t>(ms, 0, kMaxShareTimeoutMs));
+    return cluster_.now() + milliseconds(std::max<std::int64_t>(ms, 0));
   }
   AcknowledgementList enqueue_acknowledgements(std::int64_t timeout_ms);
   void enqueue_acknowledgements() { enqueue_acknowledgements(cluster_.config().default_api_timeout_ms); }

@@ -60,7 +60,7 @@ PropertyMap java_run_config(const PropertyMap& connector, const PropertyMap& tas
 
 Result<> run_in_jvm(const TaskId& id, Value::Map args, const PropertyMap& worker, runtime::Cancellation& interruption,
                     const std::function<void(const Value& status)>& observe) {
-  constexpr runtime::Duration kUntilJvmEnds = std::chrono::hours(24);
+  constexpr runtime::Duration kUntilJvmEnds = runtime::Duration::max();
   DOHLE_ASSIGN(const auto jvm, java_host().jvm());
   // "start" cannot be interrupted, because its handle would be lost. It is quick once the JVM is ready.
   DOHLE_TRY(jvm->call("await_ready", {}, kUntilJvmEnds, &interruption));
@@ -82,7 +82,8 @@ Result<> run_in_jvm(const TaskId& id, Value::Map args, const PropertyMap& worker
     }
   }
   // Apache's worker abandons a task after the same setting.
-  static_cast<void>(jvm->call("stop", handle, task_shutdown_timeout(worker) + std::chrono::seconds(5)));
+  static_cast<void>(
+      jvm->call("stop", handle, runtime::Duration(task_shutdown_timeout(worker)) + std::chrono::seconds(5)));
   return outcome;
 }
 

@@ -188,7 +188,7 @@ struct ChangedTopic {
 };
 
 runtime::Task<runtime::Unit> await_on_broker(client::Cluster& cluster, std::int32_t broker, ChangedTopic changed) {
-  const std::int64_t deadline_ms = cluster.now().ms() + cluster.config().request_timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(cluster.now().ms(), cluster.config().request_timeout_ms);
   protocol::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics->emplace_back().name = changed.name;

@@ -83,8 +83,7 @@ void Controller::claim(LeaderEpoch epoch) {
   runtime::spawn(run_periodic(config_.unclean_election_check, &Controller::elect_unclean_leaders));
   if (!config_.tokens.secret_key.empty()) {
     const std::chrono::milliseconds interval(config_.tokens.expiry_check_interval_ms);
-    runtime::spawn(run_periodic(std::min<std::chrono::milliseconds>(interval, std::chrono::days(365)),
-                                &Controller::remove_expired_tokens));
+    runtime::spawn(run_periodic(interval, &Controller::remove_expired_tokens));
   }
   start_recovery();
   start_balancer();

@@ -191,7 +191,7 @@ Task<void> ConsumerInstance::read_from(const TopicPartition& partition, std::int
 }
 
 Task<Outcome<>> ConsumerInstance::fill_queue(const PollOptions& options) {
-  const std::int64_t deadline_ms = now_ms() + options.timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), options.timeout_ms);
   std::int64_t bytes = 0;
   for (const Queued& queued : queue_) bytes += data_bytes(*queued.record);
   while (bytes < options.max_bytes && queue_.size() < kMaxRecordsPerPoll) {
@@ -237,7 +237,7 @@ Task<Outcome<PolledRecords>> ConsumerInstance::poll(Schemas& schemas, const Poll
 }
 
 Task<Outcome<>> ConsumerInstance::commit(std::optional<client::Offsets> offsets) {
-  const std::int64_t deadline_ms = now_ms() + cluster().config().default_api_timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), cluster().config().default_api_timeout_ms);
   for (;;) {
     const client::Offsets wanted = offsets ? *offsets : positions();
     const auto committed = co_await consumer_.commit(wanted);

@@ -25,7 +25,8 @@ void ShareInstance::acknowledge_remaining(client::AcknowledgeType type) {
 // The consumer's next poll returns the records again.
 Task<void> ShareInstance::renew_locks() {
   constexpr std::int32_t kRenewalsPerLock = 4;
-  const std::int64_t due_ms = now_ms() + consumer_.acquisition_lock_timeout_ms().value_or(0) / kRenewalsPerLock;
+  const std::int64_t due_ms =
+      runtime::deadline_ms(now_ms(), consumer_.acquisition_lock_timeout_ms().value_or(0) / kRenewalsPerLock);
   acknowledge_remaining(client::AcknowledgeType::kRenew);
   const auto results = co_await consumer_.commit_sync(cluster().config().default_api_timeout_ms);
   // If all locks are lost, a poll would acquire records that nobody has asked for.
@@ -37,7 +38,7 @@ Task<Outcome<std::vector<std::string>>> ShareInstance::receive(Schemas& schemas,
   using enum client::AcknowledgeType;
   acknowledge_remaining(kRelease);
   consumer_.commit_async();
-  const std::int64_t deadline_ms = now_ms() + options.timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), options.timeout_ms);
   const auto is_wanted = [&] { return !is_closing() && !options.is_abandoned(); };
   do {
     DOHLE_CO_ASSIGN(received_, co_await consumer_.poll(std::min(deadline_ms - now_ms(), kPollSliceMs)));

@@ -31,7 +31,7 @@ namespace {
 class SystemClock final : public Clock {
  public:
   [[nodiscard]] MonotonicTime now() const override {
-    return {std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch())};
+    return {Duration(std::chrono::steady_clock::now().time_since_epoch())};
   }
   [[nodiscard]] std::int64_t wall_ms() const override {
     const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();

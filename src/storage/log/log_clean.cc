@@ -24,7 +24,7 @@ Task<void> throttle(runtime::Clock& clock, runtime::MonotonicTime began, std::ui
   if (per_second <= 0) co_return;
   const auto due = std::chrono::duration<double>(static_cast<double>(bytes) / per_second);
   const auto ahead = due - (clock.now() - began);
-  if (ahead.count() > 0) co_await runtime::sleep_for(std::chrono::duration_cast<runtime::Duration>(ahead), &stop);
+  if (ahead.count() > 0) co_await runtime::sleep_for(runtime::Duration(ahead), &stop);
 }
 
 // All segments, and the transactions that were aborted: also those whose marker lies behind what is cleaned.

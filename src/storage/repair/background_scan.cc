@@ -88,7 +88,7 @@ runtime::Task<Result<ScannedSegment>> LogRepair::scan_slowly(Offset from, double
       return !damage;
     });
     const std::chrono::duration<double> pause(static_cast<double>(std::max(bytes, kMinStepBytes)) / bytes_per_second);
-    co_await runtime::sleep_for(std::chrono::duration_cast<runtime::Duration>(pause), &stop_);
+    co_await runtime::sleep_for(runtime::Duration(pause), &stop_);
     DOHLE_CO_TRY(check_wanted());
   }
   if (is_valid.value_or(false) && scan.is_done() && !transactions.is_index_valid()) {

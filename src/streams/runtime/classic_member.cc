@@ -135,7 +135,7 @@ runtime::Task<void> ClassicMember::leave_for_good() {
   // The leader tells all members, in the assignment that follows.
   if (instance_.stops_application && participant_ && !error_) {
     participant_->rejoin("the application is shutting down");
-    const std::int64_t deadline_ms = now_ms() + instance_.config.consumer.own.session_timeout_ms;
+    const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), instance_.config.consumer.own.session_timeout_ms);
     while (!error_ && !must_leave_ && !cluster_.closed() && now_ms() < deadline_ms) {
       co_await runtime::sleep_for(std::chrono::milliseconds(50));
     }

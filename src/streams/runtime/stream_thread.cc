@@ -200,7 +200,7 @@ runtime::Task<Result<>> StreamThread::confirm_ownership() {
     return owned.phase == Phase::kRunning && (owned.must_commit || owned.task->is_commit_needed());
   };
   if (std::ranges::none_of(tasks_, has_work)) co_return Result<>();
-  const std::int64_t deadline_ms = now_ms() + config_.admin.default_api_timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), config_.admin.default_api_timeout_ms);
   while (!member_.has_lease()) {
     if (member_.is_lost())
       co_return Error{ErrorCode::kUnknownMemberId, "The thread is no longer a member of the group"};

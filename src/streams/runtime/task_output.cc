@@ -40,7 +40,7 @@ TaskOutput::TaskOutput(runtime::Shard& shard, const ClientSettings<client::Produ
 }
 
 runtime::Task<Result<>> TaskOutput::find_coordinator(std::int64_t timeout_ms) {
-  const std::int64_t deadline_ms = cluster_.now().ms() + timeout_ms;
+  const std::int64_t deadline_ms = runtime::deadline_ms(cluster_.now().ms(), timeout_ms);
   while (true) {
     const auto found = co_await cluster_.coordinator(client::CoordinatorType::kTransaction, *transactional_id_);
     if (found) co_return Result<>();

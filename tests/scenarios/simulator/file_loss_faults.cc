@@ -24,7 +24,7 @@ class FileLoss final : public Fault {
   void strike() override {
     simulation().draw_node();
     SimNode& node = simulation().node();
-    const auto down = std::chrono::duration_cast<runtime::Duration>(std::chrono::duration<double>(draw("down", "1")));
+    const auto down = runtime::Duration(std::chrono::duration<double>(draw("down", "1")));
     const std::string stop = arguments().choose(simulation().random(), "stop", "kill|clean");
     if (stop == "none") return destroy(node);
     stop == "kill" ? node.kill(down) : node.restart(down);

@@ -28,7 +28,7 @@ class DiskRestore final : public Fault {
   static constexpr std::chrono::milliseconds kBackupTime{100};
 
   runtime::Duration seconds_of(const std::string& key, std::string_view default_value) {
-    return std::chrono::duration_cast<runtime::Duration>(std::chrono::duration<double>(draw(key, default_value)));
+    return runtime::Duration(std::chrono::duration<double>(draw(key, default_value)));
   }
 
   SimNode& victim() { return *simulation().nodes().at(std::stoul(arguments().text("on", "1")) - 1); }

@@ -191,7 +191,8 @@ class Admin {
   class Deadline {
    public:
     explicit Deadline(Cluster& cluster)
-        : cluster_(&cluster), at_ms_(cluster.now().ms() + cluster.config().default_api_timeout_ms) {}
+        : cluster_(&cluster),
+          at_ms_(runtime::deadline_ms(cluster.now().ms(), cluster.config().default_api_timeout_ms)) {}
     [[nodiscard]] CallOptions within(CallOptions options) const {
       const std::int64_t wanted_ms =
           options.timeout_ms > 0 ? options.timeout_ms : cluster_->config().request_timeout_ms;

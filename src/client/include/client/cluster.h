@@ -109,7 +109,7 @@ class Cluster {
   template <typename Attempt>
   std::invoke_result_t<Attempt&> retry(std::int64_t timeout_ms, Attempt attempt) {
     Backoff backoff(config_.retry_backoff_ms, config_.retry_backoff_max_ms, shard_->random());
-    const std::int64_t deadline_ms = now().ms() + timeout_ms;
+    const std::int64_t deadline_ms = runtime::deadline_ms(now().ms(), timeout_ms);
     for (;;) {
       auto answer = co_await attempt();
       if (answer || !answer.error().is_retriable() || closed()) co_return answer;

@@ -57,7 +57,8 @@ Result<std::unique_ptr<SearchServer>> SearchServer::make(const Config& config) {
   if (!user.empty()) {
     out->authorization_ = "Basic " + base64_encode(as_bytes(user + ":" + config.text("connection.password")));
   }
-  out->timeout_ = std::chrono::milliseconds(config.number("connection.timeout.ms") + config.number("read.timeout.ms"));
+  out->timeout_ =
+      runtime::from_ms(config.number("connection.timeout.ms")) + runtime::from_ms(config.number("read.timeout.ms"));
   out->compresses_ = config.flag("connection.compression");
   DOHLE_ASSIGN(http::ClientOptions options, search_client_options(config));
   options.connect_timeout = out->timeout_;

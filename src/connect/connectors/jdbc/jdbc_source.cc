@@ -384,7 +384,7 @@ class JdbcSourceTask final : public SourceTask {
                     .mode = mode_,
                     .incrementing = choice_.incrementing_column(table),
                     .timestamps = choice_.timestamp_columns(table),
-                    .delay_ms = config_.number("timestamp.delay.interval.ms"),
+                    .delay_ms = runtime::from_ms(config_.number("timestamp.delay.interval.ms")).ms(),
                     .suffix = config_.text("query.suffix"),
                     .statement = is_query ? bare_query(text) : ""};
     if (mode_ >= SourceMode::kTimestamp && out.timestamps.empty()) {

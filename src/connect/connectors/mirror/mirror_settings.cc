@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <string>
 
 #include <base/property_lists.h>
 #include <client/client_config.h>
 #include <fmt/format.h>
+#include <runtime/duration.h>
 
 #include "api/joined_keys.h"
 #include "connectors/mirror/replication_policy.h"
@@ -187,10 +189,9 @@ PropertyMap client_properties(const Config& config, std::string_view side, std::
 }
 
 std::int64_t interval_ms(const Config& config, std::string_view name) {
-  constexpr std::int64_t kMaxSeconds = std::int64_t{365} * 86'400;
   const std::int64_t seconds = config.number(fmt::format("{}.interval.seconds", name));
   if (!config.flag(fmt::format("{}.enabled", name)) || seconds < 0) return -1;
-  return std::max<std::int64_t>(std::min(seconds, kMaxSeconds) * 1000, 100);
+  return std::max<std::int64_t>(runtime::Duration(std::chrono::seconds(seconds)).ms(), 100);
 }
 
 }  // namespace dohle::connect::mm2

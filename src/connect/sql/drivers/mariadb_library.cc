@@ -9,6 +9,8 @@
 
 #include <fmt/format.h>
 
+#include <runtime/duration.h>
+
 namespace dohle::connect {
 namespace {
 
@@ -52,7 +54,8 @@ std::shared_ptr<MYSQL> unconnected_handle(const MariaDbOptions& options, TlsMode
   const MariaDbLibrary& lib = *mariadb_library();
   std::shared_ptr<MYSQL> out(lib.init(nullptr), lib.close);
   const auto set_seconds = [&](mysql_option option, std::int64_t ms) {
-    const auto seconds = static_cast<unsigned>(std::min<std::int64_t>(ms + 999, INT32_MAX) / 1000);
+    const auto seconds =
+        static_cast<unsigned>(std::min<std::int64_t>(runtime::from_ms(ms).ms() + 999, INT32_MAX) / 1000);
     lib.option(out.get(), option, &seconds);
   };
   set_seconds(MYSQL_OPT_CONNECT_TIMEOUT, options.connect_timeout_ms);

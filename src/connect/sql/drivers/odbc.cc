@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <base/text_encoding.h>
+#include <runtime/duration.h>
 
 #include "sql/drivers/drivers.h"
 #include "sql/drivers/odbc_statement.h"
@@ -158,7 +159,7 @@ Result<std::unique_ptr<Database>> connect_odbc(const OdbcOptions& options, CallL
   if (!text || text->size() > INT16_MAX)
     return fail(Errc::kInvalidConfig, "the connection's settings are too long, or not valid UTF-8");
   limits = limits.with_timeout(options.call_timeout_ms);
-  const std::int64_t call_s = (limits.timeout_ms + 999) / 1000;
+  const std::int64_t call_s = (runtime::from_ms(limits.timeout_ms).ms() + 999) / 1000;
   const std::int64_t login_s = limits.is_fixed ? std::min(call_s, options.login_timeout_s) : options.login_timeout_s;
   lib->set_connection(connection.get(), SQL_ATTR_LOGIN_TIMEOUT, odbc_number(static_cast<std::uint64_t>(login_s)),
                       SQL_IS_UINTEGER);

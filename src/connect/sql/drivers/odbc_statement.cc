@@ -7,6 +7,7 @@
 
 #include <base/text_encoding.h>
 #include <fmt/format.h>
+#include <runtime/duration.h>
 
 #include "sql/dialects/strict_value.h"
 #include "sql/types/column_types.h"
@@ -59,7 +60,7 @@ Result<std::unique_ptr<OdbcStatement>> OdbcStatement::execute(const std::shared_
   if (limits.cancellation != nullptr && !limits.cancellation->set_action([raw] { odbc_library()->cancel(raw); })) {
     return fail(Errc::kCancelled, "the task was cancelled");
   }
-  const auto timeout_s = static_cast<std::uint64_t>((limits.timeout_ms + 999) / 1000);
+  const auto timeout_s = static_cast<std::uint64_t>((runtime::from_ms(limits.timeout_ms).ms() + 999) / 1000);
   DOHLE_TRY(out->check(odbc_library()->set_statement(raw, SQL_ATTR_QUERY_TIMEOUT, odbc_number(timeout_s), 0)));
   DOHLE_TRY(out->bind());
   DOHLE_TRY(out->start(sql));

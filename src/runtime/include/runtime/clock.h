@@ -5,20 +5,23 @@
 #include <cstdint>
 #include <optional>
 
+#include <runtime/duration.h>
+
 namespace dohle::runtime {
 
-using Duration = std::chrono::nanoseconds;
-
-// Nanoseconds since some start of the machine's choosing.
+// Nanoseconds since some start of the machine's choosing. A deadline is `clock.now() + timeout`, which saturates.
 struct MonotonicTime {
   Duration since_start{0};
   friend constexpr auto operator<=>(MonotonicTime, MonotonicTime) = default;
   friend constexpr MonotonicTime operator+(MonotonicTime t, Duration d) { return {t.since_start + d}; }
   friend constexpr Duration operator-(MonotonicTime a, MonotonicTime b) { return a.since_start - b.since_start; }
-  [[nodiscard]] std::int64_t ms() const {
-    return std::chrono::duration_cast<std::chrono::milliseconds>(since_start).count();
-  }
+  [[nodiscard]] std::int64_t ms() const { return since_start.ms(); }
 };
+
+// The same deadline for code that counts milliseconds. `now_ms` is the time of either clock.
+[[nodiscard]] constexpr std::int64_t deadline_ms(std::int64_t now_ms, std::int64_t timeout_ms) {
+  return now_ms + from_ms(timeout_ms).ms();
+}
 
 class Clock {
  public:

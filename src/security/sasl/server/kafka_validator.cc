@@ -62,7 +62,7 @@ void override_claim_name(std::string& claim, std::string_view name) {
 Result<JwksSettings> read_jwks_settings(const MechanismSettings& settings, const JaasEntry& login,
                                         std::string_view setting, const std::string& url, std::int64_t refresh_ms) {
   JwksSettings jwks{.refresh_interval = std::chrono::milliseconds(refresh_ms)};
-  jwks.max_age = std::min(jwks.refresh_interval, runtime::Duration::max() / kMaxJwksRefreshes) * kMaxJwksRefreshes;
+  jwks.max_age = jwks.refresh_interval * kMaxJwksRefreshes;
   DOHLE_ASSIGN(jwks.endpoint, read_oauth_endpoint(settings, login, setting, url));
   if (!jwks.endpoint.server) jwks.refresh_interval = std::min(jwks.refresh_interval, kMinJwksReloadInterval);
   std::int64_t backoff_ms = 100;

@@ -12,6 +12,7 @@
 
 #include <base/result.h>
 #include <broker/config/setting.h>
+#include <runtime/duration.h>
 
 namespace dohle::broker::config {
 
@@ -51,9 +52,6 @@ template <typename T>
   return std::get<T>(std::move(*value));
 }
 
-// Ten years. Long.MAX_VALUE, the usual way to say "never", would overflow in nanoseconds or when added to a time.
-inline constexpr std::int64_t kMaxDelayMs = 10LL * 365 * 24 * 3600 * 1000;
-
 // All values of one table.
 class Values {
  public:
@@ -77,8 +75,8 @@ class Values {
   [[nodiscard]] std::optional<std::string> find_string(std::string_view name) const;
   // Integers of any width; none for null.
   [[nodiscard]] std::optional<std::int64_t> find_integer(std::string_view name) const;
-  // An interval or timeout of any width, limited to kMaxDelayMs. The setting counts units of `unit_ms`.
-  [[nodiscard]] std::int64_t get_delay_ms(std::string_view name, std::int64_t unit_ms = 1) const;
+  // An interval or timeout in milliseconds, of any width.
+  [[nodiscard]] runtime::Duration get_duration(std::string_view name) const;
 
  private:
   explicit Values(Table table) : table_(table) {}

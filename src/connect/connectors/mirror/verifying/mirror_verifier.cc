@@ -505,7 +505,7 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   co_await read_groups(source_admin_, source_);
   DOHLE_CO_TRY(co_await read_logs(target_admin_, copies, target_));
   DOHLE_CO_TRY(co_await read_logs(source_admin_, topics, source_));
-  const std::int64_t quiet_until_ms = clock_.now().ms() + options_.min_quiet_ms;
+  const std::int64_t quiet_until_ms = runtime::deadline_ms(clock_.now().ms(), options_.min_quiet_ms);
   compare_partition_counts();
 
   co_await prepare_comparisons();
