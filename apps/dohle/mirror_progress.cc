@@ -117,9 +117,6 @@ std::string MirrorProgress::update(const std::vector<connect::TaskReport>& tasks
   std::string line = fmt::format("Copied {} records", copied);
   if (!trouble.empty()) {
     line += ". Waiting: " + trouble;
-    if (trouble.contains("larger than") && trouble.contains("(topic "))
-      line += " (--to-config can set max.request.size and compression.type)";
-    if (trouble.starts_with("Not copying ")) line += " (see --exclude-topics and --allow-duplicates)";
     if (!warning.empty()) line += ". Warning: " + warning;
   } else if (!is_measured) {
     line += "; looking for topics and groups";

@@ -48,6 +48,7 @@ std::string_view to_string(Errc code) {
     case Errc::kCancelled: return "cancelled";
     case Errc::kTimedOut: return "timed out";
     case Errc::kUnsupported: return "unsupported";
+    case Errc::kRemoteMetadata: return "remote log metadata";
     case Errc::kInternal: return "internal";
   }
   return "unknown";

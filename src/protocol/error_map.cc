@@ -34,6 +34,7 @@ ErrorCode error_code_of(Errc code, ErrorFamily family) {
     case Errc::kInvalidRequest: return kInvalidRequest;
     case Errc::kInvalidConfig: return kInvalidConfig;
     case Errc::kStorage:
+    case Errc::kRemoteMetadata:
     case Errc::kNoSpace:
     case Errc::kIo:
     case Errc::kLocked: return by(kKafkaStorageError, kNotCoordinator, kUnknownServerError);

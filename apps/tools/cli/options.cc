@@ -68,32 +68,20 @@ std::size_t letters_apart(std::string_view a, std::string_view b) {
   return row.back();
 }
 
-// The options that a sentence of this parser, or of the tools' own checks, speaks of.
-std::string what_to_write(std::string_view message, const std::vector<Option>& options) {
-  constexpr std::string_view kUnknown = " is not a recognized option";
-  if (const auto at = message.find(kUnknown); at != std::string_view::npos) {
-    const auto blank = message.rfind(' ', at - 1);
-    const std::string_view name = message.substr(blank == std::string_view::npos || blank > at ? 0 : blank + 1);
-    const std::string_view wrong = name.substr(0, name.find(' '));
+// The advice that follows the message.
+std::string what_to_write(const UsageError& error, const std::vector<Option>& options) {
+  if (error.unknown_option) {
+    const std::string& wrong = *error.unknown_option;
     constexpr std::size_t kMostLetters = 3;
     const auto nearest =
         std::ranges::min_element(options, {}, [&](const Option& o) { return letters_apart(o.name, wrong); });
-    if (message.size() > at + kUnknown.size()) return "";  // it says more already
     if (letters_apart(nearest->name, wrong) > std::min(kMostLetters, wrong.size() / 2))
       return "; --help lists the options";
     return fmt::format("; did you mean --{}?", nearest->name);
   }
-  if (!message.contains("equire") && !message.contains("Cannot parse")) return "";
   std::vector<std::string> titles;
-  for (std::size_t at = 0; at < message.size();) {
-    constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyz0123456789-.";
-    const auto begin = message.find_first_of(kLetters, at);
-    if (begin == std::string_view::npos) break;
-    at = std::min(message.find_first_not_of(kLetters, begin), message.size());
-    std::string_view word = message.substr(begin, at - begin);
-    while (word.starts_with('-')) word.remove_prefix(1);
-    const Option* option = find_by(options, &Option::name, word);
-    if (option != nullptr && std::ranges::count(titles, title(*option)) == 0) titles.push_back(title(*option));
+  for (const std::string& name : error.expected_options) {
+    if (const Option* option = find_by(options, &Option::name, name)) titles.push_back(title(*option));
   }
   return titles.empty() ? "" : fmt::format("; write {}", join(titles, " or "));
 }
@@ -161,7 +149,7 @@ OptionParser::OptionParser(std::string about, std::vector<Option> options, const
 }
 
 // What does not look like an option and belongs to none is passed over, as Kafka's tools do.
-std::expected<ParsedOptions, std::string> OptionParser::parse(const Arguments& arguments) const {
+std::expected<ParsedOptions, UsageError> OptionParser::parse(const Arguments& arguments) const {
   ParsedOptions out;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     std::string_view token = arguments[i];
@@ -172,18 +160,21 @@ std::expected<ParsedOptions, std::string> OptionParser::parse(const Arguments& a
     const std::string_view name = token.substr(0, equals);
     std::string value(equals == std::string_view::npos ? std::string_view{} : token.substr(equals + 1));
     const Option* option = find_by(options_, &Option::name, name);
-    if (option == nullptr) return std::unexpected(not_an_option(name));
+    if (option == nullptr)
+      return std::unexpected(UsageError{.message = not_an_option(name), .unknown_option = std::string(name)});
     auto& values = out.values_[std::string(name)];
     if (option->takes == Takes::kNothing) continue;
     const bool more = i + 1 < arguments.size();
     if (value.empty()) {
       if (option->takes == Takes::kOptionalText && (!more || looks_like_option(arguments[i + 1]))) continue;
-      if (!more) return std::unexpected(without_argument(name));
+      if (!more) return std::unexpected(UsageError{without_argument(name), {std::string(name)}});
       value = arguments[++i];
     }
-    if (!is_valid_argument(option->takes, value)) return std::unexpected(not_a_number(*option, value));
+    if (!is_valid_argument(option->takes, value))
+      return std::unexpected(UsageError{not_a_number(*option, value), {std::string(name)}});
     if (!option->repeated && !values.empty()) {
-      return std::unexpected(fmt::format("Found multiple arguments for option {}, but you asked for only one", name));
+      return std::unexpected(
+          UsageError{fmt::format("Found multiple arguments for option {}, but you asked for only one", name)});
     }
     values.push_back(std::move(value));
     while (option->takes == Takes::kTexts && i + 1 < arguments.size() && !looks_like_option(arguments[i + 1])) {
@@ -221,8 +212,9 @@ std::string OptionParser::not_a_number(const Option& option, std::string_view va
   return fmt::format("{}Cannot parse argument '{}' of option {}", error_prefix_, value, option.name);
 }
 
-std::string OptionParser::usage_error(std::string_view message) const {
-  if (!is_argparse()) return fmt::format("{}\n{}\n{}{}\n", message, usage(), message, what_to_write(message, options_));
+std::string OptionParser::usage_error(const UsageError& error) const {
+  const std::string& message = error.message;
+  if (!is_argparse()) return fmt::format("{}\n{}\n{}{}\n", message, usage(), message, what_to_write(error, options_));
   return fmt::format("usage: {} [-h] [OPTION]...\n{}: error: {}\n", program_, program_, message);
 }
 

@@ -51,6 +51,13 @@ class ParsedOptions {
   std::map<std::string, std::vector<std::string>, std::less<>> values_;
 };
 
+// An invalid command line.
+struct UsageError {
+  std::string message;
+  std::vector<std::string> expected_options = {};  // one of these is missing, or lacks a valid argument
+  std::optional<std::string> unknown_option = {};
+};
+
 class OptionParser {
  public:
   // `about` is the sentence above the usage. --help and --version are there already.
@@ -62,12 +69,12 @@ class OptionParser {
   OptionParser& with_error_prefix(std::string_view prefix);
 
   // The error is one sentence in the words of Kafka's parser.
-  [[nodiscard]] std::expected<ParsedOptions, std::string> parse(const Arguments& arguments) const;
+  [[nodiscard]] std::expected<ParsedOptions, UsageError> parse(const Arguments& arguments) const;
   [[nodiscard]] const std::string& about() const { return about_; }
   // The table of all options, sorted, 80 columns wide.
   [[nodiscard]] std::string usage() const;
-  // A wrong command line, told: `message`, and the usage in one form or the other.
-  [[nodiscard]] std::string usage_error(std::string_view message) const;
+  // A wrong command line, told: the message, and the usage in one form or the other.
+  [[nodiscard]] std::string usage_error(const UsageError& error) const;
   [[nodiscard]] bool is_argparse() const { return !program_.empty(); }
 
  private:

@@ -17,7 +17,7 @@ OptionParser parser() {
 
 std::string error_of(const Arguments& arguments) {
   const auto parsed = parser().parse(arguments);
-  return parsed ? "none" : parsed.error();
+  return parsed ? "none" : parsed.error().message;
 }
 
 TEST(OptionParser, TakesValuesBehindABlankOrAnEqualsSign) {
@@ -66,23 +66,23 @@ TEST(OptionParser, UsageIsASortedTable) {
 }
 
 TEST(OptionParser, EndsWithWhatToWrite) {
-  const auto last_line = [](std::string_view message) {
-    const std::string text = parser().usage_error(message);
-    EXPECT_TRUE(text.starts_with(message));
+  const auto last_line = [](const UsageError& error) {
+    const std::string text = parser().usage_error(error);
+    EXPECT_TRUE(text.starts_with(error.message));
     EXPECT_NE(text.find("\nOption "), std::string::npos);
     const auto begin = text.rfind('\n', text.size() - 2) + 1;
     return text.substr(begin, text.size() - begin - 1);
   };
-  EXPECT_EQ(last_line("partition is not a recognized option"),
+  EXPECT_EQ(last_line(parser().parse({"--partition"}).error()),
             "partition is not a recognized option; did you mean --partitions?");
-  EXPECT_EQ(last_line("bogus is not a recognized option"),
+  EXPECT_EQ(last_line(parser().parse({"--bogus"}).error()),
             "bogus is not a recognized option; --help lists the options");
-  EXPECT_EQ(last_line("x is not a recognized option: use y"), "x is not a recognized option: use y");
-  EXPECT_EQ(last_line("Missing required argument \"[topic]\""),
+  EXPECT_EQ(last_line({"x is not a recognized option: use y"}), "x is not a recognized option: use y");
+  EXPECT_EQ(last_line({"Missing required argument \"[topic]\"", {"topic"}}),
             "Missing required argument \"[topic]\"; write --topic <String: topic>");
-  EXPECT_EQ(last_line("Option partitions requires an argument"),
+  EXPECT_EQ(last_line(parser().parse({"--partitions"}).error()),
             "Option partitions requires an argument; write --partitions <Integer: # of partitions>");
-  EXPECT_EQ(last_line("Option \"[list]\" can't be used with option \"[topic]\""),
+  EXPECT_EQ(last_line({"Option \"[list]\" can't be used with option \"[topic]\""}),
             "Option \"[list]\" can't be used with option \"[topic]\"");
 }
 
@@ -94,19 +94,19 @@ TEST(Split, LeavesEmptyPartsOut) {
 TEST(OptionParser, SpeaksArgparsesWordsWhereKafkasToolDoes) {
   OptionParser parser("About.", {{"num-records", Takes::kLong, "count", "How many."}});
   parser.in_argparse_words("kafka-perf");
-  EXPECT_EQ(parser.parse({"--bogus"}).error(), "unrecognized arguments: '--bogus'");
-  EXPECT_EQ(parser.parse({"--num-records"}).error(), "argument --num-records: expected one argument");
-  EXPECT_EQ(parser.parse({"--num-records", "ten"}).error(),
+  EXPECT_EQ(parser.parse({"--bogus"}).error().message, "unrecognized arguments: '--bogus'");
+  EXPECT_EQ(parser.parse({"--num-records"}).error().message, "argument --num-records: expected one argument");
+  EXPECT_EQ(parser.parse({"--num-records", "ten"}).error().message,
             "argument --num-records: could not convert 'ten' to Long (For input string: \"ten\")");
-  EXPECT_EQ(parser.usage_error("no"), "usage: kafka-perf [-h] [OPTION]...\nkafka-perf: error: no\n");
+  EXPECT_EQ(parser.usage_error({"no"}), "usage: kafka-perf [-h] [OPTION]...\nkafka-perf: error: no\n");
 }
 
 TEST(OptionParser, PutsAPrefixBeforeWhatIsWrong) {
   OptionParser parser("About.", {{"time", Takes::kText, "when", "When."}});
   parser.with_error_prefix("Error occurred: ");
-  EXPECT_EQ(parser.parse({"--bogus"}).error(), "Error occurred: bogus is not a recognized option");
-  EXPECT_EQ(parser.parse({"--time"}).error(), "Error occurred: Option time requires an argument");
-  EXPECT_TRUE(parser.usage_error("no").starts_with("no\nOption "));
+  EXPECT_EQ(parser.parse({"--bogus"}).error().message, "Error occurred: bogus is not a recognized option");
+  EXPECT_EQ(parser.parse({"--time"}).error().message, "Error occurred: Option time requires an argument");
+  EXPECT_TRUE(parser.usage_error({"no"}).starts_with("no\nOption "));
 }
 
 }  // namespace

@@ -22,8 +22,8 @@ namespace dohle::app {
 
 namespace {
 
-int exit_with_usage(const OptionParser& parser, std::string_view message) {
-  std::fputs(parser.usage_error(message).c_str(), stderr);
+int exit_with_usage(const OptionParser& parser, const UsageError& error) {
+  std::fputs(parser.usage_error(error).c_str(), stderr);
   return 1;
 }
 
@@ -90,8 +90,11 @@ Task<int> connect_and_run(runtime::Shards& shards, client::ClientConfig config,
 Complaint::Complaint(const client::KafkaError& error) : message(exception_text(error)), cause(error) {}
 
 std::unexpected<Complaint> complain(std::string message) { return std::unexpected(Complaint{std::move(message)}); }
-std::unexpected<Complaint> complain_with_usage(std::string message) {
-  return std::unexpected(Complaint{std::move(message), true});
+std::unexpected<Complaint> complain_with_usage(std::string message,
+                                               const std::vector<std::string_view>& expected_options) {
+  Complaint complaint(std::move(message), true);
+  complaint.expected_options.assign(expected_options.begin(), expected_options.end());
+  return std::unexpected(std::move(complaint));
 }
 std::unexpected<Complaint> complain(const Error& error) { return complain(error.message); }
 
@@ -101,12 +104,13 @@ int run_tool(const OptionParser& parser, const Arguments& given,
   const Arguments arguments = with_new_names(parser, given);
   const auto parsed = parser.parse(arguments);
   if (!parsed) {
-    std::string message = parsed.error();
+    UsageError error = parsed.error();
     const bool names_zookeeper = std::ranges::any_of(arguments, std::bind_front(is_option_named, "--zookeeper"));
-    if (names_zookeeper && message.ends_with("is not a recognized option")) {
-      message += ": there is no ZooKeeper any more, use --bootstrap-server with the address of a broker";
+    if (names_zookeeper && error.unknown_option && !parser.is_argparse()) {
+      error.unknown_option.reset();
+      error.message += ": there is no ZooKeeper any more, use --bootstrap-server with the address of a broker";
     }
-    return exit_with_usage(parser, message);
+    return exit_with_usage(parser, error);
   }
   if (arguments.empty() || parsed->has("help")) {
     // Somebody who asks for argparse's help gets it as the answer, not as a complaint.
@@ -120,7 +124,8 @@ int run_tool(const OptionParser& parser, const Arguments& given,
   const auto code = body(*parsed);
   if (std::fflush(stdout) != 0) return 1;
   if (code) return *code;
-  return code.error().with_usage ? exit_with_usage(parser, code.error().message) : exit_with(code.error().message);
+  if (!code.error().with_usage) return exit_with(code.error().message);
+  return exit_with_usage(parser, {code.error().message, code.error().expected_options});
 }
 
 int run_dohle_tool(const OptionParser& parser, const Arguments& arguments,
@@ -132,14 +137,14 @@ int run_dohle_tool(const OptionParser& parser, const Arguments& arguments,
 
 Checked<> require(const ParsedOptions& options, const std::vector<std::string_view>& names) {
   for (const auto name : names) {
-    if (!options.has(name)) return complain_with_usage(fmt::format("Missing required argument \"[{}]\"", name));
+    if (!options.has(name)) return complain_with_usage(fmt::format("Missing required argument \"[{}]\"", name), {name});
   }
   return {};
 }
 
 Checked<> require_arguments(const ParsedOptions& options, const std::vector<std::string_view>& names) {
   for (const auto name : names) {
-    if (!options.has(name)) return complain_with_usage(fmt::format("argument --{} is required", name));
+    if (!options.has(name)) return complain_with_usage(fmt::format("argument --{} is required", name), {name});
   }
   return {};
 }
@@ -147,7 +152,7 @@ Checked<> require_arguments(const ParsedOptions& options, const std::vector<std:
 Checked<> require_one(const ParsedOptions& options, const std::vector<std::string_view>& names) {
   if (options.count(names) == 1) return {};
   return complain_with_usage(
-      fmt::format("Exactly one of the following arguments is required: [{}]", fmt::join(names, "], [")));
+      fmt::format("Exactly one of the following arguments is required: [{}]", fmt::join(names, "], [")), names);
 }
 
 Checked<> forbid(const ParsedOptions& options, std::string_view name, const std::vector<std::string_view>& others) {

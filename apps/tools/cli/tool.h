@@ -40,12 +40,14 @@ struct Complaint {
 
   std::string message;
   bool with_usage = false;
+  std::vector<std::string> expected_options;  // see UsageError
   std::optional<client::KafkaError> cause;
 };
 template <typename T = void>
 using Checked = std::expected<T, Complaint>;
 [[nodiscard]] std::unexpected<Complaint> complain(std::string message);
-[[nodiscard]] std::unexpected<Complaint> complain_with_usage(std::string message);
+[[nodiscard]] std::unexpected<Complaint> complain_with_usage(
+    std::string message, const std::vector<std::string_view>& expected_options = {});
 [[nodiscard]] std::unexpected<Complaint> complain(const Error& error);
 
 // Fails with "context: message" if `result` has failed.

@@ -64,12 +64,13 @@ struct Job {
 Checked<> check(const ParsedOptions& options) {
   DOHLE_TRY(require_one(options, {"topic", "include"}));
   if (options.has("partition")) {
-    if (!options.has("topic")) return complain_with_usage("The topic is required when partition is specified.");
+    if (!options.has("topic"))
+      return complain_with_usage("The topic is required when partition is specified.", {"topic"});
     if (options.count({"from-beginning", "offset"}) == 2) {
       return complain_with_usage("Options from-beginning and offset cannot be specified together.");
     }
   } else if (options.has("offset")) {
-    return complain_with_usage("The partition is required when offset is specified.");
+    return complain_with_usage("The partition is required when offset is specified.", {"partition"});
   }
   return require(options, {"bootstrap-server"});
 }

@@ -127,7 +127,7 @@ Checked<client::Properties> share_properties(const ParsedOptions& options) {
 }
 
 Checked<int> run_share(const ParsedOptions& options) {
-  if (options.text("topic", "").empty()) return complain_with_usage("--topic is a required argument");
+  if (options.text("topic", "").empty()) return complain_with_usage("--topic is a required argument", {"topic"});
   DOHLE_TRY(require(options, {"bootstrap-server"}));
   if (options.count({"reject", "release"}) == 2) {
     return complain_with_usage("At most one of --reject and --release may be specified.");

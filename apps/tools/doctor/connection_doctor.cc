@@ -93,7 +93,7 @@ Task<std::string> explain(runtime::Shard& shard, const Properties& properties, r
                           port.mechanisms.empty() ? "" : " with the mechanisms ", fmt::join(port.mechanisms, ", "),
                           configured);
   }
-  if (failure.message.contains("is a controller listener")) {
+  if (failure.detail == client::ErrorDetail::kControllerListener) {
     co_return fmt::format("{} is a controller listener; use a broker's address.", address.to_string());
   }
   co_return fmt::format("{} cannot be reached, or is not a Kafka listener ({}).", address.to_string(), failure.message);

@@ -132,7 +132,8 @@ Checked<> check_at_most_one_scenario(const ParsedOptions& options) { return at_m
 Checked<> require_scenario(const ParsedOptions& options) {
   if (options.count(scenarios()) > 0) return {};
   return complain_with_usage(fmt::format("Option '[reset-offsets]' requires one of the following scenarios: [[{}]]",
-                                         fmt::join(scenarios(), "], [")));
+                                         fmt::join(scenarios(), "], [")),
+                             scenarios());
 }
 
 Checked<int> run_group_command(const ParsedOptions& options, std::string_view type, int failure_code,

@@ -35,7 +35,8 @@ std::string type_named(std::string_view text) {
 }
 
 Checked<> check(const ParsedOptions& options) {
-  if (!options.has("bootstrap-server")) return complain_with_usage("Missing required option(s) [bootstrap-server]");
+  if (!options.has("bootstrap-server"))
+    return complain_with_usage("Missing required option(s) [bootstrap-server]", {"bootstrap-server"});
   if (!options.has("list")) return complain_with_usage("Command must include exactly one action: --list.");
   if (options.has("group-type") && type_named(options.text("group-type", "")).empty()) {
     return complain("--group-type must be a valid group type.");

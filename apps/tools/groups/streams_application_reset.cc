@@ -64,7 +64,8 @@ struct Job {
 };
 
 Checked<> check(const ParsedOptions& options) {
-  if (!options.has("application-id")) return complain_with_usage("Missing required option(s) [application-id]");
+  if (!options.has("application-id"))
+    return complain_with_usage("Missing required option(s) [application-id]", {"application-id"});
   DOHLE_TRY(at_most_one(options, kScenarios));
   return forbid(options, "config-file", {"command-config"});
 }

@@ -109,7 +109,8 @@ Checked<AclPattern> acl_pattern(const ParsedOptions& options) {
   for (const AclPattern pattern : {AclPattern::kAny, AclPattern::kMatch, AclPattern::kLiteral, AclPattern::kPrefixed}) {
     if (acl_name(pattern) == ascii_upper(text)) return pattern;
   }
-  return complain_with_usage(fmt::format("Cannot parse argument '{}' of option resource-pattern-type", text));
+  return complain_with_usage(fmt::format("Cannot parse argument '{}' of option resource-pattern-type", text),
+                             {"resource-pattern-type"});
 }
 
 std::set<AclTarget> acl_targets(const ParsedOptions& options, AclPattern pattern) {

@@ -69,7 +69,7 @@ Checked<> check(const ParsedOptions& options) {
   }
   if (!options.has("bootstrap-server")) return complain("--bootstrap-server must be specified");
   if (options.has("describe") && options.has("if-exists") && options.count({"topic", "topic-id"}) == 0) {
-    return complain_with_usage("--topic or --topic-id is required to describe a topic");
+    return complain_with_usage("--topic or --topic-id is required to describe a topic", {"topic", "topic-id"});
   }
   if (options.count({"list", "describe"}) == 0) DOHLE_TRY(require(options, {"topic"}));
   if (options.has("alter")) {

@@ -29,7 +29,8 @@ Result<> check_topic_response(std::int16_t error_code) {
 }
 
 std::unexpected<Error> topic_unavailable(std::int32_t source, const Error& error) {
-  return fail(Errc::kStorage, fmt::format("{}-{} is unavailable: {}", tiering::kMetadataTopic, source, error.message));
+  return fail(Errc::kRemoteMetadata,
+              fmt::format("{}-{} is unavailable: {}", tiering::kMetadataTopic, source, error.message));
 }
 
 // A new leader fails this request until it knows the high watermark, whereas a fetch would return too little.

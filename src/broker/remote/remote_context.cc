@@ -124,7 +124,7 @@ void RemoteContext::report(std::string_view activity, const TopicPartition& part
   const runtime::MonotonicTime now = here.shard().clock().now();
   if (counted != nullptr) {
     ++counted->errors;
-    counted->last_failures[partition.partition] = {now, error.message, offset};
+    counted->last_failures[partition.partition] = {now, error.code, error.message, offset};
   }
   const auto [last, is_first] = reported_at_.try_emplace(std::string(activity), now);
   if (!is_first && now - last->second < std::chrono::minutes(1)) return;
@@ -138,7 +138,7 @@ void RemoteContext::forget_metadata_failures(const std::set<TopicIdPartition>& p
     const auto counted = topic == nullptr ? counts.end() : counts.find(topic->name);
     if (counted == counts.end()) continue;
     std::erase_if(counted->second.fetches.last_failures, [&](const auto& each) {
-      return each.first == id.partition && each.second.message.starts_with(tiering::kMetadataTopic);
+      return each.first == id.partition && each.second.code == Errc::kRemoteMetadata;
     });
   }
 }

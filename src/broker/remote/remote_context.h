@@ -21,6 +21,7 @@ namespace dohle::broker {
 
 struct RemoteFailure {
   runtime::MonotonicTime at;
+  Errc code = Errc::kStorage;
   std::string message;
   Offset offset = kNoOffset;  // of a read, whose success ends the failure
 };

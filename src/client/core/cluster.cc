@@ -109,7 +109,8 @@ Task<Answer<Cluster::Link>> Cluster::open(std::int32_t node, Wanted wanted, std:
   if (!version && !config_.bootstrap_controllers && is_controller_listener(way->versions())) {
     co_return failure(ErrorCode::kUnsupportedVersion,
                       fmt::format("{} is a controller listener; use a broker's address (port 9092 by default)",
-                                  way->endpoint().to_string()));
+                                  way->endpoint().to_string()),
+                      ErrorDetail::kControllerListener);
   }
   if (!version) {
     co_return failure(ErrorCode::kUnsupportedVersion,

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <base/backoff.h>
-#include <client/record_errors.h>
 #include <protocol/messages/init_producer_id_request.h>
 
 #include "producer/producer_impl.h"
@@ -221,9 +220,12 @@ static void attach_record_errors(ProducerBatch& batch, const auto& record_errors
   for (std::int32_t index = 0; Producer::Callback & callback : batch.callbacks) {
     const auto own = reasons.find(index++);
     if (!callback) continue;
-    std::string reason = own != reasons.end() ? own->second : std::string(kRejectedWithBatch) + batch_message;
-    callback = [inner = std::move(callback), reason = std::move(reason)](const Answer<RecordMetadata>& result) mutable {
-      inner(result ? result : failure(result.error().code, reason));
+    std::string reason =
+        own != reasons.end() ? own->second : "Another record of the same batch is invalid: " + batch_message;
+    const ErrorDetail detail = own != reasons.end() ? ErrorDetail::kNone : ErrorDetail::kRejectedWithBatch;
+    callback = [inner = std::move(callback), reason = std::move(reason),
+                detail](const Answer<RecordMetadata>& result) mutable {
+      inner(result ? result : failure(result.error().code, reason, detail));
     };
   }
 }

@@ -35,7 +35,10 @@ Result<Value> jvm_result(Value response) {
     if (key == Value("result")) return std::move(value);
   }
   const std::string_view kind = response.text_at("kind");
-  const Errc code = kind == "invalid" ? Errc::kMalformed : kind == "retriable" ? Errc::kWouldBlock : Errc::kCancelled;
+  Errc code = Errc::kCancelled;
+  if (kind == "invalid") code = Errc::kMalformed;
+  if (kind == "bad_request") code = Errc::kInvalidConfig;
+  if (kind == "retriable") code = Errc::kWouldBlock;
   return fail(code, std::string(response.text_at("error")));
 }
 

@@ -18,7 +18,7 @@ namespace {
 
 Reply java_reply(Result<Value> result) {
   if (result) return {.body = std::move(*result)};
-  const bool is_rejected = result.error().code == Errc::kInvalidConfig || result.error().message.contains("BadRequest");
+  const bool is_rejected = result.error().code == Errc::kInvalidConfig;
   return refusal(is_rejected ? 400 : 500, result.error().message);
 }
 

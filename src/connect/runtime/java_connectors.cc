@@ -75,7 +75,7 @@ Result<> run_in_jvm(const TaskId& id, Value::Map args, const PropertyMap& worker
     } else if (const std::string_view change = status->text_at("source_changed"); !change.empty()) {
       outcome = fail(source_changed(std::string(change)));
     } else if (const std::string_view trace = status->text_at("trace"); !trace.empty()) {
-      const bool is_fenced = trace.contains("ProducerFencedException") || trace.contains("InvalidProducerEpoch");
+      const bool is_fenced = status->text_at("kind") == "fenced";
       outcome = fail(is_fenced ? Errc::kFencedEpoch : Errc::kInternal, std::string(trace));
     } else {
       observe(*status);

@@ -230,7 +230,8 @@ Result<std::vector<WorkerOptions>> mirror_maker_workers(const PropertyMap& file,
       const Config config(mm2::mirror_keys(), flow);
       if (source == target || !(config.flag("enabled") || config.flag("emit.heartbeats.enabled"))) continue;
       // A task would only find a wrong pattern after it has started. Variables are resolved then, too.
-      if (const auto policy = mm2::ReplicationPolicy::from(config); !policy && !policy.error().message.contains("${")) {
+      if (const auto policy = mm2::ReplicationPolicy::parse(config);
+          !policy && !policy.error().pattern.contains("${")) {
         return fail(Errc::kInvalidConfig, fmt::format("{}->{}: {}", source, target, policy.error().message));
       }
       warn_of_producer_settings(file, source, target, warnings);

@@ -322,9 +322,12 @@ void BatchForwarder::recover(Lane& lane, const client::KafkaError& error) {
   History& history = *lane.history;
   if (tries_less) history.max_bytes = std::max<std::size_t>(std::min(history.max_bytes, batch.bytes) / 2, 1);
   history.acknowledged = 0;
-  const std::string rejection = tries_less || is_out_of_step(error.code)
-                                    ? ""
-                                    : fmt::format("{} (topic {})", error.message, lane.destination.partition.topic);
+  std::string rejection = tries_less || is_out_of_step(error.code)
+                              ? ""
+                              : fmt::format("{} (topic {})", error.message, lane.destination.partition.topic);
+  if (!rejection.empty() && error.code == ErrorCode::kMessageTooLarge) {
+    rejection += " (for dohle mirror, --to-config can set max.request.size and compression.type)";
+  }
   history.was_rejected = history.was_rejected || !rejection.empty();
   stop(lane.source);
   listener_.dropped(lane.source, rejection, is_out_of_step(error.code));

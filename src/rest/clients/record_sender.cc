@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <client/record_errors.h>
+#include <client/kafka_error.h>
 #include <fmt/format.h>
 
 namespace dohle::rest {
@@ -20,7 +20,7 @@ struct SendRound {
   void complete(OutgoingRecord& record, const client::Answer<client::RecordMetadata>& result) {
     if (result) {
       record.result = StoredRecord{result->partition.partition, result->offset, result->timestamp_ms};
-    } else if (client::was_rejected_with_batch(result.error())) {
+    } else if (result.error().detail == client::ErrorDetail::kRejectedWithBatch) {
       // The broker's message may describe the record of another caller.
       record.result = reject(kRetriable, "Not stored, because another record in the same batch was invalid");
       rejected_with_batch.push_back(&record);

@@ -47,6 +47,7 @@ enum class Errc : std::uint8_t {
   kCancelled,
   kTimedOut,
   kUnsupported,
+  kRemoteMetadata,        // the metadata of remote segments cannot be read or written
   kInternal,
   // Why a connection could not be secured.
   kWrongProtocol,         // one side speaks TLS or SASL and the other does not

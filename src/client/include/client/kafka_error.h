@@ -1,6 +1,7 @@
 // How client calls fail: with one of Kafka's error codes, whether a broker gave it or the client itself did.
 #pragma once
 
+#include <cstdint>
 #include <expected>
 #include <optional>
 #include <string>
@@ -12,12 +13,20 @@
 
 namespace dohle::client {
 
+// Distinguishes failures that share an error code.
+enum class ErrorDetail : std::uint8_t {
+  kNone,
+  kControllerListener,  // a request for a broker was addressed to a controller
+  kRejectedWithBatch,   // another record of the batch is invalid (KIP-467); this one may be sent again
+};
+
 struct KafkaError {
   protocol::ErrorCode code = protocol::ErrorCode::kUnknownServerError;
   std::string message;    // one sentence, for people
   bool is_fatal = false;  // of a producer with a transactional.id: it can do nothing more
   // Set when TLS or SASL failed: which of the causes at the end of Errc it was.
   std::optional<Errc> security_cause = std::nullopt;
+  ErrorDetail detail = ErrorDetail::kNone;
 
   // The code is then kSaslAuthenticationFailed, also for TLS, or kUnsupportedSaslMechanism.
   [[nodiscard]] bool is_authentication_failure() const { return security_cause && !is_retriable(); }
@@ -29,9 +38,10 @@ struct KafkaError {
 template <typename T = void>
 using Answer = std::expected<T, KafkaError>;
 
-[[nodiscard]] inline std::unexpected<KafkaError> failure(protocol::ErrorCode code, std::string message = {}) {
+[[nodiscard]] inline std::unexpected<KafkaError> failure(protocol::ErrorCode code, std::string message = {},
+                                                         ErrorDetail detail = ErrorDetail::kNone) {
   if (message.empty()) message = std::string(protocol::message(code));
-  return std::unexpected(KafkaError{code, std::move(message)});
+  return std::unexpected(KafkaError{.code = code, .message = std::move(message), .detail = detail});
 }
 // The error of an answer's field, as it came over the wire.
 [[nodiscard]] inline std::unexpected<KafkaError> failure(std::int16_t error_code, std::string message = {}) {

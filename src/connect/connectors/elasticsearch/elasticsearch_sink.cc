@@ -108,8 +108,9 @@ class ElasticsearchSinkTask final : public SinkTask {
     const std::string path = "/_data_stream/" + http::encode_percent(name);
     DOHLE_ASSIGN(const http::ClientResponse there, server_->send("GET", path));
     if (there.status != 404) return {};
-    const Result<> made = make(name, path, "");
-    if (made || !made.error().message.contains("no matching index template")) return made;
+    DOHLE_ASSIGN(const http::ClientResponse made, server_->send("PUT", path, ""));
+    const bool lacks_template = made.status >= 300 && reason_of(made).contains("no matching index template");
+    if (!lacks_template) return check_created(name, made);
     const Value about = object({{"index_patterns", Value::List{name}}, {"data_stream", object({})}, {"priority", 200}});
     DOHLE_TRY(make("the template of " + name,
                    "/_index_template/" + http::encode_percent(name + "-connector-data-stream-template"),
@@ -119,6 +120,10 @@ class ElasticsearchSinkTask final : public SinkTask {
 
   Result<> make(const std::string& what, const std::string& path, std::string about) {
     DOHLE_ASSIGN(const http::ClientResponse made, server_->send("PUT", path, std::move(about)));
+    return check_created(what, made);
+  }
+
+  static Result<> check_created(const std::string& what, const http::ClientResponse& made) {
     const std::string why = made.status < 300 ? "" : reason_of(made);
     if (why.empty() || why.starts_with("resource_already_exists_exception")) return {};
     return fail(Errc::kInvalidRequest, fmt::format("{} cannot be created: {}", what, why));

@@ -148,7 +148,8 @@ DuplicateCheck::Verdict DuplicateCheck::remove_looping(TopicSync::Topics& topics
     verdict.outcome =
         fail(Errc::kWouldBlock,
              fmt::format("Not copying {}: the mirror {} is running in the other direction, so records would be "
-                         "copied back to where they came from. Stop that mirror, or exclude these topics",
+                         "copied back to where they came from. Stop that mirror, or exclude these topics "
+                         "(for dohle mirror, see --exclude-topics and --allow-duplicates)",
                          abbreviated_list(names), known.flow->name()));
   }
   return verdict;
@@ -197,7 +198,7 @@ Task<void> DuplicateCheck::remove_duplicated(TopicSync::Topics& topics, Verdict&
         fail(Errc::kWouldBlock,
              fmt::format("Not copying {}: the target already has some of the same records, so they would be "
                          "duplicated. Exclude these topics, or delete them on the target if the source has all of "
-                         "their records",
+                         "their records (for dohle mirror, see --exclude-topics and --allow-duplicates)",
                          abbreviated_list(duplicated)));
   }
 }

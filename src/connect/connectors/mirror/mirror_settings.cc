@@ -148,8 +148,8 @@ bool is_mirror_key(std::string_view key) {
 
 ConfigErrors check_mirror(const Config& config) {
   ConfigErrors errors;
-  if (const auto policy = ReplicationPolicy::from(config); !policy) {
-    errors.push_back({policy.error().message.substr(0, policy.error().message.find(':')), policy.error().message});
+  if (const auto policy = ReplicationPolicy::parse(config); !policy) {
+    errors.push_back({policy.error().setting, policy.error().message});
   }
   for (const std::string key : {"batch.forwarding.enabled", "offsets.preserved"}) {
     if (config.flag(key) && !config.list("transforms").empty()) errors.push_back({key, key + " excludes transforms"});

@@ -39,13 +39,16 @@ std::optional<std::string> first_unmatched(const std::vector<JavaRegex>& pattern
 }
 
 // Before Kafka 4.0 the excluding settings had a second name.
-Result<std::vector<JavaRegex>> read_patterns(const Config& config, std::string_view key,
-                                             std::string_view older_key = {}) {
+std::expected<std::vector<JavaRegex>, ReplicationPolicy::InvalidPattern> read_patterns(
+    const Config& config, std::string_view key, std::string_view older_key = {}) {
   if (config.all().contains(older_key)) key = older_key;
   std::vector<JavaRegex> patterns;
   for (const std::string& text : config.list(key)) {
     auto pattern = JavaRegex::compile(text);
-    if (!pattern) return fail(Errc::kInvalidConfig, fmt::format("{}: {}", key, pattern.error().message));
+    if (!pattern) {
+      return std::unexpected(ReplicationPolicy::InvalidPattern{std::string(key), text,
+                                                               fmt::format("{}: {}", key, pattern.error().message)});
+    }
     patterns.push_back(std::move(*pattern));
   }
   return patterns;
@@ -54,6 +57,12 @@ Result<std::vector<JavaRegex>> read_patterns(const Config& config, std::string_v
 }  // namespace
 
 Result<ReplicationPolicy> ReplicationPolicy::from(const Config& config) {
+  auto policy = parse(config);
+  if (!policy) return fail(Errc::kInvalidConfig, policy.error().message);
+  return std::move(*policy);
+}
+
+std::expected<ReplicationPolicy, ReplicationPolicy::InvalidPattern> ReplicationPolicy::parse(const Config& config) {
   ReplicationPolicy policy;
   policy.source_ = config.text("source.cluster.alias");
   policy.target_ = config.text("target.cluster.alias");

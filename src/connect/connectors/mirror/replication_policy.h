@@ -1,6 +1,7 @@
 // ReplicationPolicy: what one flow of MirrorMaker copies, and under which names. No I/O.
 #pragma once
 
+#include <expected>
 #include <functional>
 #include <optional>
 #include <string>
@@ -18,7 +19,13 @@ inline constexpr std::string_view kHeartbeatsTopic = "heartbeats";
 
 class ReplicationPolicy {
  public:
-  // kInvalidConfig begins with the name of the setting.
+  struct InvalidPattern {
+    std::string setting;
+    std::string pattern;
+    std::string message;  // names the setting
+  };
+  [[nodiscard]] static std::expected<ReplicationPolicy, InvalidPattern> parse(const Config& config);
+  // The same, but fails with kInvalidConfig.
   [[nodiscard]] static Result<ReplicationPolicy> from(const Config& config);
 
   [[nodiscard]] const std::string& source() const { return source_; }

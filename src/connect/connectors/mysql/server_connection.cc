@@ -60,7 +60,7 @@ Result<std::unique_ptr<ServerConnection>> ServerConnection::open(const Config& c
                                       ? std::max<std::int64_t>(config.number("connect.keep.alive.interval.ms"), 2000)
                                       : config.number("database.query.timeout.ms");
   const auto handle = connect_mariadb(login_options(config), silence_ms);
-  if (!handle && handle.error().message.contains("SSL is required")) {
+  if (!handle && handle.error().code == Errc::kWrongProtocol) {
     return fail(Errc::kInvalidConfig, fmt::format("database.ssl.mode is {}, but the server does not offer TLS",
                                                   config.text("database.ssl.mode")));
   }

@@ -17,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,8 +25,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.apache.kafka.connect.errors.DataException;
 import org.apache.kafka.connect.errors.RetriableException;
+import org.apache.kafka.connect.runtime.rest.errors.BadRequestException;
 
 /** Concurrent calls in both directions over standard input and output. jvm.h describes the messages. Thread-safe. */
 final class Channel {
@@ -93,9 +96,18 @@ final class Channel {
       write(response.deepCopy().putPOJO("result", handler.handle(request.get("method").asText(), request.get("args"))));
     } catch (Throwable thrown) {
       Throwable error = thrown instanceof ExecutionException || thrown instanceof CompletionException ? thrown.getCause() : thrown;
-      String kind = error instanceof RetriableException ? "retriable" : error instanceof Error ? "fatal" : "invalid";
-      write(response.put("error", describe(error)).put("kind", kind));
+      write(response.put("error", describe(error)).put("kind", kind(error)));
     }
+  }
+
+  private static String kind(Throwable error) {
+    if (error instanceof RetriableException) return "retriable";
+    if (error instanceof Error) return "fatal";
+    return isCausedBy(error, BadRequestException.class) ? "bad_request" : "invalid";
+  }
+
+  static boolean isCausedBy(Throwable error, Class<? extends Throwable> type) {
+    return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES + 1).anyMatch(type::isInstance);
   }
 
   /** An exception and its causes, without their stacks. */

@@ -11,6 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.connect.util.ConnectorTaskId;
 
 /** The connectors and tasks that the parent worker has started. No method but stop() waits for a plug-in. */
@@ -70,9 +72,13 @@ final class Runs {
     ObjectNode status = Channel.object();
     if (run.isStopping) return status.put("trace", "The JVM is shutting down");
     run.report(status);
-    if (run.failure.get() == null) return status;
+    Throwable failure = run.failure.get();
+    if (failure == null) return status;
+    if (Channel.isCausedBy(failure, ProducerFencedException.class) || Channel.isCausedBy(failure, InvalidProducerEpochException.class)) {
+      status.put("kind", "fenced");
+    }
     StringWriter trace = new StringWriter();
-    run.failure.get().printStackTrace(new PrintWriter(trace));
+    failure.printStackTrace(new PrintWriter(trace));
     return status.put("trace", trace.toString());
   }
 

@@ -93,7 +93,8 @@ Result<std::shared_ptr<MYSQL>> log_in(const MariaDbOptions& options, const JdbcU
     // The library also reports a connection that breaks under TLS as a TLS error.
     const std::string_view why = lib.error(out.get());
     const bool is_about_tls = number == kTlsError && (why.contains("certificate") || why.contains("not support"));
-    const Errc code = is_about_tls ? tls_error : Errc::kClosed;
+    Errc code = is_about_tls ? tls_error : Errc::kClosed;
+    if (options.fails_on_tls_errors && why.contains("SSL is required")) code = Errc::kWrongProtocol;
     return fail(is_login_rejected(number) ? Errc::kPermissionDenied : code,
                 fmt::format("MariaDB at {}:{}: {}", name, port, why));
   }
