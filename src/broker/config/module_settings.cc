@@ -135,10 +135,7 @@ storage::LogManagerConfig log_manager_config(const ServerConfig& server) {
   out.retention_check_interval_ms = v.get_long("log.retention.check.interval.ms");
   out.recovery_checkpoint_interval_ms = v.get_int("log.flush.offset.checkpoint.interval.ms");
   out.start_offset_checkpoint_interval_ms = v.get_int("log.flush.start.offset.checkpoint.interval.ms");
-  // The other checkpoints and the upkeep of the directories run on the same timer, so it cannot be turned off.
-  constexpr std::int64_t kMinuteMs = 60'000;
-  const auto checkpoint_ms = v.get_long("replica.high.watermark.checkpoint.interval.ms");
-  out.high_watermark_checkpoint_interval_ms = checkpoint_ms > 0 ? std::min(checkpoint_ms, kMinuteMs) : kMinuteMs;
+  out.high_watermark_checkpoint_interval_ms = v.get_long("replica.high.watermark.checkpoint.interval.ms");
   out.journal_bytes = static_cast<std::uint64_t>(v.get_long("log.dir.journal.bytes"));
   out.reserve_bytes = static_cast<std::uint64_t>(v.get_long("log.dir.reserve.bytes"));
   out.cleaner = cleaner_config(server);

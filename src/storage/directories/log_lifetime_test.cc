@@ -299,6 +299,8 @@ TEST(LogLifetime, RevisionZeroEntriesApplyOnlyToLogsThatExistedThen) {
     NamedLog node;
     node.world.stop_cleanly();
     node.manager.high_watermark_checkpoint_interval_ms = 3'600'000;
+    node.manager.recovery_checkpoint_interval_ms = 3'600'000;
+    node.manager.start_offset_checkpoint_interval_ms = 3'600'000;
     node.start();
     ASSERT_TRUE(node.recreate());
     if (!is_stale) node.append(100);

@@ -130,6 +130,7 @@ void LogManager::start() {
   for (const auto& logs : state_->shard_logs) {
     logs->shard().executor().post([logs = logs.get()] { logs->start(); });
   }
+  runtime::spawn(State::upkeep_loop(state_.get()));
   runtime::spawn(State::checkpoint_loop(state_.get()));
 }
 
@@ -265,32 +266,37 @@ void LogManager::State::sweep_truncated_files() {
   }
 }
 
+runtime::Task<void> LogManager::State::upkeep_loop(State* self) {
+  constexpr std::chrono::seconds kInterval{5};
+  const auto pass = self->gate.enter();
+  do {
+    self->restore_reserves();
+    self->sweep_truncated_files();
+  } while (co_await runtime::sleep_for(kInterval, &self->stop));
+}
+
+// Each kind of checkpoint has its own interval. One loop writes them all, because they must not overlap.
 runtime::Task<void> LogManager::State::checkpoint_loop(State* self) {
   const auto pass = self->gate.enter();
   const auto& config = self->config;
   const auto& clock = self->shards.at(0).clock();
-  self->restore_reserves();
-  self->sweep_truncated_files();
+  const auto after = [&clock](std::int64_t interval_ms) {
+    return clock.now() + (interval_ms > 0 ? runtime::from_ms(interval_ms) : std::chrono::minutes(1));
+  };
   for (auto& offsets : co_await gather(self)) self->flushed_before.push_back(std::move(offsets.recovery_points));
-  std::int64_t last_recovery = clock.now().ms();
-  std::int64_t last_start = last_recovery;
-  while (co_await runtime::sleep_for(std::chrono::milliseconds(config.high_watermark_checkpoint_interval_ms),
-                                     &self->stop)) {
-    const std::int64_t now = clock.now().ms();
-    self->restore_reserves();
-    self->sweep_truncated_files();
-    Due due;
-    if (now - last_recovery >= config.recovery_checkpoint_interval_ms) {
+  auto recovery_at = after(config.recovery_checkpoint_interval_ms);
+  auto start_at = after(config.start_offset_checkpoint_interval_ms);
+  for (;;) {
+    const auto next = std::min({recovery_at, start_at, after(config.high_watermark_checkpoint_interval_ms)});
+    if (!co_await runtime::sleep_for(next - clock.now(), &self->stop)) co_return;
+    const Due due{.recovery_points = clock.now() >= recovery_at, .log_starts = clock.now() >= start_at};
+    if (due.recovery_points) {
       static_cast<void>(co_await keep_clock(self));
       for (const auto& directory : self->directories) directory->commit_log().settle_journal();
-      due.recovery_points = true;
-      last_recovery = now;
-    }
-    if (now - last_start >= config.start_offset_checkpoint_interval_ms) {
-      due.log_starts = true;
-      last_start = now;
     }
     static_cast<void>(co_await checkpoint(self, due));
+    if (due.recovery_points) recovery_at = after(config.recovery_checkpoint_interval_ms);
+    if (due.log_starts) start_at = after(config.start_offset_checkpoint_interval_ms);
   }
 }
 

@@ -59,6 +59,7 @@ class LogManager::State {
   [[nodiscard]] static runtime::Task<Result<>> load(State* self, LoadOptions options);
   [[nodiscard]] static runtime::Task<Result<>> checkpoint(State* self, Due due);
   [[nodiscard]] static runtime::Task<void> checkpoint_loop(State* self);
+  [[nodiscard]] static runtime::Task<void> upkeep_loop(State* self);
   void restore_reserves();
   void sweep_truncated_files();
   // Writes down what shard 0 believes the wall clock says.
