@@ -135,10 +135,7 @@ runtime::Task<Result<PartitionRef>> ReplicaManager::replica(const metadata::Meta
   storage::LogManager& manager = broker_.logs();
   const bool is_lost = manager.directory(directory) == nullptr && manager.failed_directories().empty();
   auto wanted = metadata::is_reserved_directory(directory) || is_lost ? std::nullopt : std::optional(directory);
-  // While all log directories are offline, the controller assigns new replicas to a separate metadata directory.
-  const auto& log_dirs = broker_.replication_config().log_dirs;
   const storage::LogDirectory* const assigned = manager.directory(directory);
-  if (assigned != nullptr && std::ranges::find(log_dirs, assigned->path()) == log_dirs.end()) wanted.reset();
   // The log of a withdrawn replica may be in a directory that has failed: it is opened where it is, and not re-created.
   if (directory == metadata::kDirectoryLost && !manager.failed_directories().empty()) wanted = directory;
   // A log in an offline directory cannot be moved: an empty one would take its place.

@@ -36,7 +36,7 @@ runtime::Task<ErrorCode> move_there(BrokerShard& /*shard*/, Item item, replicati
 std::expected<Uuid, ErrorCode> find_directory(Broker& broker, std::string_view path) {
   while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
   const auto is_meant = [&](const std::string& own) { return own == path || broker.absolute_path(own) == path; };
-  for (const auto& directory : broker.logs().directories()) {
+  for (const auto& directory : broker.logs().log_directories()) {
     if (!is_meant(directory->path())) continue;
     if (directory->offline()) return std::unexpected(ErrorCode::kKafkaStorageError);
     if (directory->is_cordoned()) return std::unexpected(ErrorCode::kInvalidReplicaAssignment);

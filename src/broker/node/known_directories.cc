@@ -21,7 +21,8 @@ struct Missing {
 // The registration holds the directories that were online; the partitions know of the others too.
 Missing find_missing(const metadata::MetadataImage& image, std::int32_t broker, const FoundDirectories& found) {
   const auto is_here = [&found](const Uuid& id) {
-    return std::ranges::any_of(found.all, [&id](const FoundDirectory& each) { return each.id == id; });
+    return id == found.metadata_id ||
+           std::ranges::any_of(found.all, [&id](const FoundDirectory& each) { return each.id == id; });
   };
   Missing out;
   if (const auto* registration = image.cluster().broker(broker); registration != nullptr) {
@@ -72,8 +73,7 @@ Result<std::string> compare_directories(const metadata::MetadataImage& image, st
   // for several missing ones, and an earlier replacement no longer looks new.
   const std::size_t required = replacements > 0 ? missing.registered : missing.needed.size();
   // A broker whose log directories are all new has been rebuilt, possibly with fewer disks.
-  const auto is_kept = [&](const FoundDirectory& each) { return each.holds_logs && missing.known.contains(*each.id); };
-  const bool is_rebuilt = replacements > 0 && found.failed == 0 && std::ranges::none_of(found.all, is_kept);
+  const bool is_rebuilt = found.failed == 0 && replacements == found.all.size();
   if (is_rebuilt || replacements + found.failed >= required) {
     return fmt::format(
         "The log directory with directory.id={} was replaced by an empty one: its local data ({}) is lost.", id,

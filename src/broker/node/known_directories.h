@@ -19,13 +19,13 @@ namespace dohle::broker {
 struct FoundDirectory {
   std::string path;
   std::optional<Uuid> id;  // none: it has no meta.properties yet
-  bool holds_logs = true;  // false: only the metadata log
 };
 
 struct FoundDirectories {
   std::vector<FoundDirectory> all;
   std::size_t failed = 0;                                 // of log.dirs, which could not even be opened
   std::function<bool(const TopicPartition&)> has_log_of;  // in any of them
+  Uuid metadata_id = {};  // releases up to 1.1 registered a separate metadata directory too
 };
 
 // kInvalidConfig, with one sentence that says what to do, when a directory that `broker` had is missing and its records

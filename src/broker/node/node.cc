@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <base/log.h>
 #include <broker/config/memory_plan.h>
@@ -163,6 +164,10 @@ Result<> NodeOfRoles::open_directories() {
   manager.is_short_of_descriptors = options_.is_short_of_descriptors;
   manager.shard_of = [shards = shards_.size()](const TopicIdPartition& id) { return Broker::shard_of(id, shards); };
   DOHLE_ASSIGN(logs_, storage::LogManager::open(shards_, std::move(manager)));
+  if (config_.is_broker() && logs_->log_directories().empty()) {
+    return fail(Errc::kStorage, fmt::format("all directories of log.dirs have failed: {}",
+                                            fmt::join(logs_->failed_directories(), ", ")));
+  }
   const auto& directories = logs_->directories();
   DOHLE_TRY(check_metadata_place());
   const auto& meta = logs_->metadata_directory().meta();
@@ -209,10 +214,10 @@ Result<> NodeOfRoles::check_metadata_place() {
 
 Result<> NodeOfRoles::accept_directories() {
   FoundDirectories found;
-  for (const auto& directory : logs_->directories()) {
-    found.all.push_back({directory->path(), directory->meta() ? std::optional(directory->id()) : std::nullopt,
-                         config::contains(config_.log_dirs(), directory->path())});
+  for (const auto& directory : logs_->log_directories()) {
+    found.all.push_back({directory->path(), directory->meta() ? std::optional(directory->id()) : std::nullopt});
   }
+  found.metadata_id = logs_->metadata_directory().id();
   found.failed = logs_->failed_directories().size();
   found.has_log_of = [this](const TopicPartition& partition) {
     const std::string name = fmt::format("{}-{}", partition.topic, partition.partition);
@@ -228,7 +233,8 @@ Result<> NodeOfRoles::accept_directories() {
 
 void NodeOfRoles::on_directory_failed(storage::LogDirectory& directory, const Error& error) {
   log::error("broker", "Log directory {} is offline: {}", directory.path(), error.message);
-  const bool last = std::ranges::all_of(logs_->directories(), [](const auto& d) { return d->offline(); });
+  const bool last =
+      config_.is_broker() && std::ranges::all_of(logs_->log_directories(), &storage::LogDirectory::offline);
   if (last || &directory == &logs_->metadata_directory()) {
     if (quorum_) quorum_->publisher().close();  // what was committed last may never come out
     options_.fatal(fmt::format("log directory {} failed and the node cannot continue without it: {}", directory.path(),
@@ -600,7 +606,7 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   lifecycle.incarnation_id = incarnation;
   lifecycle.endpoints = to_registered(config_.advertised_broker_listeners());
   lifecycle.rack = values.find_string("broker.rack");
-  for (const auto& directory : logs_->directories()) {
+  for (const auto& directory : logs_->log_directories()) {
     if (!directory->offline()) lifecycle.directories.push_back(directory->id());
   }
   lifecycle.previous_broker_epoch = logs_->previous_broker_epoch();
@@ -611,10 +617,7 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   lifecycle.on_counted = [&session, &clock = shards_.at(0).clock()](runtime::MonotonicTime sent) {
     session.heard(sent, clock.now());
   };
-  std::vector<storage::LogDirectory*> log_dirs;
-  for (const auto& directory : logs_->directories()) {
-    if (std::ranges::count(config_.log_dirs(), directory->path()) > 0) log_dirs.push_back(directory.get());
-  }
+  const auto log_dirs = logs_->log_directories();
   RestoreDetector detector(log_dirs, shards_.at(0).files(), quorum_->metadata(0), config_.node_id(), incarnation);
   co_await detector.begin();
   lifecycle_ = std::make_unique<metadata::BrokerLifecycle>(std::move(lifecycle), shards_.at(0), quorum_->channel(),
@@ -633,18 +636,15 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
 
 void NodeOfRoles::apply_cordons(const config::ServerConfig& current) {
   const auto& cordoned = current.values().get_list("cordoned.log.dirs");
-  for (const auto& directory : logs_->directories()) {
-    // A separate metadata directory is registered too, and must not make the broker look open for new replicas.
-    const bool is_for_replicas = config::contains(current.log_dirs(), directory->path());
-    const bool is_named = config::contains(cordoned, "*") || config::contains(cordoned, directory->path());
-    directory->set_cordoned(is_named || (!cordoned.empty() && !is_for_replicas));
+  for (const auto& directory : logs_->log_directories()) {
+    directory->set_cordoned(config::contains(cordoned, "*") || config::contains(cordoned, directory->path()));
   }
   if (lifecycle_) report_cordons();
 }
 
 void NodeOfRoles::report_cordons() {
   std::vector<Uuid> ids;
-  for (const auto& directory : logs_->directories()) {
+  for (const auto& directory : logs_->log_directories()) {
     if (directory->is_cordoned()) ids.push_back(directory->id());
   }
   lifecycle_->set_cordoned_directories(std::move(ids));
@@ -654,7 +654,7 @@ void NodeOfRoles::report_cordons() {
 runtime::Task<Result<>> NodeOfRoles::report_lost_records() {
   co_await check_logs_against_metadata(shards_, *logs_, quorum_->publisher().image());
   std::vector<Uuid> lost;
-  for (const auto& directory : logs_->directories()) {
+  for (const auto& directory : logs_->log_directories()) {
     if (!directory->incarnations() || !directory->incarnations()->has_lost_records) continue;
     log::warn("broker",
               "Log directory {} may lack committed records. Its replicas lead only after they have caught up, or after "

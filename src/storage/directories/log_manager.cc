@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <fmt/format.h>
 #include <storage/directory_identity.h>
@@ -59,9 +60,13 @@ Result<std::unique_ptr<LogManager>> LogManager::open(runtime::Shards& shards, Lo
 const std::vector<std::unique_ptr<LogDirectory>>& LogManager::directories() const { return state_->directories; }
 LogDirectory& LogManager::metadata_directory() { return *state_->directories[state_->metadata_index]; }
 
+std::vector<LogDirectory*> LogManager::log_directories() const {
+  return to_vector(state_->slots, [](const auto& slot) { return slot->directory; });
+}
+
 LogDirectory* LogManager::directory(const Uuid& id) {
-  for (const auto& directory : state_->directories) {
-    if (directory->id() == id) return directory.get();
+  for (const auto& slot : state_->slots) {
+    if (slot->directory->id() == id) return slot->directory;
   }
   return nullptr;
 }

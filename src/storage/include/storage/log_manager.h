@@ -153,6 +153,9 @@ class LogManager {
 
   [[nodiscard]] const std::vector<std::unique_ptr<LogDirectory>>& directories() const;
   [[nodiscard]] LogDirectory& metadata_directory();
+  // Those of log.dirs, which hold replicas. Unlike directories(), this excludes a separate metadata directory.
+  [[nodiscard]] std::vector<LogDirectory*> log_directories() const;
+  // One of log_directories(), or null.
   [[nodiscard]] LogDirectory* directory(const Uuid& id);
   // Same cluster and node in every directory; directories without meta.properties or directory.id get one.
   [[nodiscard]] Result<> check_and_complete_meta(const std::string& cluster_id, std::int32_t node_id);
