@@ -1,8 +1,7 @@
 #include "runtime/task_health.h"
 
 #include <algorithm>
-#include <array>
-#include <cstddef>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -20,8 +19,19 @@ Backlog backlog_of(const SourceHealth& report) {
 }  // namespace
 
 std::string_view to_string(Health health) {
-  constexpr std::array<std::string_view, 5> kNames{"HEALTHY", "STALLED", "WAITING", "FAILING", "UNKNOWN"};
-  return kNames[static_cast<std::size_t>(health)];
+  switch (health) {
+    case Health::kHealthy:
+      return "HEALTHY";
+    case Health::kStalled:
+      return "STALLED";
+    case Health::kWaiting:
+      return "WAITING";
+    case Health::kFailing:
+      return "FAILING";
+    case Health::kUnknown:
+      return "UNKNOWN";
+  }
+  std::unreachable();
 }
 
 void TaskHealth::begin_work(Time now) {
@@ -64,10 +74,10 @@ void TaskHealth::observe(const SourceHealth& report, Time now, bool may_fail_aga
     attempt_.checkpoint = now;
     attempt_.unrepeated = attempt_.stored;
   }
-  if (!probation_ || may_fail_again) return;
-  const bool has_passed_probation =
-      attempt_.first_progress && attempt_.checkpoint && *attempt_.checkpoint - *attempt_.first_progress >= *probation_;
-  if (is_caught_up || (has_passed_probation && is_past_failed_records())) probation_.reset();
+  if (!recovery_ || may_fail_again) return;
+  const bool has_passed_probation = attempt_.first_progress && attempt_.checkpoint &&
+                                    *attempt_.checkpoint - *attempt_.first_progress >= recovery_->probation;
+  if (is_caught_up || (has_passed_probation && is_past_failed_records(*recovery_))) recovery_.reset();
 }
 
 void TaskHealth::note_failure() {
@@ -76,28 +86,70 @@ void TaskHealth::note_failure() {
     replay = *attempt_.last_progress - attempt_.checkpoint.value_or(*attempt_.first_progress);
   }
   // A failure on the way to an earlier one does not replace it.
-  const bool is_earlier_ahead = probation_ && !is_past_failed_records();
-  records_to_failure_ =
-      std::max(attempt_.polled - attempt_.unrepeated, is_earlier_ahead ? records_to_failure_ - attempt_.unrepeated : 0);
-  probation_ = std::max({kMinProbation, 2 * replay, probation_.value_or(kMinProbation)});
+  const Recovery earlier = recovery_.value_or(Recovery{.probation = kMinProbation});
+  const std::uint64_t to_earlier =
+      is_past_failed_records(earlier) ? 0 : earlier.records_to_failure - attempt_.unrepeated;
+  recovery_ = Recovery{.probation = std::max(2 * replay, earlier.probation),
+                       .records_to_failure = std::max(attempt_.polled - attempt_.unrepeated, to_earlier)};
   attempt_ = {};
 }
 
-std::string TaskHealth::missing_evidence(Time now) const {
-  if (!attempt_.observed_at || !report_.measured_at) return "The task is starting";
-  if (!report_.unknown_because.empty()) return report_.unknown_because;
-  if (is_expired(*report_.measured_at, now)) {
-    return fmt::format("The source has not reported for {} s whether it has new data",
-                       whole_seconds(now - *report_.measured_at));
+runtime::Duration TaskHealth::time_without_progress(Time now) const {
+  return now - std::min(holding_since_.value_or(now), behind_since_.value_or(now));
+}
+
+TaskHealth::State TaskHealth::state(Time now, bool has_trouble) const {
+  if (recovery_) return State::kRecovering;
+  if (time_without_progress(now) >= stall_timeout_) return State::kStalled;
+  if (has_trouble) return State::kWaiting;
+  if (!report_.incomplete_because.empty()) return State::kIncomplete;
+  if (skipped_in_a_row_ >= kMaxSkippedInARow) return State::kSkipping;
+  if (!attempt_.observed_at || !report_.measured_at) return State::kStarting;
+  if (!report_.unknown_because.empty()) return State::kUnmeasurable;
+  if (is_expired(*report_.measured_at, now)) return State::kReportExpired;
+  if (report_.backlog == Backlog::kNone) return State::kCaughtUp;
+  if (attempt_.last_progress && !is_expired(*attempt_.last_progress, now)) return State::kProgressing;
+  if (report_.backlog == Backlog::kUnknown) return State::kSilent;
+  return attempt_.was_caught_up ? State::kNewBacklog : State::kInitialBacklog;
+}
+
+HealthVerdict TaskHealth::describe_state(Time now, std::string_view trouble) const {
+  switch (state(now, !trouble.empty())) {
+    case State::kRecovering:
+      return {Health::kFailing, "The task has failed, and has not got past the failure yet"};
+    case State::kStalled:
+      return {Health::kStalled,
+              fmt::format("The task has work, but has made no progress for {} s{}{}",
+                          whole_seconds(time_without_progress(now)), trouble.empty() ? "" : ": ", trouble)};
+    case State::kWaiting:
+      return {Health::kWaiting, std::string(trouble)};
+    case State::kIncomplete:
+      return {Health::kFailing, report_.incomplete_because};
+    case State::kSkipping:
+      return {Health::kFailing,
+              fmt::format("The task has skipped its last {} records; see errors.log.enable", skipped_in_a_row_)};
+    case State::kStarting:
+      return {Health::kUnknown, "The task is starting"};
+    case State::kUnmeasurable:
+      return {Health::kUnknown, report_.unknown_because};
+    case State::kReportExpired:
+      return {Health::kUnknown, fmt::format("The source has not reported for {} s whether it has new data",
+                                            whole_seconds(now - report_.measured_at.value_or(now)))};
+    case State::kSilent:
+      return {Health::kUnknown, "No records flow, and the source does not report whether it has any"};
+    case State::kInitialBacklog:
+      return {Health::kUnknown, "The task has not made progress yet"};
+    case State::kCaughtUp:
+    case State::kProgressing:
+    case State::kNewBacklog:
+      return {Health::kHealthy};
   }
-  if (report_.backlog == Backlog::kNone) return {};
-  if (attempt_.last_progress && !is_expired(*attempt_.last_progress, now)) return {};
-  if (report_.backlog == Backlog::kUnknown) return "No records flow, and the source does not report whether it has any";
-  return attempt_.was_caught_up ? "" : "The task has not made progress yet";
+  std::unreachable();
 }
 
 HealthVerdict TaskHealth::verdict(Time now, std::string_view trouble) const {
-  HealthVerdict out{.position = report_.position};
+  HealthVerdict out = describe_state(now, trouble);
+  out.position = report_.position;
   // An old measurement is a lower bound, which says nothing if it is zero.
   const bool is_current = attempt_.observed_at && report_.measured_at && !is_expired(*report_.measured_at, now);
   const auto shown = [&](std::optional<std::int64_t> lag) { return is_current || lag > 0 ? lag : std::nullopt; };
@@ -106,33 +158,11 @@ HealthVerdict TaskHealth::verdict(Time now, std::string_view trouble) const {
   out.lag_ms = shown(is_caught_up ? report_.lag_ms.value_or(0) : report_.lag_ms);
   out.lag_bytes = shown(report_.lag_bytes);
 
-  const runtime::Duration without_progress = now - std::min(holding_since_.value_or(now), behind_since_.value_or(now));
+  const runtime::Duration without_progress = time_without_progress(now);
   if (without_progress >= stall_timeout_) {
     out.stalled_for = without_progress;
-    const std::int64_t stalled_ms = std::chrono::duration_cast<std::chrono::milliseconds>(without_progress).count();
-    out.lag_ms = std::max(out.lag_ms.value_or(0), stalled_ms);
+    out.lag_ms = std::max(out.lag_ms.value_or(0), without_progress.ms());
     if (out.lag == 0) out.lag.reset();
-  }
-
-  if (probation_) {
-    out.health = Health::kFailing;
-    out.reason = "The task has failed, and has not got past the failure yet";
-  } else if (out.stalled_for) {
-    out.health = Health::kStalled;
-    out.reason = fmt::format("The task has work, but has made no progress for {} s{}{}",
-                             whole_seconds(without_progress), trouble.empty() ? "" : ": ", trouble);
-  } else if (!trouble.empty()) {
-    out.health = Health::kWaiting;
-    out.reason = trouble;
-  } else if (!report_.incomplete_because.empty()) {
-    out.health = Health::kFailing;
-    out.reason = report_.incomplete_because;
-  } else if (skipped_in_a_row_ >= kMaxSkippedInARow) {
-    out.health = Health::kFailing;
-    out.reason = fmt::format("The task has skipped its last {} records; see errors.log.enable", skipped_in_a_row_);
-  } else {
-    out.reason = missing_evidence(now);
-    out.health = out.reason.empty() ? Health::kHealthy : Health::kUnknown;
   }
   return out;
 }

@@ -59,16 +59,39 @@ class TaskHealth {
   void observe(const SourceHealth& report, Time now, bool may_fail_again = false);
 
   void note_failure();
-  void inherit_failure() { probation_ = kInheritedProbation; }
+  void inherit_failure() { recovery_ = Recovery{.probation = kInheritedProbation}; }
   // True from a failure until the task has caught up, or has a checkpoint after twice the time that a restart needs to
   // reach the place of the failure. A source must also have stored more records than lay between its offsets and the
   // failure.
-  [[nodiscard]] bool is_failing() const { return probation_.has_value(); }
+  [[nodiscard]] bool is_failing() const { return recovery_.has_value(); }
 
   // `trouble` is what the task waits for.
   [[nodiscard]] HealthVerdict verdict(Time now, std::string_view trouble) const;
 
  private:
+  // In order of precedence: a task is in the first state that applies.
+  enum class State : std::uint8_t {
+    kRecovering,      // it has failed, and is not yet past the failure
+    kStalled,         // it has had work but no progress for the stall timeout
+    kWaiting,         // it reports what it waits for
+    kIncomplete,      // the source knows that data is missing
+    kSkipping,        // errors.tolerance drops every record
+    kStarting,        // there is no report since the last start
+    kUnmeasurable,    // the source cannot determine its backlog
+    kReportExpired,   // the last measurement is too old
+    kCaughtUp,        // the source has nothing new
+    kProgressing,     // records have flowed recently
+    kSilent,          // no records flow, and the backlog is unknown
+    kNewBacklog,      // it was caught up, and has work again
+    kInitialBacklog,  // it has work, and has never caught up
+  };
+
+  // What a failed task must achieve to count as recovered, unless it catches up first.
+  struct Recovery {
+    runtime::Duration probation;
+    std::uint64_t records_to_failure = 0;  // that a restarted source repeats
+  };
+
   // What is known since the last start.
   struct Attempt {
     std::optional<Time> first_progress;
@@ -82,11 +105,13 @@ class TaskHealth {
   };
 
   void note_progress(Time now);
-  [[nodiscard]] bool is_past_failed_records() const {
-    return records_to_failure_ == 0 || attempt_.stored > records_to_failure_;
+  [[nodiscard]] bool is_past_failed_records(const Recovery& recovery) const {
+    return recovery.records_to_failure == 0 || attempt_.stored > recovery.records_to_failure;
   }
-  // Empty if the evidence shows that the task follows its source.
-  [[nodiscard]] std::string missing_evidence(Time now) const;
+  [[nodiscard]] runtime::Duration time_without_progress(Time now) const;
+  [[nodiscard]] State state(Time now, bool has_trouble) const;
+  // Sets only the health and the reason.
+  [[nodiscard]] HealthVerdict describe_state(Time now, std::string_view trouble) const;
   [[nodiscard]] bool is_expired(Time time, Time now) const {
     return now - time > report_.measure_interval + stall_timeout_;
   }
@@ -96,9 +121,8 @@ class TaskHealth {
   Attempt attempt_;
   std::optional<Time> holding_since_;  // the task has held the same records
   std::optional<Time> behind_since_;   // the source has had more, and the task has made no progress
-  std::optional<runtime::Duration> probation_;
+  std::optional<Recovery> recovery_;
   std::uint64_t skipped_in_a_row_ = 0;
-  std::uint64_t records_to_failure_ = 0;  // that a restarted source repeats
 };
 
 }  // namespace dohle::connect
