@@ -29,5 +29,15 @@ TEST_P(FailedDisk, OfTheMetadataEndsTheNodeAtOnce) {
   EXPECT_LT(world.now() - begin, runtime::Duration(std::chrono::seconds(1)));
 }
 
+TEST_P(FailedDisk, OfTheLastLogDirectoryIsFatalDespiteASeparateMetadataDirectory) {
+  NodeWorld world(GetParam(), {{"log.dirs", "/data"}, {"metadata.log.dir", "/meta"}});
+  world.start();
+  ASSERT_EQ(world.create_topic("t", 1), protocol::ErrorCode::kNone);
+  world.files().inject({.operation = runtime::FileOperation::kSync, .path_part = "/data"});
+  world.start_produce("t", 0);
+  world.shards.run_until([&] { return !world.fatal_error.empty(); });
+  EXPECT_TRUE(world.fatal_error.contains("/data")) << world.fatal_error;
+}
+
 }  // namespace
 }  // namespace dohle::broker

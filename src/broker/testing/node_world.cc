@@ -35,7 +35,10 @@ Result<> NodeWorld::try_start() {
   }
   auto node = shards.run(0, [this, &config] {
     NodeOptions options{.journal_bytes = 256U << 10U};
-    options.fatal = [](const std::string& why) { fprintf(stderr, "fatal: %s\n", why.c_str()); };
+    options.fatal = [this](const std::string& why) {
+      fatal_error = why;
+      fprintf(stderr, "fatal: %s\n", why.c_str());
+    };
     options.make_object_store = [this](runtime::Shard& shard) {
       return objects::make_memory_store(bucket, shard.clock(), {.base = std::chrono::seconds(5)});
     };

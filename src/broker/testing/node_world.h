@@ -115,6 +115,7 @@ class NodeWorld {
   static constexpr std::int16_t kProduceVersion = 12;
   static constexpr std::int16_t kFetchVersion = 12;
 
+  std::string fatal_error;       // why the node asked to end its process
   objects::MemoryBucket bucket;  // the object store, if the settings enable tiered storage
   mutable runtime::MemoryShards shards;
 

@@ -2,7 +2,8 @@
 //
 // A message is a line of JSON on the JVM's standard input or output. The worker's first line is JvmOptions::init.
 //   call      {"id": 1, "method": "...", "args": ...}
-//   response  {"id": 1, "result": ...} or {"id": 1, "error": "...", "kind": "invalid" | "retriable" | "fatal"}
+//   response  {"id": 1, "result": ...} or {"id": 1, "error": "...", "kind": "invalid" | "bad_request" | "retriable" |
+//   "fatal"}
 // The JVM calls "heartbeat" twice a second. After JvmOptions::timeout without a message, either side ends the JVM.
 #pragma once
 

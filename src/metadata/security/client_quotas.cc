@@ -1,7 +1,6 @@
 #include <metadata/client_quotas.h>
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace dohle::metadata {
@@ -66,11 +65,12 @@ std::optional<double> connection_rate(const SecurityImage& security, std::string
 void QuotaUse::add(double amount, double limit, runtime::MonotonicTime now) {
   // What was used under another limit is forgotten.
   if (limit_.exchange(limit, std::memory_order_relaxed) != limit) paid_until_.store({}, std::memory_order_relaxed);
-  const runtime::Duration cost(std::chrono::duration<double, std::nano>(1e9 * amount / limit));
+  constexpr double kLongest = 1e9 * 3600 * 24 * 365;  // longer than anybody waits; the limit may be next to nothing
+  const runtime::Duration cost(static_cast<std::int64_t>(std::min(1e9 * amount / limit, kLongest)));
   runtime::MonotonicTime before = paid_until_.load(std::memory_order_relaxed);
   runtime::MonotonicTime after;
   do {
-    after = std::max(before, now) + cost;
+    after = std::min(std::max(before, now) + cost, now + runtime::Duration(static_cast<std::int64_t>(kLongest)));
   } while (!paid_until_.compare_exchange_weak(before, after, std::memory_order_relaxed));
 }
 

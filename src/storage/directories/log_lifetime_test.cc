@@ -294,6 +294,21 @@ void write_revision_zero(NamedLog& node, std::string_view file, std::int64_t off
   ASSERT_TRUE(runtime::write_file_atomically(node.world.files(), runtime::join_path("/data", file), text));
 }
 
+TEST(LogLifetime, RecoveryPointsAreWrittenWithoutHighWatermarkCheckpoints) {
+  NamedLog node;
+  node.world.stop_cleanly();
+  node.manager.high_watermark_checkpoint_interval_ms = INT64_MAX;
+  node.manager.recovery_checkpoint_interval_ms = 10'000;
+  node.start();
+  node.append(10);
+  const std::string path = runtime::join_path("/data", kRecoveryPointFile);
+  ASSERT_TRUE(node.world.files().remove_all(path));
+  node.wait_ms(8'000);
+  EXPECT_FALSE(node.world.files().exists(path));
+  node.wait_ms(15'000);
+  EXPECT_TRUE(node.world.files().exists(path));
+}
+
 TEST(LogLifetime, RevisionZeroEntriesApplyOnlyToLogsThatExistedThen) {
   for (const bool is_stale : {true, false}) {
     NamedLog node;
