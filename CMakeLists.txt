@@ -22,6 +22,7 @@ option(DOHLE_BROKER_ONLY "Build only dohle-node: the broker, the controller and 
 cmake_dependent_option(DOHLE_TESTS "Build tests, fuzz replays and small benchmarks" ON "NOT DOHLE_BROKER_ONLY" OFF)
 option(DOHLE_FUZZ "Build the fuzz targets with libFuzzer" OFF)
 option(DOHLE_BATCHES "Compile sources in unity batches; OFF gives each source its own compile command" ON)
+option(DOHLE_EDITOR "Write a compile command for each source, and the generated headers, when configuring" OFF)
 set(DOHLE_SANITIZE "" CACHE STRING "Sanitizers: address, thread or empty")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
@@ -42,6 +43,9 @@ if(EXISTS ${CMAKE_SOURCE_DIR}/tests/CMakeLists.txt AND DOHLE_TESTS)
   add_subdirectory(tests)
 endif()
 
+if(DOHLE_EDITOR)
+  include(Editor)
+endif()
 dohle_make_batches()
 
 if(DOHLE_FUZZ)

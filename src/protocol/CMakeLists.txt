@@ -11,6 +11,9 @@ string(REGEX REPLACE "\n" ";" outputs "${outputs}")
 list(REMOVE_ITEM outputs "")
 add_custom_command(OUTPUT ${outputs} COMMAND ${generate} DEPENDS ${generator} ${schemas}
                    COMMENT "Generating the protocol's messages" VERBATIM)
+if(DOHLE_EDITOR AND NOT EXISTS ${generated}/include)
+  execute_process(COMMAND ${generate} COMMAND_ERROR_IS_FATAL ANY)
+endif()
 # Messages by name are for tests alone.
 set(codecs ${outputs})
 list(FILTER codecs INCLUDE REGEX "/codecs/")
