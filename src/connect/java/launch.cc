@@ -68,7 +68,7 @@ Result<RuntimeJars> find_runtime_jars(const PropertyMap& worker, runtime::FileSy
   }
   if (has_runtime) return out;
   return fail(Errc::kNotFound, fmt::format("Apache's Connect runtime is not in {0}; run `connect-get-jars.sh {0}`, or "
-                                           "set java.libs to an installation of Kafka 4.1 or newer",
+                                           "set java.libs to an installation of Kafka 4.1 to 4.3",
                                            directory));
 }
 
@@ -122,7 +122,7 @@ Result<JavaCommand> prepare_jvm(const PropertyMap& worker, runtime::FileSystem& 
   if (!compiled && !keep_waiting()) return fail(Errc::kTimedOut, "compiling the plug-in host took too long");
   if (!compiled) {
     return fail(Errc::kUnsupported,
-                fmt::format("{} cannot compile the plug-in host, which needs Java 17 or newer, Kafka 4.1 or newer, and "
+                fmt::format("{} cannot compile the plug-in host, which needs Java 17 or newer, Kafka 4.1 to 4.3, and "
                             "a compiler; connect-get-jars.sh downloads the last two for java.libs. The output was:{}",
                             java, compiled.error().message));
   }
