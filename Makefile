@@ -15,6 +15,8 @@ pytest_then_alone = $(call pytest,$(1),$(2) and not alone) $(3); status=$$?; [ $
 unlimited := --capture no --timeout 0
 # CMake runs again, because a package for the tests may have been installed since.
 build_for_tests = tools/dev/build.py --configure tier_programs
+# The same, but pytest builds, after it has reported missing prerequisites.
+configure_for_tests = tools/dev/build.py --configure build.ninja
 
 .PHONY: help
 help:
@@ -97,7 +99,7 @@ test: test-packages
 .PHONY: test-interop
 test-interop: interop-packages
 	@tools/dev/fetch_jars.sh
-	@$(build_for_tests)
+	@$(configure_for_tests)
 	@$(call pytest_then_alone,interop,interop and not other_shards)
 
 SEEDS ?= 400
@@ -165,7 +167,7 @@ for_hours = tests/run $(unlimited) -k 'not shards1' tests/$(1)
 .PHONY: test-long
 test-long: $(if $(filter extra shards connectors crash kafka librdkafka releases upgrade soak,$(TIER)),interop-packages,test-packages)
 	$(if $(long_$(TIER)),,$(error TIER must be one of: $(sort $(patsubst long_%,%,$(filter long_%,$(.VARIABLES))))))
-	@$(if $(DOHLE)$(filter sanitizers mutants seeds fuzz arm64 distributions,$(TIER)),,$(build_for_tests))
+	@$(if $(DOHLE)$(filter sanitizers mutants seeds fuzz arm64 distributions,$(TIER)),,$(configure_for_tests))
 	@$(long_$(TIER))
 
 .PHONY: format

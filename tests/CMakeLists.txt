@@ -7,7 +7,7 @@ if(NOT DOHLE_SANITIZE)
   set_tests_properties(object_files PROPERTIES TIMEOUT ${DOHLE_UNIT_TIMEOUT_S} LABELS unit)
 endif()
 
-# What most tiers run. runner/tiers.py names the other targets that a tier needs.
+# What most tiers run. The marker `builds` names the other targets that a tier needs.
 add_custom_target(tier_programs)
 add_dependencies(tier_programs dohle)
 

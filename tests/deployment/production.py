@@ -4,6 +4,7 @@ import functools
 
 import dohle
 from fixtures import WAIT_S, eventually, require
+from fixtures.programs import conda_prerequisites
 
 from . import acls
 from .clients import Clients
@@ -33,12 +34,13 @@ CONTROLLER_SETTINGS = {'sasl.mechanism.inter.broker.protocol': None}
 BALANCER_SETTINGS = 'balancer.disk.limit.percent=100,balancer.restart.wait.ms=1000'
 DEFAULT_QUOTA = 'producer_byte_rate=5000000,consumer_byte_rate=10000000'
 REST_LOGIN = ('서비스', 'rest-secret')
+PREREQUISITES = ['nginx', 'tinyproxy', 'curl', 'openssl', 'keytool', *conda_prerequisites('minio', 'DOHLE_MINIO')]
 
 
 @contextlib.contextmanager
 def production_deployment(brokers_use_proxy=True, **options):
     """Runs a deployment, and finally verifies its traffic. `options` replace those of its dohle.Cluster."""
-    require('nginx', 'tinyproxy', 'curl', 'openssl', 'keytool')
+    require(*PREREQUISITES)
     with dohle.Sandbox(WAIT_S) as sandbox:
         network = Network(sandbox)
         store = ObjectStore(network)

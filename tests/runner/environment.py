@@ -1,5 +1,7 @@
 """Builds what the selected tests need, and sets the environment in which their processes run."""
+import collections
 import contextlib
+import itertools
 import os
 import resource
 import signal
@@ -9,6 +11,7 @@ import sys
 
 import pytest
 from fixtures import ROOT, built
+from fixtures.programs import missing_programs
 
 # Below the ports that the kernel gives to clients, so that a node can return to its port after a restart.
 PORT_RANGES = range(10_000, 32_000, 500)
@@ -60,13 +63,32 @@ def reserve_port_range(config):
     raise pytest.UsageError(f'There are ports for at most {len(PORT_RANGES)} pytest processes on a machine.')
 
 
+def prerequisites(item):
+    """The programs that the test's markers and fixtures require."""
+    programs = {program for mark in item.iter_markers('requires') for program in mark.args}
+    for definitions in item._fixtureinfo.name2fixturedefs.values():
+        programs.update(getattr(definitions[-1].func, 'required_programs', ()))
+    return sorted(programs)
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_finish(session):
     """xdist starts no test before all workers have returned from here, so the first worker builds for all."""
     options = session.config.option
-    if options.no_build or options.collectonly or not session.items or os.environ.get('PYTEST_XDIST_WORKER', 'gw0') != 'gw0':
+    if options.collectonly:
         return
-    targets = {'tier_programs', *(target for item in session.items for mark in item.iter_markers('builds') for target in mark.args)}
+    missing = {item: missing_programs(prerequisites(item)) for item in session.items}
+    for item, programs in missing.items():
+        if programs:
+            item.add_marker(pytest.mark.skip(reason=f'no {", ".join(programs)} on this machine'))
+    if os.environ.get('PYTEST_XDIST_WORKER', 'gw0') != 'gw0':
+        return
+    for program, count in collections.Counter(itertools.chain(*missing.values())).items():
+        print(f'\nMISSING: {program} is not installed, so {count} of the selected tests cannot run', file=sys.stderr)
+    runnable = [item for item, programs in missing.items() if not programs]
+    if options.no_build or not runnable:
+        return
+    targets = {'tier_programs', *(target for item in runnable for mark in item.iter_markers('builds') for target in mark.args)}
     command = ['setpriv', '--pdeathsig', 'TERM', ROOT / 'tools/dev/build.py', '--preset', options.preset, *sorted(targets)]
     if subprocess.run(command, stdout=sys.stderr, check=False).returncode != 0:
         pytest.exit('the build failed')

@@ -1,4 +1,5 @@
 """Collects each executable named `run` as a test. docs/TESTING.md has the contract of such a script."""
+import ast
 import contextlib
 import os
 import re
@@ -45,9 +46,24 @@ class Script(pytest.Module):
         def without_shards(request, reports):
             check_script(request, reports, 1)
 
-        module, tier = types.ModuleType(self.nodeid), tiers.tier_of(self.path)
-        setattr(module, f'test_{self.path.parent.name}', without_shards if tiers.is_in(tier, tiers.WITHOUT_SHARDS) else with_shards)
+        module = types.ModuleType(self.nodeid)
+        module.pytestmark = list(markers_of(self.path))
+        has_shards = all(mark.name != 'no_shards' for mark in module.pytestmark)
+        setattr(module, f'test_{self.path.parent.name}', with_shards if has_shards else without_shards)
         return module
+
+
+def markers_of(script):
+    """Reads lines such as `# pytest: short, shards(1, 4)`."""
+    for line in re.findall(r'^# pytest:(.*)', script.read_text(), re.MULTILINE):
+        for marker in ast.parse(f'[{line}]', str(script), 'eval').body.elts:
+            match marker:
+                case ast.Name(name):
+                    yield getattr(pytest.mark, name)
+                case ast.Call(ast.Name(name), arguments, []):
+                    yield getattr(pytest.mark, name)(*map(ast.literal_eval, arguments))
+                case _:
+                    pytest.fail(f'{script}: {ast.unparse(marker)} is not a marker', pytrace=False)
 
 
 def check_script(request, reports, shards):

@@ -1,4 +1,4 @@
-"""Marks and orders the tests by their tier, and keeps each tier on one xdist worker, so that its tests can share servers."""
+"""Gives each test its suite and shards, orders the tiers, and keeps each tier on one xdist worker, so that its tests can share servers."""
 import pytest
 from fixtures import ROOT
 from xdist.scheduler import LoadScopeScheduling
@@ -6,12 +6,7 @@ from xdist.scheduler import LoadScopeScheduling
 from . import tiers
 
 SUITES = ('short', 'interop', 'long')
-
-
-def pytest_collectstart(collector):
-    if isinstance(collector, pytest.Directory):
-        for mark in tiers.marks_of(tiers.tier_of(collector.path / 'run')):
-            collector.add_marker(mark)
+FILE_SUITE = pytest.StashKey[str]()
 
 
 def pytest_generate_tests(metafunc):
@@ -22,9 +17,14 @@ def pytest_generate_tests(metafunc):
 
 
 def pytest_itemcollected(item):
-    """Each test is in one suite: the one that it or its file is marked with, or else that of its tier."""
+    """Each test is in one suite: its own, or else that of its file, or else `interop`."""
+    file = item.getparent(pytest.File)
+    if FILE_SUITE not in file.stash:
+        # Otherwise a long test in a short file would have both markers.
+        file.stash[FILE_SUITE] = next((mark.name for mark in file.own_markers if mark.name in SUITES), 'interop')
+        file.own_markers[:] = [mark for mark in file.own_markers if mark.name not in SUITES]
     if not any(item.get_closest_marker(suite) for suite in SUITES):
-        item.add_marker(tiers.suite_of(tiers.tier_of(item.path)))
+        item.add_marker(file.stash[FILE_SUITE])
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import dohle
 import pytest
-from deployment import AUTHORIZER, production_deployment
+from deployment import AUTHORIZER, PREREQUISITES, production_deployment
 from deployment.applications import Archive, FileSink, JobQueue, Mirror, WordCount, compile_word_count, reassign, wait_for_progress
 from deployment.production import BROKER_SETTINGS, CONTROLLER_SETTINGS
 from deployment.traffic import NOTICES, ORDERS, Feed
@@ -31,7 +31,7 @@ METADATA_RETENTION = {'metadata.log.segment.ms': 60_000, 'metadata.log.max.snaps
 INTERNAL_TOPICS = re.compile(r'__consumer_offsets|__transaction_state|__share_group_state|connect-.*|words-.*')
 INTERNAL_RETENTION = 'segment.ms=60000,delete.retention.ms=60000'
 
-pytestmark = pytest.mark.builds('dohle_streams_library')
+pytestmark = [pytest.mark.builds('dohle_streams_library'), pytest.mark.requires(*PREREQUISITES)]
 
 
 class Faults:

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import dohle
 import pytest
-from deployment import AUTHORIZER, production_deployment
+from deployment import AUTHORIZER, PREREQUISITES, production_deployment
 from deployment.applications import Archive, FileSink, JobQueue, Mirror, WordCount, compile_word_count, reassign, wait_for_progress
 from deployment.traffic import Feed
 from fixtures import ROOT, eventually, eventually_equal
@@ -15,7 +15,7 @@ from .conftest import RELEASE_1_0, includes
 
 MOVING = 'shop.moving'
 
-pytestmark = pytest.mark.builds('dohle_streams_library')
+pytestmark = [pytest.mark.builds('dohle_streams_library'), pytest.mark.requires(*PREREQUISITES)]
 
 
 @pytest.fixture

@@ -4,10 +4,12 @@ import re
 import subprocess
 
 import pytest
-from fixtures import eventually, require
+from fixtures import eventually, requires
 
 from .outage import HERE, Outage
 from .prometheus import SHIPPED, address, page, values
+
+pytestmark = pytest.mark.shards(1)
 
 # The methods of Outage in the order of their injection, with their alerts and labels. Faults that do not interfere are injected together.
 ALERTS = {
@@ -34,8 +36,8 @@ RECORDED = ['DohleSlowProduceRequests', 'DohleListenerClosed', 'DohleStuckMoves'
 
 
 @pytest.fixture(scope='module')
+@requires('prometheus', 'promtool', 'openssl', 'nsenter')
 def outage(shards):
-    require('prometheus', 'promtool', 'openssl', 'nsenter')
     if subprocess.run(['unshare', '--map-root-user', '--mount', 'true'], check=False).returncode != 0:
         pytest.skip('mounting file systems needs root, or user namespaces')
     with Outage() as started:
@@ -63,13 +65,13 @@ def advance_to(outage, fault):
             wait_for_alert(outage, step, alert)
 
 
+@pytest.mark.requires('promtool')
 def test_shipped_configuration_and_rules_are_valid(sandbox):
-    require('promtool')
     sandbox.run(['promtool', 'check', 'config', SHIPPED / 'prometheus.yml'])
 
 
+@pytest.mark.requires('promtool')
 def test_alerts_fire_and_clear_in_outages_that_are_too_long_to_inject(sandbox):
-    require('promtool')
     sandbox.run(['promtool', 'test', 'rules', HERE / 'outages.yml'])
 
 

@@ -2,9 +2,12 @@
 import os
 
 import dohle
+import pytest
 from deployment import AUTHORIZER, TIMEOUTS, Clients, acls
 from deployment.traffic import CONSUMER, GROUP, ORDERS, STOCK
 from fixtures import WAIT_S
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 
 def test_the_shop_is_restored_with_its_offsets_and_access(production):

@@ -3,8 +3,11 @@ import collections
 import json
 
 import dohle
+import pytest
 from deployment import TIMEOUTS, acls
 from fixtures import eventually
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 
 def test_the_balancer_spreads_a_skewed_topic(production):

@@ -1,9 +1,12 @@
 """Connect, which reaches the registry and the object store through the proxy."""
 import json
 
+import pytest
 from deployment import acls
 from deployment.network import Api
 from fixtures import eventually
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 TOPIC = 'reviews'
 

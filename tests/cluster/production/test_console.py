@@ -7,6 +7,8 @@ from deployment.network import Api
 from deployment.traffic import CLICKS, GROUP, ORDERS
 from fixtures import eventually
 
+pytestmark = pytest.mark.builds('dohle_streams_library')
+
 
 @pytest.fixture(scope='module')
 def viewer(production):

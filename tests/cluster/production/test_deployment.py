@@ -8,6 +8,8 @@ from deployment import acls
 from deployment.network import Api
 from fixtures import WAIT_S, eventually
 
+pytestmark = pytest.mark.builds('dohle_streams_library')
+
 
 def test_controllers_know_nothing_of_the_brokers_listeners_or_store(production):
     for controller in production.cluster.nodes[3:]:

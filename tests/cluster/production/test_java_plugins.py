@@ -1,8 +1,11 @@
 """Java connectors, whose clients inherit the worker's TLS and SASL settings and need only the documented ACLs."""
+import pytest
 from deployment import acls
 from deployment.network import Api
 from fixtures import eventually
 from fixtures.java_plugins import java_worker_settings
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 
 def test_java_source_and_sink_copy_through_the_registry(production, tmp_path):

@@ -3,8 +3,11 @@ import json
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from confluent_kafka import Producer
 from fixtures import WAIT_S, eventually
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 
 def produce_until(done, config, topic):

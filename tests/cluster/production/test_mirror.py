@@ -6,6 +6,8 @@ from deployment.traffic import CONSUMER, GROUP, NOTICES, ORDERS, STOCK
 from fixtures import WAIT_S
 from fixtures.migration import fix_differences
 
+pytestmark = pytest.mark.builds('dohle_streams_library')
+
 LAST_WRITE = 'last-write'
 TOPICS = [ORDERS, STOCK, NOTICES, LAST_WRITE]
 

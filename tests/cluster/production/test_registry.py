@@ -5,6 +5,8 @@ import pytest
 from confluent_kafka import KafkaException
 from deployment import acls
 
+pytestmark = pytest.mark.builds('dohle_streams_library')
+
 
 def schema(**types):
     return json.dumps({'type': 'object', 'additionalProperties': False, 'properties': {name: {'type': kind} for name, kind in types.items()}})

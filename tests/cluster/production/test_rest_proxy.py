@@ -1,9 +1,12 @@
 """The REST proxy with the callers' logins passed to Kafka."""
 import json
 
+import pytest
 from deployment import acls
 from deployment.network import KEEP_HOST, Api
 from deployment.production import REST_LOGIN
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 SCHEMA = json.dumps({'type': 'object', 'properties': {'이름': {'type': 'string'}}})
 

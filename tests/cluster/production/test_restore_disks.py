@@ -4,11 +4,13 @@ import shutil
 import dohle
 import pytest
 from confluent_kafka import TopicPartition
-from deployment import production_deployment
+from deployment import PREREQUISITES, production_deployment
 from fixtures import eventually
 from fixtures.manual import Section
 from fixtures.manual_nodes import start_nodes, stop_nodes
 from fixtures.probes import failure_of
+
+pytestmark = [pytest.mark.builds('dohle_streams_library'), pytest.mark.requires(*PREREQUISITES)]
 
 
 def take_copy(page, node):

@@ -3,9 +3,12 @@ import collections
 import random
 
 import dohle
+import pytest
 from deployment import acls
 from deployment.applications import WordCount, compile_word_count
 from fixtures import ROOT, eventually
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 INPUT, OUTPUT = WordCount.INPUT, WordCount.OUTPUT
 

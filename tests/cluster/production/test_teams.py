@@ -1,10 +1,13 @@
 """Teams that share the deployment, with the settings of TEAMS.md."""
 import json
 
+import pytest
 from deployment import acls
 from deployment.network import KEEP_HOST, Api
 from deployment.traffic import ORDERS
 from fixtures import eventually
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 GRANT = {'authorization.payments.members': '서준', 'authorization.payments.role': 'administrator', 'authorization.payments.resources': '*:payments-*'}
 

@@ -1,8 +1,11 @@
 """Tiered storage, which reaches its store through the proxy."""
 import functools
 
+import pytest
 from deployment import acls
 from fixtures import eventually
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 
 def test_segments_are_uploaded_read_and_deleted(production):

@@ -3,9 +3,12 @@ import functools
 import json
 import re
 
+import pytest
 from deployment import acls
 from deployment.traffic import GROUP, ORDERS
 from fixtures import eventually
+
+pytestmark = pytest.mark.builds('dohle_streams_library')
 
 
 def test_a_team_manages_its_topic_and_group(production):

@@ -4,6 +4,8 @@ from deployment import acls
 from deployment.traffic import CLICKS, ORDERS, STOCK
 from fixtures import eventually
 
+pytestmark = pytest.mark.builds('dohle_streams_library')
+
 
 @pytest.mark.parametrize('topic', [CLICKS, STOCK])
 def test_retention_and_compaction_remove_old_records(production, topic):

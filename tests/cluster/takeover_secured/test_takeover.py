@@ -15,6 +15,8 @@ from fixtures.manual_nodes import FormattedCluster, start_nodes, stop_nodes
 from fixtures.probes import active_controller, failure_of, metadata, outcome_of, retried, wait_until_in_sync
 from fixtures.verified_load import VerifiedLoad
 
+pytestmark = pytest.mark.shards(1)
+
 PAGE, SECTION = 'MIGRATING.md', 'Replace the nodes in turn'
 SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required'
 SETTINGS = {

@@ -19,6 +19,8 @@ from fixtures.probes import request
 
 from .site import Backup, Bank, Site
 
+pytestmark = pytest.mark.shards(1)
+
 
 def numbered(first, end):
     return [str(number).encode() for number in range(first, end)]

@@ -10,7 +10,7 @@ from fixtures.kafka import apache_kafka
 
 from .site import Bank, Site
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.shards(1)]
 INPUT, OUTPUT = 'streams-plaintext-input', 'streams-wordcount-output'
 
 

@@ -2,6 +2,8 @@
 import pytest
 from fixtures import eventually
 
+pytestmark = pytest.mark.shards(1)
+
 PARTITIONS = 10_001
 
 

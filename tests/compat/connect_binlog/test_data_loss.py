@@ -4,6 +4,8 @@ from fixtures import eventually
 
 from .releases import releases
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 
 @pytest.fixture
 def cdc(server, capture):

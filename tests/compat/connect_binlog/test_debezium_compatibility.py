@@ -8,6 +8,8 @@ from fixtures import JAVA, ROOT, jars
 
 from .releases import releases
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 GOLDEN = ROOT / 'tests/golden'
 INPUTS = GOLDEN / 'generate_binlog'
 

@@ -2,8 +2,12 @@
 import re
 from pathlib import Path
 
+import pytest
+
 from .random_tables import RandomTables, tables_corrected_by_catalog
 from .releases import releases
+
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 
 
 def run_and_expect(cdc, file):

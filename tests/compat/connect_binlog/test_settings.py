@@ -1,5 +1,8 @@
 """Settings that cannot work are rejected with their cause."""
+import pytest
 from fixtures.debezium import required_settings
+
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 
 
 def test_invalid_settings_are_named(server, worker):

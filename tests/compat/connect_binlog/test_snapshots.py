@@ -7,6 +7,8 @@ from fixtures.debezium import CREATE_SIGNALS, insert_signal, snapshot_of
 
 from .releases import releases
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 BY_SIGNAL = {'snapshot.mode': 'no_data', 'signal.data.collection': 'shop.signals', 'incremental.snapshot.chunk.size': 4}
 
 

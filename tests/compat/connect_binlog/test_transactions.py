@@ -4,6 +4,8 @@ from fixtures import eventually, eventually_equal
 
 from .releases import releases
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 ONLY_T = {'table.include.list': 'shop.t'}
 
 

@@ -6,6 +6,8 @@ import pytest
 from fixtures import eventually_equal
 from fixtures.connect import Connector
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
+
 DISCARD = {'connector.class': 'FileStreamSink', 'file': '/dev/null', 'task.stall.timeout.ms': 1000}
 
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pymongo
 import pytest
-from fixtures import WAIT_S, conda, eventually, require
+from fixtures import WAIT_S, conda, eventually, requires
 
 
 @pytest.fixture
@@ -21,9 +21,9 @@ def mongodb(sandbox):
 
 
 @pytest.fixture
+@requires('psql', 'pg_ctlcluster')
 def postgres_address(sandbox):
     """HOST:PORT/DATABASE of a PostgreSQL that trusts the user `dohle`."""
-    require('psql', 'pg_ctlcluster')
     programs, port = max(Path('/usr/lib/postgresql').glob('*/bin/initdb')).parent, sandbox.reserve_port()
     with tempfile.TemporaryDirectory() as directory:
         os.chmod(directory, 0o777)

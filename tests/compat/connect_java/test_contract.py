@@ -15,6 +15,8 @@ from .mongodb_copy import MongoCopy
 from .values import random_envelope
 from .worker import EXACTLY_ONCE, PLAIN_JSON, QUICK_FAILOVER, SINK, SOURCE, STRINGS, SUFFIX, Worker, consume, file_lines, produce, source_lines
 
+pytestmark = pytest.mark.requires('java', 'javac', 'mvn')
+
 
 @pytest.fixture(scope='module')
 def kafka():

@@ -11,6 +11,8 @@ from fixtures.java_plugins import java_worker_settings
 
 from .worker import SOURCE, Worker, process_state, produce, source_lines
 
+pytestmark = pytest.mark.requires('java', 'javac', 'mvn')
+
 
 @pytest.fixture
 def settings(tmp_path):

@@ -12,7 +12,7 @@ from fixtures.java_plugins import java_worker_settings
 from .mongodb_copy import TOPIC, MongoCopy
 from .worker import EXACTLY_ONCE, PLAIN_JSON, QUICK_FAILOVER, Worker, process_state, produce
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.requires('java', 'javac', 'mvn')]
 HERE = Path(__file__).parent
 
 

@@ -6,6 +6,8 @@ import pytest
 from fixtures import JAVA, ROOT, eventually, eventually_equal, jars
 from fixtures.jdbc import DEAD_LETTERS, ONCE, UPSERT_BY_ID, WITHOUT_V
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
+
 HERE = Path(__file__).parent
 PASSWORD = 's;e}c{r =t'
 ODBC = {'connection.url': 'jdbc:odbc:shop', 'dialect.name': 'PostgreSqlDatabaseDialect', 'connection.user': 'odd', 'connection.password': PASSWORD}

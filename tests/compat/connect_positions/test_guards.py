@@ -12,6 +12,8 @@ from fixtures.topics import Topics
 
 from .pipelines import ChangeCapture, FileSource, JdbcSource, JdbcTimestamp, S3Sink, let_seconds_pass
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
+
 REBUILD = 'alter table items add column rebuilt float default random()'
 
 

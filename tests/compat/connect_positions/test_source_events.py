@@ -12,6 +12,8 @@ from fixtures import eventually
 
 from .pipelines import ChangeCapture, FileSink, FileSource, JavaSink, JdbcQuery, JdbcSink, JdbcSource, JdbcTimestamp, JdbcTimestampQuery, Mirror, S3Sink
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
+
 # CI runs the events with a star, while the connector is stopped.
 EVENTS = {
     (FileSource, ''): 'replaced* rewound renamed maintained*',

@@ -6,6 +6,8 @@ import pytest
 
 from .scenario import PAIRS, Scenario
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 FIRST, COUNT = map(int, os.environ.get('CONNECT_SEEDS', '0 35').split())
 SEEDS = range(FIRST, FIRST + COUNT)
 # Between them, these have every source, every sink and each way to follow a table.

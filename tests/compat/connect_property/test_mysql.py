@@ -3,6 +3,8 @@ import pytest
 from fixtures import eventually
 from fixtures.jdbc import UPSERT_BY_ID
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 
 @pytest.fixture(params=['mysql-9', pytest.param('mysql-8.4', marks=pytest.mark.long)])
 def mysql(request, shared_mysql):

@@ -9,7 +9,7 @@ from fixtures import eventually
 from ..connect_binlog.random_tables import RandomTables, tables_corrected_by_catalog
 from .replication import start_replica, write_locally
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 MYSQL = f'mysql-{os.environ.get("MYSQL_VERSION", "8.4")}'
 
 

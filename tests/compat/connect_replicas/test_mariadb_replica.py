@@ -1,7 +1,10 @@
 """Capture from a MariaDB replica, whose settings may keep changes out of its binlog."""
+import pytest
 from fixtures.debezium import required_settings
 
 from .replication import start_replica, write_locally
+
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 
 ORDERS = "create table orders (id int primary key, state enum('new', 'paid')); insert into orders values (1, 'new')"
 

@@ -8,6 +8,8 @@ from fixtures import built, eventually, eventually_equal
 from .mock_aws import TOKEN
 from .sink import JSON, sink_to, stored_records
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.builds('objects_test'), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 ROLE = 'arn:aws:iam::123456789012:role/writer'
 PROVIDERS = {
     'instance': 'software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider',

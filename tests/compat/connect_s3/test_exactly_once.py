@@ -7,6 +7,8 @@ from fixtures.minio import Minio
 
 from .sink import JSON, by_field, sink_to, stored_records
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.builds('objects_test'), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 
 def objects_at(*offsets):
     return [f'lake/t/partition=0/t+0+{offset:010}.json' for offset in offsets]

@@ -9,6 +9,8 @@ from fixtures import eventually, eventually_equal, python_with
 
 from .sink import FORMATS, JSON, PARTITIONERS, by_field, sink_to, stored_records
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.builds('objects_test'), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 HERE = Path(__file__).parent
 # One second apart, at the start of daylight saving time in Berlin.
 VISITS = ['{"city":"Köln & Bonn","at":"2026-03-29T00:59:59Z"}', '{"city":"Oslo","at":1774746000000}']

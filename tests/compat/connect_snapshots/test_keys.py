@@ -1,4 +1,8 @@
 """A delete from PostgreSQL has the key of its row, and never removes another row from a compacted topic."""
+
+import pytest
+
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 SKIP_FAILURES = {'event.processing.failure.handling.mode': 'warn'}
 
 

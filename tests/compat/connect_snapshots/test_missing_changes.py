@@ -2,6 +2,8 @@
 import pytest
 from fixtures.debezium import required_settings
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 PUBLISHED = {'publication.name': 'p'}
 # The SQL, the connector's settings, and the text in its status.
 OMISSIONS = {

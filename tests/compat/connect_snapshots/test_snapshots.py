@@ -1,6 +1,9 @@
 """Snapshots of Debezium's PostgreSQL connector: interrupted, from a standby, with column privileges, and by signal."""
+import pytest
 from fixtures import eventually, eventually_equal
 from fixtures.debezium import CREATE_SIGNALS, insert_signal, snapshot_of
+
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 
 BY_SIGNAL = {'snapshot.mode': 'no_data', 'signal.data.collection': 'public.signals'}
 

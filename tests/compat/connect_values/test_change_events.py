@@ -5,6 +5,8 @@ import threading
 
 import pytest
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 SINK = {'connector.class': 'io.debezium.connector.jdbc.JdbcSinkConnector', 'connection.username': 'dohle', 'insert.mode': 'upsert',
         'primary.key.mode': 'record_key', 'schema.evolution': 'basic', 'delete.enabled': True, 'truncate.enabled': True}
 

@@ -1,6 +1,9 @@
 """The time zone, TLS, failover and timeouts of a JDBC connection."""
+import pytest
 from fixtures import eventually, eventually_equal
 from fixtures.jdbc import rows
+
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 
 
 def test_sessions_keep_the_servers_time_zone(mariadb, postgres, jdbc, topics):

@@ -2,6 +2,8 @@
 import pytest
 from fixtures.jdbc import DEAD_LETTERS, UPSERT_BY_ID, rows
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 UUID = '00000000-0000-0000-0000-000000000001'
 GUARDED_ROWS = rows('string', (1, UUID), (-2, UUID), (3, 'soon'), (4, UUID))
 

@@ -4,6 +4,8 @@ import os
 import pytest
 from fixtures.jdbc import DEAD_LETTERS, ONCE, WITHOUT_V
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+
 BY_ID = {'mode': 'incrementing', 'incrementing.column.name': 'id'}
 BY_TIME = {'mode': 'timestamp', 'timestamp.column.name': 'changed'}
 WITH_INFINITY = "create table t (id serial, v date not null); insert into t (v) values ('2025-01-01'), ('infinity'), ('2025-02-01')"

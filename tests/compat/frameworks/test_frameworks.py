@@ -5,9 +5,11 @@ import os
 from pathlib import Path
 
 import pytest
-from deployment import acls, production_deployment
+from deployment import PREREQUISITES, acls, production_deployment
 from deployment.traffic import Feed
 from fixtures import JAVA, eventually, eventually_equal, jars
+
+pytestmark = [pytest.mark.long, pytest.mark.requires(*PREREQUISITES)]
 
 OPENED_PACKAGES = ('java.lang', 'java.lang.invoke', 'java.nio', 'java.util', 'sun.nio.ch', 'sun.util.calendar')
 

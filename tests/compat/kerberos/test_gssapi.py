@@ -5,6 +5,8 @@ import pytest
 from fixtures import built
 from fixtures.kerberos import Kdc
 
+pytestmark = pytest.mark.builds('security_test')
+
 
 @pytest.fixture
 def kdc(sandbox):

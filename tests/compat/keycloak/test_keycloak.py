@@ -9,6 +9,8 @@ import pytest
 import requests
 from fixtures import WAIT_S, eventually, eventually_equal, jars
 
+pytestmark = pytest.mark.long
+
 SECRET = 'secret'
 STRIMZI = 'io.strimzi.kafka.oauth'
 LOGIN_MODULE = 'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required'

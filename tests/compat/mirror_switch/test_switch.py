@@ -20,6 +20,8 @@ from fixtures import JAVA, ROOT, WAIT_S, eventually, jars
 from fixtures.kafka import ONE_REPLICA, QUICK_GROUPS
 from fixtures.migration import fix_differences
 
+pytestmark = pytest.mark.builds('dohle_streams_library')
+
 SEED = int(os.environ.get('DOHLE_SEED', '1'))
 HOUR_MS = 3_600_000
 PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'

@@ -8,6 +8,8 @@ from fixtures import eventually, eventually_equal
 
 from .api import Api, error_of, unique
 
+pytestmark = pytest.mark.shards(1)
+
 AUTHORIZER = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users': 'User:ANONYMOUS'}
 
 

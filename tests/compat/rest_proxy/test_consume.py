@@ -15,6 +15,8 @@ from fixtures import eventually, eventually_equal
 
 from .api import Api, b64, error_of, media_type, unique, values
 
+pytestmark = pytest.mark.shards(1)
+
 
 def at(topic, partition=0, **members):
     return {'topic': topic, 'partition': partition, **members}

@@ -15,6 +15,8 @@ from fixtures import eventually, eventually_equal, require
 
 from .api import Api, error_of, unique, values
 
+pytestmark = pytest.mark.shards(1)
+
 NGINX = '''
 daemon off;
 master_process off;

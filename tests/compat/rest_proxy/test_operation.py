@@ -8,6 +8,8 @@ from fixtures import ROOT, eventually
 
 from .api import Api, b64, error_of, unique, values
 
+pytestmark = pytest.mark.shards(1)
+
 
 def test_size_limits(start_proxy):
     api = start_proxy({'rest.max.body.bytes': 2_000_000, 'producer.max.request.size': 10_000})

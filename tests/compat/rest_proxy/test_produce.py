@@ -11,6 +11,8 @@ from fixtures import ROOT, WAIT_S, python_with
 
 from .api import Api, b64, error_of, media_type, unique, values
 
+pytestmark = pytest.mark.shards(1)
+
 LARGE = 2**63 - 1
 AVRO = json.dumps({'type': 'record', 'name': 'Order', 'fields': [{'name': 'id', 'type': 'long'}, {'name': 'name', 'type': ['null', 'string']}]})
 SCHEMAS = {

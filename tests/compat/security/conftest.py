@@ -5,19 +5,19 @@ import time
 
 import dohle
 import pytest
-from fixtures import JAVA, require
+from fixtures import JAVA, requires
 from fixtures.certificates import STORE_PASSWORD
 
 from .secured_node import KEY_PASSWORD, SecuredNode
 
 
 @pytest.fixture(scope='session')
+@requires('keytool')
 def stores(pki):
     """`pki` with stores in every format, and with an OAuth token and its key set."""
     def keytool(words):
         subprocess.run(['keytool', *(f'-J{option}' for option in JAVA[1:]), '-noprompt', *words.split()], cwd=pki.directory, check=True)
 
-    require('keytool')
     pki.issue('expired', '/CN=node', days=-1)
     pki.issue('renewed', '/CN=node', days=40)
     pki.issue('odd', '/DC=org/C=DE/O=Müller, "Söhne" <#1>/OU=a+UID=b/serialNumber=7/emailAddress=a@b.example/CN= x=y ')

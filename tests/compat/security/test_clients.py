@@ -4,12 +4,14 @@ from typing import NamedTuple
 
 import dohle
 import pytest
-from fixtures import JAVA, ROOT, built, jars, require
+from fixtures import JAVA, ROOT, built, jars, requires
 from fixtures.certificates import keystore, prefixed
 from fixtures.probes import failure_of
 from fixtures.programs import kafkajs_modules
 
 from .secured_node import KERBEROS, KEY_PASSWORD, OAUTH, OAUTH_PACKAGE, login, write_properties
+
+pytestmark = pytest.mark.shards(1)
 
 HERE = Path(__file__).parent
 TLS_ERROR, SASL_ERROR = 'SslAuthenticationException', 'SaslAuthenticationException'
@@ -76,9 +78,9 @@ def clients(node, pki, kdc):
 
 
 @pytest.fixture(scope='module')
+@requires('g++')
 def library_program(node):
     """Built with the link line from before the library needed OpenSSL."""
-    require('g++')
     if not built('libdohle.a').exists():
         pytest.skip('this build has no libdohle.a')
     program = node.directory / 'library'
@@ -163,9 +165,9 @@ def test_kafkajs_with_a_wrong_password(kafkajs):
 
 
 @pytest.mark.parametrize('name', LIBRDKAFKA)
+@pytest.mark.requires('kcat')
 def test_librdkafka(node, pki, kdc, name):
     """Through kcat, because confluent-kafka's wheel has no GSSAPI."""
-    require('kcat')
     kdc.run('kinit', '-kt', 'alice.keytab', 'alice')
     client = LIBRDKAFKA[name].listener, filled(LIBRDKAFKA[name].settings, pki=pki.directory)
     node.kcat(*client, '-P', '-t', f'kcat-{name}', input='hello\n')

@@ -1,15 +1,17 @@
 """Three static voters with SASL_SSL, SCRAM and client certificates between them."""
 import pytest
-from fixtures import require
+from fixtures import requires
 from fixtures.certificates import keystore
 from fixtures.manual_nodes import start_nodes
 
 from .secured_node import SCRAM_USERS, ScramNode, login, node_login
 
+pytestmark = pytest.mark.shards(1)
+
 
 @pytest.fixture
+@requires('kcat')
 def nodes(sandbox, stores, shards):
-    require('kcat')
     members = [ScramNode(sandbox, node_id, ['SASL', 'CONTROLLER'], stores, shards) for node_id in (1, 2, 3)]
     for node in members:
         node.settings |= {'controller.quorum.voters': [f'{each.id}@{each.addresses["CONTROLLER"]}' for each in members],

@@ -8,8 +8,11 @@ import socket
 import struct
 import time
 
+import pytest
 from fixtures import WAIT_S, eventually
 from node import wire
+
+pytestmark = pytest.mark.shards(1)
 
 METADATA, HANDSHAKE, API_VERSIONS, AUTHENTICATE = 3, 17, 18, 36
 ILLEGAL_SASL_STATE, AUTHENTICATION_FAILED = 34, 58

@@ -14,6 +14,8 @@ from fixtures.probes import failure_of, metric, retried
 
 from .secured_node import PLAIN, SecuredNode, login
 
+pytestmark = pytest.mark.shards(1)
+
 STORE = 'listener.name.expired.ssl.keystore.location'
 PASSWORDS = 'listener.name.open.plain.sasl.jaas.config'
 

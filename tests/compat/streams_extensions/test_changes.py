@@ -5,6 +5,8 @@ import dohle
 import pytest
 from fixtures.kafka import QUICK_GROUPS, apache_kafka
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
+
 NO_AUTO_CREATION = {'auto.create.topics.enable': 'false'}
 QUICK_CLEANING = {'log.cleaner.backoff.ms': 200, 'log.retention.check.interval.ms': 200, 'log.initial.task.delay.ms': 0}
 

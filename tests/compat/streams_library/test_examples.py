@@ -8,6 +8,8 @@ from fixtures.probes import request
 
 from .applications import Words, wait_until_running
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
+
 PURGE_OFTEN = {'repartition.purge.interval.ms': 500}
 
 

@@ -7,6 +7,8 @@ from fixtures import ROOT
 from node.first_mistakes.installation import Installation
 from node.first_mistakes.sequence import DEV, IN_USE, MISTAKES, NO_BROKER, Fails, Step, Waits, documented, run_with_mistake
 
+pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
+
 STEPS = {
     'dev': Step(DEV.command + ' --override group.streams.initial.rebalance.delay.ms=0 --override transaction.state.log.num.partitions=1'
                 ' --override group.streams.assignment.interval.ms=0 --override=group.streams.{min.,}heartbeat.interval.ms=100', DEV.prints, is_server=True),

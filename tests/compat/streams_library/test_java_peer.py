@@ -2,9 +2,12 @@
 import shutil
 from pathlib import Path
 
+import pytest
 from fixtures import JAVA, eventually, jars
 
 from .applications import Words
+
+pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
 
 def start_java(apps, application):

@@ -9,6 +9,8 @@ from fixtures import built, eventually, eventually_equal
 from fixtures.cloud_emulators import Azurite, FakeGcs
 from fixtures.minio import Bucket, Minio
 
+pytestmark = pytest.mark.builds('dohle_streams_workloads')
+
 QUICK_TIERING = {'remote.log.manager.task.interval.ms': 500, 'log.retention.check.interval.ms': 500, 'log.initial.task.delay.ms': 500,
                  'log.segment.delete.delay.ms': 100, 'log.segment.bytes': 1 << 20, 'rlmm.config.remote.log.metadata.topic.num.partitions': 3}
 QUICK_STREAMS = {'group.streams.initial.rebalance.delay.ms': 0, 'group.streams.session.timeout.ms': 6000, 'group.streams.min.session.timeout.ms': 6000,

@@ -7,6 +7,8 @@ from fixtures import WAIT_S, eventually
 
 from .running_console import RunningConsole
 
+pytestmark = pytest.mark.shards(1)
+
 CONNECT = 'org.apache.kafka.connect'
 FIELDS = {'straße': 'PRIVATE-1', 'card.number': 'PRIVATE-2', 'iban': 'PRIVATE-3', 'id': 'public'}
 

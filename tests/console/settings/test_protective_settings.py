@@ -16,6 +16,8 @@ from fixtures.token_issuer import Provider
 
 from .running_console import RunningConsole
 
+pytestmark = pytest.mark.shards(1)
+
 SECTION = page_text('CONSOLE.md').split('\n### Protective settings\n')[1].split('\n#')[0]
 SCOPES = {name: scope for names, scope in re.findall(r'(?m)^\| (`.*?) \| (a cluster|the console)', SECTION) for name in re.findall('`(.*?)`', names)}
 GROUP = 'CN=운영팀,OU=Groups,DC=example,DC=com'

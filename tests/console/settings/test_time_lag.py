@@ -1,10 +1,13 @@
 """The time lag of a group in the list."""
 import time
 
+import pytest
 from confluent_kafka import Producer
 from fixtures import WAIT_S, eventually
 
 from .running_console import RunningConsole
+
+pytestmark = pytest.mark.shards(1)
 
 
 def test_busy_partition_does_not_hide_a_stuck_one(broker, tmp_path):

@@ -6,6 +6,8 @@ import pytest
 
 from .installation import FORMAT, START, STOP, accepts
 
+pytestmark = [pytest.mark.short, pytest.mark.shards(1)]
+
 DAEMONS = {'server': 'kafka-server-start', 'connect-standalone': 'connect-standalone', 'connect-distributed': 'connect-distributed',
            'connect-mirror-maker': 'connect-mirror-maker', 'schema-registry': 'schema-registry-start'}
 STILL_STARTING = 'waiting for other nodes'

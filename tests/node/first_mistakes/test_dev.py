@@ -8,6 +8,8 @@ import pytest
 
 from .installation import FORMAT, START, STOP
 
+pytestmark = [pytest.mark.short, pytest.mark.shards(1)]
+
 
 def listening_hosts(pid):
     sockets = {str(link.resolve()).rpartition('socket:')[2] for link in pathlib.Path(f'/proc/{pid}/fd').iterdir()}

@@ -1,7 +1,11 @@
 """The script of `make run`, with a stand-in for the build."""
 import json
 
+import pytest
+
 from .installation import CHECKOUT, STOP
+
+pytestmark = [pytest.mark.short, pytest.mark.shards(1)]
 
 
 def test_a_later_run_serves_after_earlier_records_have_been_deleted(running):

@@ -6,6 +6,8 @@ import pytest
 
 from .installation import FORMAT, START
 
+pytestmark = [pytest.mark.short, pytest.mark.shards(1)]
+
 
 @pytest.mark.parametrize('command', ['dev', 'console', 'container', 'doctor', 'mirror', 'balance', 'safe-to-stop', 'restore-records', 'server',
                                      'restore-disks', 'connect-standalone', 'connect-distributed', 'connect-mirror-maker', 'schema-registry', 'rest-proxy'])

@@ -3,6 +3,8 @@ import pytest
 
 from .sequence import DEV, IN_USE, MISTAKES, NO_BROKER, Fails, Reports, Step, Waits, documented, run_with_mistake
 
+pytestmark = [pytest.mark.short, pytest.mark.shards(1)]
+
 NODE_MISTAKES = {
     'omit format': Fails('start', 'not formatted.*kafka-storage.sh format'),
     'repeat format': Fails('format', 'was formatted before'),

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import dohle
 import pytest
-from fixtures import JAVA, ROOT, eventually, expected_failure, jars, python_with, require
+from fixtures import JAVA, ROOT, eventually, expected_failure, jars, python_with
 
 pytestmark = pytest.mark.long
 CLIENTS = Path(__file__).with_name('clients')
@@ -181,8 +181,8 @@ def test_testcontainers_for_java(testcontainers, tmp_path):
     assert testcontainers(*JAVA, f'-Duser.home={tmp_path}', '-cp', jars('testcontainers') / '*', CLIENTS / 'StartBrokers.java', IMAGE) == 3
 
 
+@pytest.mark.requires('node', 'npm')
 def test_testcontainers_for_node(testcontainers, version):
-    require('node', 'npm')
     modules = ROOT / 'build/testcontainers-node/node_modules'
     if not (modules / '.package-lock.json').exists():
         subprocess.run(['npm', 'install', '--prefix', modules.parent, '--ignore-scripts', '@testcontainers/kafka@11.7.1', 'testcontainers@11.7.1'], check=True)

@@ -11,6 +11,8 @@ import pytest
 from fixtures import require
 from fixtures.probes import outcome_of, request
 
+pytestmark = pytest.mark.shards(1)
+
 PASSWORD = 'sésame'
 
 

@@ -10,6 +10,8 @@ from fixtures import eventually
 from fixtures.certificates import keystore, prefixed
 from fixtures.probes import outcome_of, request
 
+pytestmark = pytest.mark.shards(1)
+
 PASSWORD_FILE = '\ufeffann: sé,same \r\n'  # as a Windows editor saves it
 ANN, BOB = ('ann', 'sé,same'.encode()), ('bob', 'secret')
 JETTY_REALM = 'ann: OBF:1u2u1wml1z7s1z7a1wnl1u2g,admin\nbob: MD5:5EBE2294ECD0E0F08EAB7690D2A6EE69, user\neve: secret,guest\n'

@@ -4,12 +4,13 @@ import subprocess
 
 import dohle
 import pytest
-from fixtures import ROOT, built, require
+from fixtures import ROOT, built, requires
 
 from .machine import Machine
 
 
 @pytest.fixture(scope='session')
+@requires('dpkg-shlibdeps', 'strip')
 def packager():
     """A function that runs a script of packaging/ on the build, and returns its output directory."""
     def package(script, *arguments):
@@ -18,7 +19,6 @@ def packager():
         sandbox.run([ROOT / 'packaging' / script, built(), output, *arguments], env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none', 'GZIP_LEVEL': '1'})
         return output
 
-    require('dpkg-shlibdeps', 'strip')
     if not built('libdohle.a').exists():
         pytest.skip('this build has no libdohle.a')
     with dohle.Sandbox(timeout_s=900) as sandbox:
@@ -35,10 +35,10 @@ def unpacked(packager):
 
 
 @pytest.fixture(scope='session')
+@requires('busybox', 'unshare', 'nsenter', 'setpriv', 'ip', 'curl')
 def privileges():
     if os.geteuid() != 0:
         pytest.skip('only root may enter another root directory')
-    require('busybox', 'unshare', 'nsenter', 'setpriv', 'ip', 'curl')
     attempt = subprocess.run(['unshare', '--net', '--mount', 'true'], capture_output=True, text=True, check=False)
     if attempt.returncode != 0:
         pytest.skip(f'networks of its own: {attempt.stderr.strip()}')

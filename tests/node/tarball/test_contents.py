@@ -6,6 +6,8 @@ import sys
 import pytest
 from fixtures import ROOT
 
+pytestmark = pytest.mark.builds('dohle_streams_library')
+
 CHECK_LINKS = 'import sys; from tools.tidy import docs, repository; print(*docs.check_links(repository.Repository(sys.argv[1])), sep="\\n", end="")'
 
 

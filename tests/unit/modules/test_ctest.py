@@ -7,6 +7,8 @@ from xml.etree import ElementTree
 import pytest
 from fixtures import built
 
+pytestmark = [pytest.mark.short, pytest.mark.asan, pytest.mark.tsan]
+
 
 @pytest.mark.parametrize(('name', 'labels'), [
     pytest.param('unit', ['-LE', 'lint|bench'], id='unit_tests', marks=pytest.mark.builds('unit_tests')),

@@ -22,8 +22,8 @@ class Checkout:
         (self.path / name).parent.mkdir(parents=True, exist_ok=True)
         (self.path / name).write_text(text)
 
-    def script(self, name, text):
-        self.write(name, f'#!/bin/bash\n{text}\n')
+    def script(self, name, text, markers='no_shards'):
+        self.write(name, f'#!/bin/bash\n# pytest: {markers}\n{text}\n')
         (self.path / name).chmod(0o755)
 
     def start(self, *command, **variables):

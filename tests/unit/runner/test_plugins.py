@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 from fixtures import ROOT, eventually
-from runner import tiers
+from runner import scripts, tiers
 
 SAMPLE = 'tests/builds/sample/run'
 # Each script with its outcome outside CI and in CI.
@@ -86,8 +86,9 @@ def test_sanitizer_report_fails_only_its_test(checkout):
 
 
 def test_workers_start_after_one_build_and_have_their_own_ports(checkout):
-    for tier in ('scenarios/sample', 'compat/kerberos'):
-        checkout.script(f'tests/{tier}/run', '[ -s builds ] && echo "$DOHLE_PORTS" >>ports && echo "2 passed, 0 failed, 0 skipped"')
+    script = '[ -s builds ] && echo "$DOHLE_PORTS" >>ports && echo "2 passed, 0 failed, 0 skipped"'
+    checkout.script('tests/scenarios/sample/run', script, 'no_shards, builds("dohle_simulator")')
+    checkout.script('tests/compat/sample/run', script, 'builds("security_test")')
     status, output = checkout.pytest('-n', '2')
     assert status == 0 and '6 passed, 0 failed, 0 skipped' in output
     assert (checkout.path / 'builds').read_text() == '--preset release dohle_simulator security_test tier_programs\n'
@@ -109,9 +110,9 @@ def test_no_test_runs_after_a_failed_build(checkout):
 
 
 def test_each_test_is_in_one_suite_and_the_long_tier_has_the_other_shard_count(checkout):
-    for tier in ('node/start', 'console/sample', 'cluster/sample', 'bench/sample'):
-        checkout.script(f'tests/{tier}/run', 'true')
-    checkout.write('tests/node/start/test_it.py', 'import pytest\n@pytest.mark.long\n@pytest.mark.shards(1)\ndef test(shards): pass')
+    for tier, markers in {'node/start': 'short, shards(1, 4)', 'console/sample': 'shards(1)', 'cluster/sample': '', 'bench/sample': 'long'}.items():
+        checkout.script(f'tests/{tier}/run', 'true', markers)
+    checkout.write('tests/node/start/test_it.py', 'import pytest\npytestmark = pytest.mark.short\n@pytest.mark.long\n@pytest.mark.shards(1)\ndef test(shards): pass')
     checkout.write('tests/node/conftest.py', 'def pytest_report_collectionfinish(items):\n'
                    '    return [f"{item.nodeid} {mark.name}" for item in items for mark in item.iter_markers()]')
     marked = re.findall(r'^tests/(\S+)::test\w*\[shards(\d)\] (short|interop|long|other_shards)$', checkout.pytest('--collect-only')[1], re.MULTILINE)
@@ -127,12 +128,36 @@ def test_every_listed_tier_exists():
     assert [name for name in listed if not any(any(ROOT.glob(f'tests/{name}/**/{file}')) for file in ('run', 'test_*.py'))] == []
 
 
+def suite_of(tier):
+    """The first suite in which a file of the tier runs."""
+    folder = ROOT / 'tests' / tier
+    files = [[mark.name for mark in scripts.markers_of(path)] for path in folder.glob('run')]
+    for path in folder.glob('test_*.py'):
+        declaration = re.search(r'^pytestmark = (\[[^]]*|.*)', path.read_text(), re.MULTILINE)
+        files.append(re.findall(r'mark\.(\w+)', declaration[1]) if declaration else [])
+    if any('short' in markers for markers in files):
+        return 'short'
+    return 'long' if all('long' in markers for markers in files) else 'interop'
+
+
 def test_manual_has_a_line_for_each_tier():
     manual = (ROOT / 'docs/TESTING.md').read_text()
     found = {tiers.tier_of(path) for file in ('run', 'test_*.py') for path in ROOT.glob(f'tests/*/*/{file}')}
     column = {'short': ' yes ', 'interop': ' ', 'long': ' extra '}
-    assert [tier for tier in found if f'| `{tier}` |{column[tiers.suite_of(tier)]}|' not in manual and not tier.startswith('bench/')] == []
+    assert [tier for tier in found if f'| `{tier}` |{column[suite_of(tier)]}|' not in manual and not tier.startswith('bench/')] == []
 
 
-def test_short_forms_run_in_ci():
-    assert [tier for tier in tiers.LONG.values() if tiers.suite_of(tier) == 'long' or not (ROOT / 'tests' / tier).is_dir()] == []
+@pytest.mark.parametrize('workers', ['0', '2'])
+def test_missing_prerequisite_is_reported_and_nothing_is_built(checkout, workers):
+    checkout.script(SAMPLE, 'true', 'no_shards, requires("sh", "no-such-program")')
+    checkout.write('tests/node/sample/test_it.py', 'import fixtures, pytest\n@pytest.fixture\n@fixtures.requires("no-such-program")\n'
+                   'def server(): pass\ndef test(server): pass')
+    status, output = checkout.pytest('-n', workers, CI='true')
+    assert status == 1 and output.count('MISSING: no-such-program is not installed, so 2 of') == 1
+    assert 'CI must run this test' in output and not (checkout.path / 'builds').exists()
+
+
+def test_misspelt_marker_of_a_script_is_an_error(checkout):
+    checkout.script(SAMPLE, 'true', 'shrot')
+    status, output = checkout.pytest()
+    assert status != 0 and 'shrot' in output
