@@ -36,6 +36,7 @@ help:
 	@echo 'make sim        simulated scenarios: SEEDS=n, FIRST=s, SCENARIO=x, SEED=s, BRIEF=1'
 	@echo 'make mutants    plant bugs, one at a time, and check that the scenarios catch each'
 	@echo 'make lint       the lint, with clang-tidy'
+	@echo 'make java-host  compile the host of Java plug-ins, with warnings as errors; needs a JDK and Maven'
 	@echo 'make sanitize   unit tests, scenarios and real nodes under the address and undefined-behaviour, then the thread sanitizer'
 	@echo 'make fuzz       search with libFuzzer for SECONDS=60 in total, over all targets or TARGET=x'
 	@echo 'make test-long  TIER=extra, shards, sanitizers, mutants, seeds, fuzz, crash, kafka, librdkafka, releases, connectors, upgrade, arm64, distributions or soak; hours'
@@ -133,6 +134,10 @@ lint: lint-packages
 	@cmake --preset release -B build/lint --log-level=warning >/dev/null
 	@cmake --build build/lint --target dohle_generated dohle_precompiled_product dohle_precompiled_no_exceptions dohle_precompiled_tests -- --quiet
 	@python3 -m tools.tidy --self-test --build build/lint
+
+.PHONY: java-host
+java-host:
+	@tests/run --no-build --quiet tests/builds/java_host
 
 .PHONY: sanitize
 sanitize: WORKERS = 4

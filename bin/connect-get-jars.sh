@@ -9,6 +9,7 @@ USAGE: connect-get-jars.sh [DIRECTORY]
 
 The first form downloads Apache Kafka's Connect runtime, which a worker needs for Java plug-ins. The worker finds it in
 the default directory, ~/.local/share/dohle/connect-runtime; set java.libs to any other.
+CONNECT_RUNTIME_VERSION selects another release of it, from 4.1 to 4.3.
 The second form downloads one plug-in with its dependencies. Its DIRECTORY belongs in a directory of plugin.path.
 Both need Maven (mvn).
 TEXT
@@ -40,7 +41,7 @@ if [ $# -gt 1 ]; then
   done
 else
   # With a logger, and with Eclipse's compiler for a JRE that has none.
-  set -- org.apache.kafka:connect-runtime:4.3.1 org.apache.logging.log4j:log4j-slf4j-impl:2.25.4 org.eclipse.jdt:ecj:3.42.0
+  set -- "org.apache.kafka:connect-runtime:${CONNECT_RUNTIME_VERSION:-4.3.1}" org.apache.logging.log4j:log4j-slf4j-impl:2.25.4 org.eclipse.jdt:ecj:3.42.0
 fi
 command -v mvn >/dev/null || fail "mvn is not on the path; install Maven (on Debian: apt install maven)"
 

@@ -41,13 +41,19 @@ def _cpp(paths: list[str]) -> list[str]:
     return [path for path in paths if path.endswith(('.cc', '.h', '.cpp', '.hpp'))]
 
 
+def _formatted(paths: list[str]) -> list[str]:
+    return _cpp(paths) + [path for path in paths if path.startswith('src/') and path.endswith('.java')]
+
+
 def clang_format(repository: Repository, paths: list[str]) -> list[Finding]:
-    findings = _run(repository, 'format', [CLANG_FORMAT, '--dry-run', '--Werror', *_cpp(paths)]) if _cpp(paths) else []
+    paths = _formatted(paths)
+    findings = _run(repository, 'format', [CLANG_FORMAT, '--dry-run', '--Werror', *paths]) if paths else []
     return list({finding.path: finding for finding in reversed(findings)}.values())  # the first of each file
 
 
 def reformat(repository: Repository, paths: list[str]) -> int:
-    return subprocess.run([CLANG_FORMAT, '-i', *_cpp(paths)], cwd=repository.root, check=False).returncode if _cpp(paths) else 0
+    paths = _formatted(paths)
+    return subprocess.run([CLANG_FORMAT, '-i', *paths], cwd=repository.root, check=False).returncode if paths else 0
 
 
 def shellcheck(repository: Repository, paths: list[str]) -> list[Finding]:

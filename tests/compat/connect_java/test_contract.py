@@ -9,7 +9,7 @@ import dohle
 import pytest
 from confluent_kafka import Message, Producer
 from fixtures import WAIT_S, eventually
-from fixtures.java_plugins import java_worker_settings
+from fixtures.java_plugins import OLDER_RUNTIMES, java_worker_settings
 
 from .mongodb_copy import MongoCopy
 from .values import random_envelope
@@ -18,10 +18,10 @@ from .worker import EXACTLY_ONCE, PLAIN_JSON, QUICK_FAILOVER, SINK, SOURCE, STRI
 pytestmark = pytest.mark.requires('java', 'javac', 'mvn')
 
 
-@pytest.fixture(scope='module')
-def kafka():
+@pytest.fixture(scope='module', params=['runtime', *(pytest.param(name, marks=pytest.mark.long) for name in OLDER_RUNTIMES)])
+def kafka(request):
     with dohle.Broker(registry=True, env={'MARK': '?'}) as broker:
-        settings = java_worker_settings(broker.sandbox.directory / 'plugins', 'probes', 'debezium-mongodb', 'mongodb')
+        settings = java_worker_settings(broker.sandbox.directory / 'plugins', 'probes', 'debezium-mongodb', 'mongodb', runtime=request.param)
         settings['java.options'] += ' -Dsome.password=hunter2'
         broker.start_connect({**settings, **EXACTLY_ONCE, **QUICK_FAILOVER, 'config.providers': 'env,reverse',
                               'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',

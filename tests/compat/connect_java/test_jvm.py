@@ -2,7 +2,9 @@
 import json
 import os
 import re
+import shutil
 import signal
+import zipfile
 
 import dohle
 import pytest
@@ -40,6 +42,18 @@ def test_connector_of_kafkas_worker_fails_with_the_remedy(dohle_broker, settings
     # Without a JVM, it is unknown whether the jars have the class.
     for response in (worker.request('GET', f'/connector-plugins/{SOURCE}/config'), worker.request('PUT', f'/connector-plugins/{SOURCE}/config/validate', config)):
         assert (response.status_code, remedy in response.text) == (404 if missing == 'plugin.path' else 503, True)
+
+
+def test_runtime_without_a_private_field_is_rejected_with_the_supported_releases(dohle_broker, settings, tmp_path):
+    libs = shutil.copytree(settings['java.libs'], tmp_path / 'libs', copy_function=os.symlink)
+    [jar] = libs.glob('connect-runtime-*.jar')
+    with zipfile.ZipFile(jar) as original, zipfile.ZipFile(libs / 'connect-runtime.jar', 'w') as changed:
+        for name in original.namelist():
+            changed.writestr(name, original.read(name).replace(b'messageBatch', b'renamedBatch'))
+    jar.unlink()
+    worker = Worker(dohle_broker.start_connect(settings | {'java.libs': libs}))
+    response = worker.request('PUT', '/connectors/new/config', {'connector.class': SOURCE})
+    assert 'Kafka 4.1 to 4.3' in response.text and 'WorkerSinkTask.messageBatch' in response.text
 
 
 def test_built_in_connector_starts_no_jvm(dohle_broker, settings, input_file):

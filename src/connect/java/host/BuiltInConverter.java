@@ -32,7 +32,10 @@ public final class BuiltInConverter implements Converter, AutoCloseable {
   @Override
   public synchronized SchemaAndValue toConnectData(String topic, Headers headers, byte[] bytes) {
     Header header = headers == null ? null : headers.lastHeader(schemaHeader);
-    JsonNode request = Channel.object().put("topic", topic).put("bytes", bytes).put("schema_header", header == null ? null : header.value());
+    JsonNode request = Channel.object()
+                           .put("topic", topic)
+                           .put("bytes", bytes)
+                           .put("schema_header", header == null ? null : header.value());
     return stage.codec.decode(stage.call("deserialize", request));
   }
 

@@ -12,7 +12,12 @@ final class BuiltInStage {
   BuiltInStage(String type, Map<String, ?> given, boolean isKey) {
     Map<String, Object> settings = new HashMap<>(given);
     Object className = settings.remove(Catalog.BUILT_IN_CLASS);
-    handle = Channel.call("open", Channel.object().put("type", type).putPOJO("class", className).putPOJO("settings", settings).put("is_key", isKey));
+    handle = Channel.call("open",
+        Channel.object()
+            .put("type", type)
+            .putPOJO("class", className)
+            .putPOJO("settings", settings)
+            .put("is_key", isKey));
   }
 
   JsonNode call(String method, JsonNode body) {

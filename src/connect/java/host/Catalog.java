@@ -53,8 +53,10 @@ final class Catalog {
       ObjectNode entry = out.addObject().put("class", plugin.className()).put("type", plugin.type().toString());
       ArrayNode passwords = entry.put("version", plugin.version()).putArray("passwords");
       if (!Connector.class.isAssignableFrom(plugin.pluginClass())) continue;
-      try (LoaderSwap swap = plugins.withClassLoader(plugin.loader())) {
-        for (ConfigDef.ConfigKey key : ((Connector) plugin.pluginClass().getConstructor().newInstance()).config().configKeys().values()) {
+      LoaderSwap swap = plugins.withClassLoader(plugin.loader());
+      try (swap) {
+        for (ConfigDef.ConfigKey key :
+            ((Connector) plugin.pluginClass().getConstructor().newInstance()).config().configKeys().values()) {
           if (key.type == ConfigDef.Type.PASSWORD) passwords.add(key.name);
         }
       } catch (Exception | LinkageError e) {

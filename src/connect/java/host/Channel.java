@@ -38,7 +38,8 @@ final class Channel {
   }
 
   static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder()
-      .streamReadConstraints(StreamReadConstraints.builder().maxStringLength(Integer.MAX_VALUE).build()).build());
+          .streamReadConstraints(StreamReadConstraints.builder().maxStringLength(Integer.MAX_VALUE).build())
+          .build());
   static final ExecutorService THREADS = Executors.newCachedThreadPool();
 
   private static final BufferedReader IN =
@@ -95,7 +96,8 @@ final class Channel {
     try {
       write(response.deepCopy().putPOJO("result", handler.handle(request.get("method").asText(), request.get("args"))));
     } catch (Throwable thrown) {
-      Throwable error = thrown instanceof ExecutionException || thrown instanceof CompletionException ? thrown.getCause() : thrown;
+      Throwable error =
+          thrown instanceof ExecutionException || thrown instanceof CompletionException ? thrown.getCause() : thrown;
       write(response.put("error", describe(error)).put("kind", kind(error)));
     }
   }
@@ -107,7 +109,9 @@ final class Channel {
   }
 
   static boolean isCausedBy(Throwable error, Class<? extends Throwable> type) {
-    return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES + 1).anyMatch(type::isInstance);
+    return Stream.iterate(error, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_CAUSES + 1)
+        .anyMatch(type::isInstance);
   }
 
   /** An exception and its causes, without their stacks. */

@@ -24,17 +24,18 @@ final class ConnectorRun extends Runs.Run {
   @Override
   void start() {
     String name = id.connector();
-    HerderConnectorContext context = new HerderConnectorContext(host.herder, name, host.worker.metrics().connectorPluginMetrics(name)) {
-      @Override
-      public void requestTaskReconfiguration() {
-        started.thenRunAsync(ConnectorRun.this::generateTasks, Channel.THREADS);
-      }
+    HerderConnectorContext context =
+        new HerderConnectorContext(host.herder, name, host.worker.metrics().connectorPluginMetrics(name)) {
+          @Override
+          public void requestTaskReconfiguration() {
+            started.thenRunAsync(ConnectorRun.this::generateTasks, Channel.THREADS);
+          }
 
-      @Override
-      public void raiseError(Exception error) {
-        fail(error);
-      }
-    };
+          @Override
+          public void raiseError(Exception error) {
+            fail(error);
+          }
+        };
     context.requestTaskReconfiguration();
     host.worker.startConnector(name, connectorConfig(), context, host.herder, TargetState.STARTED, (error, state) -> {
       if (error == null) {
@@ -47,10 +48,12 @@ final class ConnectorRun extends Runs.Run {
 
   private synchronized void generateTasks() {
     if (isStopping) return;
-    try (LoaderSwap swap = host.catalog.plugins.withClassLoader(host.catalog.plugins.delegatingLoader())) {
+    LoaderSwap swap = host.catalog.plugins.withClassLoader(host.catalog.plugins.delegatingLoader());
+    try (swap) {
       Map<String, String> config = connectorConfig();
       Map<String, String> stored = Channel.strings(args.get("stored_config"));
-      List<Map<String, String>> tasks = host.worker.connectorTaskConfigs(id.connector(), new ConnectorConfig(host.catalog.plugins, config));
+      List<Map<String, String>> tasks =
+          host.worker.connectorTaskConfigs(id.connector(), new ConnectorConfig(host.catalog.plugins, config));
       // What is stored has the references to secrets again, and the names of built-in classes.
       for (Map<String, String> task : tasks) {
         task.replaceAll((key, value) -> Objects.equals(config.get(key), stored.get(key)) ? value : stored.get(key));

@@ -36,26 +36,31 @@ import org.apache.kafka.connect.util.FutureCallback;
 /** Apache's Worker, without a group, a REST server or internal topics. Thread-safe. */
 final class EmbeddedWorker {
   final Catalog catalog;
+  final KafkaInternals internals;
   final Worker worker;
   /** Validates, and keeps statuses and active topics in memory. It is never given a connector to manage. */
   final StandaloneHerder herder;
   /** Stays open, because the file has no name. */
   private OutputStream settingsFile;
 
-  EmbeddedWorker(Catalog catalog, Map<String, String> given) {
+  EmbeddedWorker(Catalog catalog, KafkaInternals internals, Map<String, String> given) {
     this.catalog = catalog;
+    this.internals = internals;
     Map<String, String> settings = catalog.withBuiltIns(catalog.resolve(given));
     // Connector settings arrive resolved, and the REST API is the parent's.
-    settings.keySet().removeIf(key -> key.matches("(config\\.providers|listeners|admin\\.listeners|rest\\.|java\\.).*"));
+    settings.keySet().removeIf(
+        key -> key.matches("(config\\.providers|listeners|admin\\.listeners|rest\\.|java\\.).*"));
     // As for built-in connectors, the clients of tasks inherit the worker's security settings.
     for (String key : List.copyOf(settings.keySet())) {
       if (!key.matches("(security|ssl|sasl)\\..*")) continue;
       settings.putIfAbsent("producer." + key, settings.get(key));
       settings.putIfAbsent("consumer." + key, settings.get(key));
     }
-    WorkerConfig config = settings.containsKey("group.id") ? new DistributedConfig(settings) : new StandaloneConfig(settings);
-    ConnectorClientConfigOverridePolicy policy = catalog.plugins.newPlugin(
-        config.getString(WorkerConfig.CONNECTOR_CLIENT_POLICY_CLASS_CONFIG), config, ConnectorClientConfigOverridePolicy.class);
+    WorkerConfig config =
+        settings.containsKey("group.id") ? new DistributedConfig(settings) : new StandaloneConfig(settings);
+    ConnectorClientConfigOverridePolicy policy =
+        catalog.plugins.newPlugin(config.getString(WorkerConfig.CONNECTOR_CLIENT_POLICY_CLASS_CONFIG), config,
+            ConnectorClientConfigOverridePolicy.class);
     worker = new Worker("dohle", Time.SYSTEM, catalog.plugins, config, new WorkerOffsets(), policy);
     herder = new StandaloneHerder(worker, config.kafkaClusterId(), policy);
     herder.start();
@@ -104,7 +109,8 @@ final class EmbeddedWorker {
       String owner = key.substring(0, key.length() - Catalog.BUILT_IN_CLASS.length() - 1);
       boolean isTransform = owner.startsWith("transforms.");
       try {
-        Map<String, Object> settings = new AbstractConfig(new ConfigDef(), config, false).originalsWithPrefix(owner + ".");
+        Map<String, Object> settings =
+            new AbstractConfig(new ConfigDef(), config, false).originalsWithPrefix(owner + ".");
         new BuiltInStage(isTransform ? "transformation" : "converter", settings, owner.equals("key.converter")).close();
       } catch (DataException e) {
         errors.put(isTransform ? owner + ".type" : owner, e.getMessage());
@@ -117,13 +123,17 @@ final class EmbeddedWorker {
   private Map<String, String> exactlyOnceErrors(Map<String, String> config) throws Exception {
     Map<String, String> errors = new HashMap<>();
     var version = PluginUtils.connectorVersionRequirement(config.get("connector.plugin.version"));
-    if (!(catalog.plugins.newConnector(config.get("connector.class"), version) instanceof SourceConnector source)) return errors;
-    try (LoaderSwap swap = catalog.plugins.withClassLoader(source.getClass().getClassLoader())) {
+    if (!(catalog.plugins.newConnector(config.get("connector.class"), version) instanceof SourceConnector source))
+      return errors;
+    LoaderSwap swap = catalog.plugins.withClassLoader(source.getClass().getClassLoader());
+    try (swap) {
       boolean isRequired = config.getOrDefault("exactly.once.support", "").trim().equalsIgnoreCase("required");
       if (isRequired && !worker.config().exactlyOnceSourceEnabled()) {
-        errors.put("exactly.once.support", "'required' needs distributed workers with exactly.once.source.support=enabled");
+        errors.put(
+            "exactly.once.support", "'required' needs distributed workers with exactly.once.source.support=enabled");
       } else if (isRequired && source.exactlyOnceSupport(config) != ExactlyOnceSupport.SUPPORTED) {
-        errors.put("exactly.once.support", "the connector does not declare exactly-once support for these settings; use 'requested'");
+        errors.put("exactly.once.support",
+            "the connector does not declare exactly-once support for these settings; use 'requested'");
       }
       if (config.getOrDefault("transaction.boundary", "").trim().equalsIgnoreCase("connector")
           && source.canDefineTransactionBoundaries(config) != ConnectorTransactionBoundaries.SUPPORTED) {

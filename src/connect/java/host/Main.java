@@ -1,8 +1,10 @@
 package dohle.connect;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.File;
+import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -10,6 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /** The child JVM of a Dohle worker. Its only argument is the directory of these classes. */
 public final class Main {
+  private final KafkaInternals internals = new KafkaInternals();
   private final Catalog catalog;
   private final Stages stages;
   private final Runs runs;
@@ -29,10 +32,7 @@ public final class Main {
     System.setOut(System.err);
     System.setIn(InputStream.nullInputStream());
     try {
-      // The worker deletes the directory after the first heartbeat.
-      for (String file : new File(args[0], "dohle/connect").list()) {
-        Class.forName("dohle.connect." + file.replace(".class", ""), false, Main.class.getClassLoader());
-      }
+      loadClasses(Path.of(args[0]));
       LoggerFactory.getLogger(Main.class).info("Java {} is loading plugin.path", Runtime.version());
       JsonNode init = Channel.read();
       if (init == null) return;
@@ -46,6 +46,16 @@ public final class Main {
       System.exit(0);
     } catch (Throwable error) {
       halt(Channel.describe(error));
+    }
+  }
+
+  /** The worker deletes the directory after the first heartbeat. */
+  private static void loadClasses(Path directory) throws IOException, ClassNotFoundException {
+    try (var files = Files.walk(directory)) {
+      for (Path file : files.toList()) {
+        String name = directory.relativize(file).toString().replace('/', '.');
+        if (name.endsWith(".class")) Class.forName(name.replace(".class", ""), false, Main.class.getClassLoader());
+      }
     }
   }
 
@@ -70,7 +80,7 @@ public final class Main {
   /** Created on first use, because it needs the brokers. */
   private synchronized EmbeddedWorker worker() {
     catalog.plugins.compareAndSwapWithDelegatingLoader();
-    if (worker == null) worker = new EmbeddedWorker(catalog, settings);
+    if (worker == null) worker = new EmbeddedWorker(catalog, internals, settings);
     return worker;
   }
 

@@ -74,23 +74,29 @@ final class RecordCodec {
   /** SimpleHeaderConverter infers none for mixed or empty collections. Such a value crosses without its schema. */
   private static boolean hasElementSchemas(Schema schema) {
     if (schema == null || (schema.type() == Schema.Type.MAP && !hasElementSchemas(schema.keySchema()))) return false;
-    return (schema.type() != Schema.Type.MAP && schema.type() != Schema.Type.ARRAY) || hasElementSchemas(schema.valueSchema());
+    return (schema.type() != Schema.Type.MAP && schema.type() != Schema.Type.ARRAY)
+        || hasElementSchemas(schema.valueSchema());
   }
 
   SchemaAndValue decode(JsonNode data) {
     Schema schema = !data.hasNonNull("schema") ? null
-        : parsed.computeIfAbsent(data.get("schema").asInt(), index -> schemaFormat.asConnectSchema(received.get(index)));
+                                               : parsed.computeIfAbsent(data.get("schema").asInt(),
+                                                     index -> schemaFormat.asConnectSchema(received.get(index)));
     return new SchemaAndValue(schema, decodeValue(schema, data.get("value")));
   }
 
   JsonNode encodeRecord(ConnectRecord<?> record) {
     if (record == null) return NODES.nullNode();
-    ObjectNode out = Channel.object().put("topic", record.topic()).put("partition", record.kafkaPartition()).put("timestamp", record.timestamp());
+    ObjectNode out = Channel.object()
+                         .put("topic", record.topic())
+                         .put("partition", record.kafkaPartition())
+                         .put("timestamp", record.timestamp());
     if (record instanceof SinkRecord sink) out.put("offset", sink.kafkaOffset());
     out.set("key", encode(record.keySchema(), record.key()));
     out.set("value", encode(record.valueSchema(), record.value()));
     ArrayNode headers = out.putArray("headers");
-    for (Header header : record.headers()) headers.add(encode(fittingSchema(header), header.value()).put("name", header.key()));
+    for (Header header : record.headers())
+      headers.add(encode(fittingSchema(header), header.value()).put("name", header.key()));
     return out;
   }
 
@@ -114,7 +120,8 @@ final class RecordCodec {
     for (JsonNode header : json.get("headers")) headers.add(header.get("name").asText(), decode(header));
     Integer partition = json.hasNonNull("partition") ? json.get("partition").asInt() : null;
     Long timestamp = json.hasNonNull("timestamp") ? json.get("timestamp").asLong() : null;
-    return origin.newRecord(json.get("topic").asText(), partition, key.schema(), key.value(), value.schema(), value.value(), timestamp, headers);
+    return origin.newRecord(json.get("topic").asText(), partition, key.schema(), key.value(), value.schema(),
+        value.value(), timestamp, headers);
   }
 
   static byte[] bytes(JsonNode base64) {
@@ -130,12 +137,14 @@ final class RecordCodec {
     if (value instanceof String text) return NODES.textNode(text);
     if (value instanceof Boolean flag) return NODES.booleanNode(flag);
     if (value instanceof BigDecimal || value instanceof BigInteger) return tagged("n").add(value.toString());
-    if (value instanceof Double || value instanceof Float) return tagged("f").add(Double.doubleToRawLongBits(((Number) value).doubleValue()));
+    if (value instanceof Double || value instanceof Float)
+      return tagged("f").add(Double.doubleToRawLongBits(((Number) value).doubleValue()));
     if (value instanceof Number number) return NODES.numberNode(number.longValue());
     if (value instanceof byte[] bytes) return tagged("b").add(bytes);
     if (value instanceof ByteBuffer buffer) return tagged("b").add(Utils.toArray(buffer));
     if (value instanceof java.util.Date date) {
-      return NODES.numberNode(schema != null && Date.LOGICAL_NAME.equals(schema.name()) ? Date.fromLogical(schema, date) : date.getTime());
+      return NODES.numberNode(
+          schema != null && Date.LOGICAL_NAME.equals(schema.name()) ? Date.fromLogical(schema, date) : date.getTime());
     }
     ArrayNode out;
     if (value instanceof Collection<?> list) {
@@ -172,7 +181,8 @@ final class RecordCodec {
         return number;
       case "l":
         List<Object> list = new ArrayList<>();
-        for (int i = 1; i < json.size(); i++) list.add(decodeValue(schema == null ? null : schema.valueSchema(), json.get(i)));
+        for (int i = 1; i < json.size(); i++)
+          list.add(decodeValue(schema == null ? null : schema.valueSchema(), json.get(i)));
         return list;
       case "m":
         Map<Object, Object> map = new LinkedHashMap<>();
@@ -194,7 +204,8 @@ final class RecordCodec {
   private static Object decodeInteger(Schema schema, long number) {
     if (schema == null) return number;
     if (Date.LOGICAL_NAME.equals(schema.name())) return Date.toLogical(schema, (int) number);
-    if (Time.LOGICAL_NAME.equals(schema.name()) || Timestamp.LOGICAL_NAME.equals(schema.name())) return new java.util.Date(number);
+    if (Time.LOGICAL_NAME.equals(schema.name()) || Timestamp.LOGICAL_NAME.equals(schema.name()))
+      return new java.util.Date(number);
     if (schema.type() == Schema.Type.INT8) return (byte) number;
     if (schema.type() == Schema.Type.INT16) return (short) number;
     if (schema.type() == Schema.Type.INT32) return (int) number;

@@ -40,7 +40,7 @@ final class Runs {
 
     abstract void start();
 
-    abstract void report(ObjectNode status) throws ReflectiveOperationException;
+    abstract void report(ObjectNode status);
 
     abstract void stop();
   }
@@ -67,14 +67,15 @@ final class Runs {
     return lastHandle;
   }
 
-  JsonNode status(long handle) throws ReflectiveOperationException {
+  JsonNode status(long handle) {
     Run run = runs.get(handle);
     ObjectNode status = Channel.object();
     if (run.isStopping) return status.put("trace", "The JVM is shutting down");
     run.report(status);
     Throwable failure = run.failure.get();
     if (failure == null) return status;
-    if (Channel.isCausedBy(failure, ProducerFencedException.class) || Channel.isCausedBy(failure, InvalidProducerEpochException.class)) {
+    if (Channel.isCausedBy(failure, ProducerFencedException.class)
+        || Channel.isCausedBy(failure, InvalidProducerEpochException.class)) {
       status.put("kind", "fenced");
     }
     StringWriter trace = new StringWriter();
@@ -103,10 +104,11 @@ final class Runs {
 
   private CompletableFuture<Void> enqueue(Run run, Runnable step) {
     CompletableFuture<Void> next = lastSteps.getOrDefault(run.id, CompletableFuture.completedFuture(null))
-        .thenRunAsync(step, Channel.THREADS).exceptionally(wrapped -> {
-          run.fail(wrapped.getCause());
-          return null;
-        });
+                                       .thenRunAsync(step, Channel.THREADS)
+                                       .exceptionally(wrapped -> {
+                                         run.fail(wrapped.getCause());
+                                         return null;
+                                       });
     lastSteps.put(run.id, next);
     return next;
   }

@@ -17,14 +17,15 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.internals.SubscriptionAccess;
+import org.apache.kafka.clients.consumer.internals.SubscriptionState;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.internals.PartitionStates;
 import org.apache.kafka.connect.errors.ConnectException;
 
 /**
- * Stands between a sink task and its consumer, and detects re-created topics, truncation, and records that were deleted unread.
- * It stores the entries of runtime/sink_positions.h. Thread-safe.
+ * Stands between a sink task and its consumer, and detects re-created topics, truncation, and records that were deleted
+ * unread. It stores the entries of runtime/sink_positions.h. Thread-safe.
  */
 final class SinkPositions implements InvocationHandler {
   private static final String IDENTITY = "source_identity";
@@ -32,7 +33,7 @@ final class SinkPositions implements InvocationHandler {
   final Consumer<?, ?> consumer;
   private final String connector;
   private final Metadata metadata;
-  private final Object subscriptions;
+  private final SubscriptionState subscriptions;
   /** The offset that the task expects next. Unlike the consumer's position, it is not reset when it is out of range. */
   private final Map<TopicPartition, Long> positions = new HashMap<>();
   private final Map<TopicPartition, JsonNode> entries = new HashMap<>();
@@ -45,15 +46,14 @@ final class SinkPositions implements InvocationHandler {
   private String sourceChange;
 
   /** On the task's thread, before its first poll. */
-  SinkPositions(String connector, Object task) throws ReflectiveOperationException {
+  SinkPositions(String connector, KafkaInternals internals, Object task) {
     this.connector = connector;
-    consumer = (Consumer<?, ?>) TaskProgress.field(task, "consumer");
-    Object delegate = TaskProgress.field(consumer, "delegate");
-    metadata = (Metadata) TaskProgress.field(delegate, "metadata");
-    subscriptions = TaskProgress.field(delegate, "subscriptions");
+    consumer = internals.consumer(task);
+    KafkaInternals.ConsumerState state = internals.state(consumer);
+    metadata = state.metadata();
+    subscriptions = state.subscriptions();
     Object proxy = Proxy.newProxyInstance(Consumer.class.getClassLoader(), new Class<?>[] {Consumer.class}, this);
-    // Iceberg's sink seeks with the consumer of the context.
-    for (Object owner : List.of(task, TaskProgress.field(task, "context"))) TaskProgress.findField(owner, "consumer").set(owner, proxy);
+    internals.replaceConsumer(task, (Consumer<?, ?>) proxy);
   }
 
   @Override
@@ -61,8 +61,11 @@ final class SinkPositions implements InvocationHandler {
     String name = method.getName();
     // The runtime asks for the position of each newly assigned partition.
     if (name.equals("position")) return position((TopicPartition) args[0]);
-    if (name.equals("seek")) return seek((TopicPartition) args[0], args[1] instanceof OffsetAndMetadata given ? given.offset() : (Long) args[1]);
-    if (name.startsWith("commit") && args != null && args[0] instanceof Map<?, ?> offsets) args[0] = withEpochs(offsets);
+    if (name.equals("seek"))
+      return seek(
+          (TopicPartition) args[0], args[1] instanceof OffsetAndMetadata given ? given.offset() : (Long) args[1]);
+    if (name.startsWith("commit") && args != null && args[0] instanceof Map<?, ?> offsets)
+      args[0] = withEpochs(offsets);
     Object result;
     try {
       result = method.invoke(consumer, args);
@@ -85,7 +88,9 @@ final class SinkPositions implements InvocationHandler {
 
   private Map<TopicPartition, OffsetAndMetadata> withEpochs(Map<?, ?> offsets) {
     Map<TopicPartition, OffsetAndMetadata> out = new HashMap<>();
-    offsets.forEach((partition, offset) -> out.put((TopicPartition) partition, withEpoch((TopicPartition) partition, (OffsetAndMetadata) offset)));
+    offsets.forEach(
+        (partition, offset)
+            -> out.put((TopicPartition) partition, withEpoch((TopicPartition) partition, (OffsetAndMetadata) offset)));
     return out;
   }
 
@@ -95,7 +100,8 @@ final class SinkPositions implements InvocationHandler {
     // Validates the committed offset's epoch, and moves back to where the logs diverge.
     long offset = consumer.position(partition);
     synchronized (this) {
-      if (expected != null && positions.getOrDefault(partition, -1L) != offset) noteTruncation(partition, expected.offset(), offset);
+      if (expected != null && positions.getOrDefault(partition, -1L) != offset)
+        noteTruncation(partition, expected.offset(), offset);
       lastRead.put(partition, expected);
       positions.put(partition, offset);
       entries.remove(partition); // another task may have changed it
@@ -116,11 +122,13 @@ final class SinkPositions implements InvocationHandler {
 
   private void noteTruncation(TopicPartition partition, long expected, long next) {
     if (next >= expected) return;
-    truncations.put(partition, "%s was truncated below the task's position %d, and would be read from %d".formatted(partition, expected, next));
+    truncations.put(partition,
+        "%s was truncated below the task's position %d, and would be read from %d".formatted(
+            partition, expected, next));
   }
 
   /** Also verifies, because the poll of an idle task lasts until its next commit. */
-  synchronized void report(ObjectNode status) throws ReflectiveOperationException {
+  synchronized void report(ObjectNode status) {
     verify(positions.keySet(), Set.of());
     if (sourceChange != null) status.put("source_changed", sourceChange);
     for (JsonNode entry : entries.values()) {
@@ -128,9 +136,10 @@ final class SinkPositions implements InvocationHandler {
     }
   }
 
-  private synchronized void onPoll(ConsumerRecords<?, ?> records) throws ReflectiveOperationException {
+  private synchronized void onPoll(ConsumerRecords<?, ?> records) {
     positions.keySet().retainAll(consumer.assignment());
-    for (Map<TopicPartition, ?> state : List.of(entries, truncations, lastRead)) state.keySet().retainAll(positions.keySet());
+    for (Map<TopicPartition, ?> state : List.of(entries, truncations, lastRead))
+      state.keySet().retainAll(positions.keySet());
     Map<TopicPartition, Long> next = new HashMap<>();
     for (TopicPartition partition : records.partitions()) {
       List<? extends ConsumerRecord<?, ?>> polled = records.records(partition);
@@ -146,14 +155,15 @@ final class SinkPositions implements InvocationHandler {
     lastRead.putAll(records.nextOffsets());
   }
 
-  private void verify(Set<TopicPartition> partitions, Set<TopicPartition> polled) throws ReflectiveOperationException {
+  private void verify(Set<TopicPartition> partitions, Set<TopicPartition> polled) {
     load(partitions.stream().filter(partition -> !entries.containsKey(partition)).toList());
     Map<TopicPartition, JsonNode> changed = new HashMap<>();
     for (TopicPartition partition : partitions) {
       Uuid id = metadata.topicIds().get(partition.topic());
       long position = positions.getOrDefault(partition, -1L);
       JsonNode stored = entries.get(partition);
-      boolean isUnread = stored.isNull() && position <= 0 && !polled.contains(partition) && !truncations.containsKey(partition);
+      boolean isUnread =
+          stored.isNull() && position <= 0 && !polled.contains(partition) && !truncations.containsKey(partition);
       if (id == null || isUnread) continue;
       JsonNode entry = verifyPartition(partition, id.toString(), position, stored);
       if (!entry.equals(stored)) changed.put(partition, entry);
@@ -162,30 +172,25 @@ final class SinkPositions implements InvocationHandler {
   }
 
   /** Returns the partition's new entry. */
-  private JsonNode verifyPartition(TopicPartition partition, String id, long position, JsonNode stored) throws ReflectiveOperationException {
+  private JsonNode verifyPartition(TopicPartition partition, String id, long position, JsonNode stored) {
     String storedId = stored.path(IDENTITY).asText();
     boolean isTrusted = stored.isNull() || stored.has("acknowledged");
     if (!isTrusted && !storedId.equals(id)) {
-      sourceChange = "the topic %s was deleted and created again (its id was %s, and is %s)".formatted(partition.topic(), storedId, id);
+      sourceChange = "the topic %s was deleted and created again (its id was %s, and is %s)".formatted(
+          partition.topic(), storedId, id);
       return stored;
     }
     ObjectNode entry = isTrusted ? Channel.object().put(IDENTITY, id) : stored.deepCopy();
     if (truncations.containsKey(partition)) entry.put("truncation", truncations.get(partition));
     if (entry.has("truncation")) sourceChange = entry.get("truncation").asText();
-    // A single offset may have been a transaction marker.
-    long start = logStart(partition);
+    // A log start beyond the position means skipped records, but a single offset may have been a transaction marker.
+    long start = SubscriptionAccess.logStartOffset(subscriptions, partition);
     if (position >= 0 && start - position > 1) {
-      entry.put("gap", "The offsets " + position + " to " + (start - 1) + " of " + partition + " were deleted before the task read them");
+      entry.put("gap",
+          "The offsets " + position + " to " + (start - 1) + " of " + partition
+              + " were deleted before the task read them");
     }
     return entry;
-  }
-
-  /** As of the last successful fetch, or -1. It exceeds the task's position only if the consumer has skipped records. */
-  private long logStart(TopicPartition partition) throws ReflectiveOperationException {
-    synchronized (subscriptions) {
-      Object state = ((PartitionStates<?>) TaskProgress.field(subscriptions, "assignment")).stateValue(partition);
-      return state != null && TaskProgress.field(state, "logStartOffset") instanceof Long start ? start : -1;
-    }
   }
 
   private void load(List<TopicPartition> partitions) {
@@ -206,8 +211,10 @@ final class SinkPositions implements InvocationHandler {
 
   private ObjectNode key(TopicPartition partition) {
     ObjectNode key = Channel.object().put("connector", connector);
-    key.putObject("partition").put("kafka_cluster", metadata.fetch().clusterResource().clusterId())
-        .put("kafka_topic", partition.topic()).put("kafka_partition", partition.partition());
+    key.putObject("partition")
+        .put("kafka_cluster", metadata.fetch().clusterResource().clusterId())
+        .put("kafka_topic", partition.topic())
+        .put("kafka_partition", partition.partition());
     return key;
   }
 }

@@ -38,7 +38,8 @@ final class Stages {
     String type = args.get("type").asText();
     boolean isForHeaders = type.equals("header_converter");
     if (isForHeaders) settings.put("converter.type", "header");
-    try (LoaderSwap swap = plugins.withClassLoader(plugin.getClass().getClassLoader())) {
+    LoaderSwap swap = plugins.withClassLoader(plugin.getClass().getClassLoader());
+    try (swap) {
       if (type.equals("converter")) {
         ((Converter) plugin).configure(settings, args.get("is_key").asBoolean());
       } else {
@@ -62,17 +63,22 @@ final class Stages {
     synchronized (stage) {
       JsonNode body = codec.unpack(args);
       RecordHeaders headers = new RecordHeaders();
-      for (JsonNode header : args.get("headers")) headers.add(header.get("name").asText(), RecordCodec.bytes(header.get("bytes")));
-      try (LoaderSwap swap = plugins.withClassLoader(stage.plugin().getClass().getClassLoader())) {
+      for (JsonNode header : args.get("headers"))
+        headers.add(header.get("name").asText(), RecordCodec.bytes(header.get("bytes")));
+      LoaderSwap swap = plugins.withClassLoader(stage.plugin().getClass().getClassLoader());
+      try (swap) {
         JsonNode result = switch (method) {
           case "apply" -> codec.encodeRecord(((Transformation) stage.plugin()).apply(record(codec, body)));
           case "test" -> BooleanNode.valueOf(((Predicate) stage.plugin()).test(record(codec, body)));
-          case "serialize" -> BinaryNode.valueOf(serialize(stage, body.get("topic").asText(), headers, codec.decode(body)));
-          case "deserialize" -> deserialize(stage, body.get("topic").asText(), headers, RecordCodec.bytes(body.get("bytes")));
+          case "serialize" ->
+            BinaryNode.valueOf(serialize(stage, body.get("topic").asText(), headers, codec.decode(body)));
+          case "deserialize" ->
+            deserialize(stage, body.get("topic").asText(), headers, RecordCodec.bytes(body.get("bytes")));
           default -> throw new IllegalArgumentException("Unknown method " + method);
         };
         ObjectNode response = codec.pack(result);
-        headers.forEach(header -> response.withArray("headers").addObject().put("name", header.key()).put("bytes", header.value()));
+        headers.forEach(
+            header -> response.withArray("headers").addObject().put("name", header.key()).put("bytes", header.value()));
         return response;
       }
     }
@@ -80,18 +86,21 @@ final class Stages {
 
   private static ConnectRecord<?> record(RecordCodec codec, JsonNode json) {
     String topic = json.get("topic").asText();
-    if (!json.hasNonNull("offset")) return codec.decodeRecord(json, new SourceRecord(Map.of(), Map.of(), topic, null, null));
-    return codec.decodeRecord(json, new SinkRecord(topic, json.get("partition").asInt(), null, null, null, null, json.get("offset").asLong()));
+    if (!json.hasNonNull("offset"))
+      return codec.decodeRecord(json, new SourceRecord(Map.of(), Map.of(), topic, null, null));
+    return codec.decodeRecord(json,
+        new SinkRecord(topic, json.get("partition").asInt(), null, null, null, null, json.get("offset").asLong()));
   }
 
   private static byte[] serialize(Stage stage, String topic, RecordHeaders headers, SchemaAndValue data) {
-    if (stage.isForHeaders()) return ((HeaderConverter) stage.plugin()).fromConnectHeader(topic, "", data.schema(), data.value());
+    if (stage.isForHeaders())
+      return ((HeaderConverter) stage.plugin()).fromConnectHeader(topic, "", data.schema(), data.value());
     return ((Converter) stage.plugin()).fromConnectData(topic, headers, data.schema(), data.value());
   }
 
   private static JsonNode deserialize(Stage stage, String topic, RecordHeaders headers, byte[] bytes) {
     SchemaAndValue data = stage.isForHeaders() ? ((HeaderConverter) stage.plugin()).toConnectHeader(topic, "", bytes)
-        : ((Converter) stage.plugin()).toConnectData(topic, headers, bytes);
+                                               : ((Converter) stage.plugin()).toConnectData(topic, headers, bytes);
     return stage.codec().encode(data.schema(), data.value());
   }
 }

@@ -29,14 +29,15 @@ final class TaskRun extends Runs.Run implements TaskStatus.Listener {
     Map<String, String> config = connectorConfig();
     Map<String, String> own = Channel.strings(args.get("task_config"));
     TargetState target = TargetState.STARTED;
-    ClusterConfigState state = new ClusterConfigState(0, null, Map.of(name, args.get("tasks").asInt()), Map.of(name, config),
-        Map.of(name, target), Map.of(id, own), Map.of(), Map.of(), Map.of(), Set.of(), Set.of());
+    ClusterConfigState state = new ClusterConfigState(0, null, Map.of(name, args.get("tasks").asInt()),
+        Map.of(name, config), Map.of(name, target), Map.of(id, own), Map.of(), Map.of(), Map.of(), Set.of(), Set.of());
     isSink = host.herder.connectorType(config) == ConnectorType.SINK;
     host.herder.onRestart(id);
     if (isSink) {
       host.worker.startSinkTask(id, state, config, own, this, target);
     } else if (host.worker.config().exactlyOnceSourceEnabled()) {
-      host.worker.startExactlyOnceSourceTask(id, state, config, own, this, target, this::checkOwnership, this::checkOwnership);
+      host.worker.startExactlyOnceSourceTask(
+          id, state, config, own, this, target, this::checkOwnership, this::checkOwnership);
     } else {
       host.worker.startSourceTask(id, state, config, own, this, target);
     }
@@ -48,9 +49,9 @@ final class TaskRun extends Runs.Run implements TaskStatus.Listener {
   }
 
   @Override
-  void report(ObjectNode status) throws ReflectiveOperationException {
+  void report(ObjectNode status) {
     if (!hasStarted) return;
-    TaskProgress.report(host.worker, id, isSink ? positions.consumer : null, status);
+    new TaskProgress(host, id).report(isSink ? positions.consumer : null, status);
     if (isSink) positions.report(status);
     // The task adds a topic again with its next record, which also serves PUT /topics/reset.
     ArrayNode topics = status.putArray("topics");
@@ -69,11 +70,7 @@ final class TaskRun extends Runs.Run implements TaskStatus.Listener {
   @Override
   public void onStartup(ConnectorTaskId task) {
     host.herder.onStartup(task);
-    try {
-      if (isSink) positions = new SinkPositions(id.connector(), TaskProgress.task(host.worker, id));
-    } catch (ReflectiveOperationException e) {
-      throw new ConnectException("This release of Apache's Connect runtime is not supported", e);
-    }
+    if (isSink) positions = new SinkPositions(id.connector(), host.internals, host.internals.task(host.worker, id));
     hasStarted = true;
   }
 

@@ -33,7 +33,8 @@ final class WorkerOffsets implements OffsetBackingStore {
       JsonNode offsets = Channel.call("read_offsets", request);
       Map<ByteBuffer, ByteBuffer> out = new HashMap<>();
       for (int i = 0; i < ordered.size(); i++) {
-        out.put(ordered.get(i), offsets.get(i).isNull() ? null : ByteBuffer.wrap(Channel.JSON.writeValueAsBytes(offsets.get(i))));
+        out.put(ordered.get(i),
+            offsets.get(i).isNull() ? null : ByteBuffer.wrap(Channel.JSON.writeValueAsBytes(offsets.get(i))));
       }
       return out;
     });
@@ -57,7 +58,9 @@ final class WorkerOffsets implements OffsetBackingStore {
 
   private static JsonNode entry(ByteBuffer key, ByteBuffer offset) throws IOException {
     JsonNode parts = Channel.JSON.readTree(Utils.toArray(key));
-    return Channel.object().putPOJO("connector", parts.get(0)).putPOJO("partition", parts.get(1))
+    return Channel.object()
+        .putPOJO("connector", parts.get(0))
+        .putPOJO("partition", parts.get(1))
         .set("offset", offset == null ? null : Channel.JSON.readTree(Utils.toArray(offset)));
   }
 
