@@ -63,11 +63,13 @@ def main():
     parser.add_argument('--tries', type=int, default=500)
     options = parser.parse_args()
     bugs = plant.load()
-    faults = list(misplaced(options.program, options.product, [bug.name for bug in bugs]))
+    if unknown := set(options.mutant or []) - {bug.name for bug in bugs}:
+        parser.error(f'there is no planted bug {", ".join(sorted(unknown))}')
+    wanted = [bug for bug in bugs if not options.mutant or bug.name in options.mutant]
+    faults = list(misplaced(options.program, options.product, [bug.name for bug in wanted]))
     if faults:
         print('\n'.join(faults))
         return 1
-    wanted = [bug for bug in bugs if not options.mutant or bug.name in options.mutant]
     caught = 0
     with concurrent.futures.ProcessPoolExecutor(os.cpu_count()) as pool:
         for bug in wanted:
