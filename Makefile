@@ -40,7 +40,7 @@ help:
 	@echo 'make sanitize   unit tests, scenarios and real nodes under the address and undefined-behaviour, then the thread sanitizer'
 	@echo 'make fuzz       search with libFuzzer for SECONDS=60 in total, over all targets or TARGET=x'
 	@echo 'make test-long  TIER=extra, shards, sanitizers, mutants, seeds, fuzz, crash, kafka, librdkafka, releases, connectors, upgrade, arm64, distributions or soak; hours'
-	@echo 'make format     clang-format over the sources that the lint checks; writes docs/CONFIGURATION.md and the version of the chart'
+	@echo 'make format     clang-format and ruff over the sources that the lint checks; writes docs/CONFIGURATION.md and the version of the chart'
 	@echo 'make install    install below PREFIX ($(PREFIX))'
 	@echo 'make package    Debian packages of the node and of the client library, in build/packages'
 	@echo 'make wheel      the Python package with the program and a pytest plug-in, in build/wheel'

@@ -2,7 +2,7 @@
 
 Prints findings as path:line: rule: message, then a count of checks. --self-test also proves that each check still finds what it is
 there to find. --build runs clang-tidy, with the compile commands of a build. --objects checks only the object files of a build.
---format formats the C++ files that the lint checks, writes the configuration reference and the chart's version, and does nothing else.
+--format formats the C++, Java and Python files that the lint checks, writes the configuration reference and the chart's version, and does nothing else.
 """
 import argparse
 import os
@@ -30,6 +30,7 @@ CHECKS = {
     'version': version.check,
     'settings that work': settings.check,
     'Python': python_sources.check_names,
+    'format of Python': python_sources.check_format,
     'types of Python': python_sources.check_types,
 }
 
@@ -88,7 +89,7 @@ def main():
     if options.format:
         (repository.root / docs.REFERENCE).write_text(docs.configuration_reference(repository), encoding='utf-8')
         (repository.root / version.CHART).write_text(version.chart(repository), encoding='utf-8')
-        return linters.reformat(repository, new_files(repository) or [])
+        return linters.reformat(repository, new_files(repository) or []) | python_sources.reformat(repository)
     if options.objects:
         return check_objects(repository, options.objects)
     passed, failed, skipped = run_checks(repository, options.build)

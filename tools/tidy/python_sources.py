@@ -25,17 +25,38 @@ def _findings(repository: Repository, rule: str, command: list[str], paths: list
     return found or [Finding(paths[0], 1, rule, f'{command[0]} failed: {ran.stdout.strip()}')]
 
 
-def check_names(repository: Repository) -> list[Finding]:
+def _sources(repository: Repository) -> tuple[list[str], list[str]]:
+    """The new files, to which all rules apply, and the older ones."""
     programs = [path for path in repository.paths if '.' not in path.rpartition('/')[2] and repository.text(path).startswith('#!/usr/bin/env python')]
     paths = {*repository.python, *programs}
     new = paths.intersection(new_files(repository) or [])
+    return sorted(new), sorted(paths - new)
+
+
+def _ruff(repository: Repository, rule: str, arguments: list[str], paths: list[str]) -> list[Finding]:
     # Debian has no ruff. The environment is named after the pinned version, so a new pin installs a new one.
     name = REQUIREMENTS.read_text().strip().replace('==', '-')
     venv = subprocess.run([ROOT / 'tests/compat/python/venv.sh', name, REQUIREMENTS], stdout=subprocess.PIPE, text=True, check=False)
     if venv.returncode != 0:
-        return [Finding('tools/tidy/requirements.txt', 1, 'python', f'ruff could not be installed; see build/{name}.log')]
-    ruff = [venv.stdout.strip(), '-m', 'ruff', 'check', '--no-cache', '--quiet', '--output-format=concise', f'--config={ROOT}/pyproject.toml']
-    return _findings(repository, 'python', ruff, sorted(new)) + _findings(repository, 'python', [*ruff, '--select=F'], sorted(paths - new))
+        return [Finding('tools/tidy/requirements.txt', 1, rule, f'ruff could not be installed; see build/{name}.log')]
+    options = ['--no-cache', '--quiet', '--output-format=concise', f'--config={ROOT}/pyproject.toml']
+    return _findings(repository, rule, [venv.stdout.strip(), '-m', 'ruff', *arguments, *options], paths)
+
+
+def check_names(repository: Repository) -> list[Finding]:
+    new, old = _sources(repository)
+    return _ruff(repository, 'python', ['check'], new) + _ruff(repository, 'python', ['check', '--select=F'], old)
+
+
+def check_format(repository: Repository) -> list[Finding]:
+    return _ruff(repository, 'format', ['format', '--check'], _sources(repository)[0])
+
+
+def reformat(repository: Repository) -> int:
+    findings = _ruff(repository, 'format', ['format'], _sources(repository)[0])
+    for finding in findings:
+        print(finding)
+    return 1 if findings else 0
 
 
 def check_types(repository: Repository) -> list[Finding]:

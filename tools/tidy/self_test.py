@@ -3,6 +3,7 @@ import pathlib
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 
 from . import banned, dead, docs, folders, includes, layers, planted, python_sources, settings, size, version, words
 from .repository import Repository, blank
@@ -300,6 +301,14 @@ class PythonSources(Sample):
     def test_a_name_that_is_not_there_is_found_in_tests_too(self):
         repository = self.of({'tests/a/b/run': '#!/usr/bin/env python3\nprint(nobody)\n', 'tests/a/c/run': '#!/bin/sh\necho "\n', 'tools/x.py': 'print(1)\n'})
         self.assertEqual([(finding.path, finding.line) for finding in python_sources.check_names(repository)], [('tests/a/b/run', 2)])
+
+    def test_only_new_files_are_formatted(self):
+        repository = self.of({'tools/new.py': 'N=1\n', 'tools/old.py': 'N=1\n'})
+        with unittest.mock.patch.object(python_sources, 'new_files', return_value=['tools/new.py']):
+            self.assertEqual([finding.path for finding in python_sources.check_format(repository)], ['tools/new.py'])
+            self.assertEqual(python_sources.reformat(repository), 0)
+            self.assertEqual(python_sources.check_format(repository), [])
+        self.assertEqual((repository.root / 'tools/old.py').read_text(), 'N=1\n')
 
     def test_sources_need_types_and_tests_do_not(self):
         untyped = 'def f(x):\n    return x\n'
