@@ -7,7 +7,7 @@ from pathlib import Path
 import dohle
 from fixtures import ROOT, eventually
 
-NEVER = 2**63 - 1
+from .tables import NEVER
 
 
 def unbounded_durations():
