@@ -28,7 +28,6 @@ jobs:
     env:
       # Shorter than the defaults, because a job may take at most six hours.
       DOHLE_FUZZ_SECONDS: 10800
-      DOHLE_SEEDS: 20000
       TIER: ${{ matrix.tier }}
     steps:
       - name: Install Git and make
@@ -45,7 +44,7 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           if [ "$TIER" = crash ]; then export DOHLE_CRASH_SECONDS=900; fi
-          if [ "$TIER" = seeds ]; then export DOHLE_FIRST_SEED="$((GITHUB_RUN_NUMBER * DOHLE_SEEDS))"; fi
+          if [ "$TIER" = seeds ]; then export DOHLE_SEEDS=20000 DOHLE_FIRST_SEED="$((GITHUB_RUN_NUMBER * 20000))"; fi
           make test-long TIER="$TIER"
       - name: Keep the logs
         if: failure() || cancelled()
