@@ -121,13 +121,17 @@ class Applications:
         assert process.stop() == 0
 
 
-def prepare(source, target, choices):
-    """Returns the names of the differences that no mirror can fix on its own."""
+def create_topics(source, choices):
     topics = {ORDERS: ['cleanup.policy=delete'], INPUT: ['cleanup.policy=delete'], OUTPUT: [], STATE: [],
               CLICKS: ['cleanup.policy=delete', 'retention.ms=600000', 'segment.ms=900', 'message.timestamp.type=CreateTime'],
               STOCK: [f'cleanup.policy={choices.choice(["compact", "compact,delete"])}', 'segment.ms=100', 'min.cleanable.dirty.ratio=0']}
     for topic, configs in topics.items():
         source.run('topics', '--create', '--topic', topic, '--partitions', '1', *(f'--config={config}' for config in configs))
+
+
+def prepare(source, target, choices):
+    """Returns the names of the differences that no mirror can fix on its own."""
+    create_topics(source, choices)
     grant = ('acls', '--add', '--allow-principal', 'User:app', '--operation', 'All')
     source.run(*grant, '--resource-pattern-type=prefixed', '--topic=shop.', '--transactional-id=shop')
     source.run(*grant, *choices.choice([(f'--topic={INPUT}', f'--topic={OUTPUT}'), ('--topic=streams-', '--resource-pattern-type=prefixed')]))

@@ -117,6 +117,12 @@ def test_acls(api, broker):
         assert error_of(api.request(method, path, body, params=query)) == 400
 
 
+def audited_changes(file):
+    events = [event for event in map(json.loads, file.read_text().splitlines()) if event['category'] == 'change']
+    return [(event['action'].split()[0], event['outcome'], *event['resource'].values(),
+                {name: value for name, value in event['details'].items() if name not in ('cluster', 'name')}) for event in events]
+
+
 def test_audit_log_has_each_change_and_no_secret(start_proxy, broker):
     file = broker.sandbox.directory / 'rest-changes.log'
     api = start_proxy({'audit.log.file': file})
@@ -138,9 +144,7 @@ def test_audit_log_has_each_change_and_no_secret(start_proxy, broker):
     def config(name, value):
         return {'name': name, 'operation': 'SET', 'value': value}
 
-    events = [event for event in map(json.loads, file.read_text().splitlines()) if event['category'] == 'change']
-    changes = [(event['action'].split()[0], event['outcome'], *event['resource'].values(),
-                {name: value for name, value in event['details'].items() if name not in ('cluster', 'name')}) for event in events]
+    changes = audited_changes(file)
     entries = [{'pattern': 'LITERAL', 'principal': f'User:{user}', 'host': '*', 'operation': 'READ', 'permission': 'ALLOW'} for user in ('ann', 'bob')]
     changes[7:9] = sorted(changes[7:9], key=str)
     assert changes == [

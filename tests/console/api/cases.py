@@ -1,102 +1,21 @@
 """Cases for the console's API: cases.py BOOTSTRAP FOLDER PID_OF_NODE_3 REGISTRY_PORT CONNECT_PORT SASL_BOOTSTRAP"""
 import concurrent.futures
 import copy
-import functools
 import json
 import os
 import pathlib
 import random
 import re
 import signal
-import socket
-import struct
 import subprocess
 import sys
 import time
 import traceback
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-import console_process
-from console_process import ApiError, quoted
-
-BOOTSTRAP, WORK, NODE_3, REGISTRY, WORKER = sys.argv[1], pathlib.Path(sys.argv[2]), int(sys.argv[3]), sys.argv[4], sys.argv[5]
-SASL = ('--bootstrap-server', sys.argv[6], '--override', 'security.protocol=SASL_PLAINTEXT', '--override', 'sasl.mechanism=PLAIN', '--override', 'refresh.interval.ms=500')
-DOHLE = os.environ['DOHLE']
-Console = functools.partial(console_process.Console, os.environ['CONSOLE_TIMEOUTS'])
-HOSTILE = '<img src=x> /../%2F "한" \nINFO forged'
-
-
-def eventually(check):
-    end = time.monotonic() + 90
-    while True:
-        try:
-            if result := check():
-                return result
-        except ApiError:
-            if time.monotonic() > end:
-                raise
-        assert time.monotonic() < end, 'it did not happen in time'
-        time.sleep(0.3)
-
-
-def await_metadata(api):
-    """Until every broker has applied all changes so far. They do so in order, and the console waits for each after it creates a topic."""
-    api.call('POST', '/topics', name='barrier', partitions=1, replicationFactor=1)
-    api.call('DELETE', '/topics/barrier')
-
-
-def produce(topic, lines, *options):
-    subprocess.run(['kcat', '-m', '60', '-b', BOOTSTRAP, '-P', '-t', topic, '-K', '|', *options], input=''.join(f'{line}\n' for line in lines), text=True,
-                   check=True, stderr=subprocess.DEVNULL)
-
-
-def produce_at(api, topic, partition, timestamps):
-    """One batch for each timestamp, with the value "v". kcat cannot set timestamps."""
-    def crc32c(data):
-        crc = 0xFFFFFFFF
-        for byte in data:
-            crc ^= byte
-            for _ in range(8):
-                crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-        return crc ^ 0xFFFFFFFF
-
-    def is_appended(timestamp):
-        records = struct.pack('>hiqqqhii', 0, 0, timestamp, timestamp, -1, -1, -1, 1) + b'\x0e\0\0\0\x01\x02v\0'
-        batch = struct.pack('>qiibI', 0, len(records) + 9, -1, 2, crc32c(records)) + records
-        request = struct.pack('>hhihhhiih', 0, 3, 1, -1, -1, -1, 30000, 1, len(topic)) + topic.encode() + struct.pack('>iii', 1, partition, len(batch)) + batch
-        with socket.create_connection(address.rsplit(':', 1)) as connection, connection.makefile('rb') as response:
-            connection.sendall(struct.pack('>i', len(request)) + request)
-            return response.read(24 + len(topic)).endswith(b'\0\0')  # the error code
-
-    leader = eventually(lambda: api.get(f'/topics/{topic}')['partitions'][partition]['leader'])
-    address = api.get(f'/brokers/{leader}')['broker']['address']
-    for timestamp in timestamps:
-        eventually(lambda: is_appended(timestamp))
-
-
-def consumed(topic):
-    text = subprocess.check_output(['kcat', '-m', '60', '-b', BOOTSTRAP, '-C', '-q', '-e', '-t', topic, '-X', 'fetch.wait.max.ms=10', '-f', '%p %o %k %s\n'], text=True)
-    return sorted((int(p), int(o), k, v) for p, o, k, v in (line.split(' ', 3) for line in text.splitlines()))
-
-
-def open_transaction(topic):
-    """A producer whose records are in the log, and not committed."""
-    process = subprocess.Popen(['kcat', '-m', '60', '-b', BOOTSTRAP, '-P', '-t', topic, '-p', '0', '-X', f'transactional.id={topic}', '-X', 'transaction.timeout.ms=900000'],
-                               stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
-    process.stdin.write(b'uncommitted\n' * 2000)
-    process.stdin.flush()
-    return process
-
-
-def problems(api):
-    return {problem['kind']: problem['names'] for problem in api.get('/overview')['problems']}
-
-
-def rejection(api, method, path, **body):
-    """The message of a request that must get 400."""
-    response, content = api.request(method, '/api/v1/clusters/local' + path, json.dumps(body))
-    assert response.status == 400, (method, path, body, response.status, content)
-    return json.loads(content)['message']
+from console_process import quoted
+from record_cases import a_resent_record_keeps_what_was_not_edited, newest_filters_and_end_times_span_all_partitions, newest_reports_records_behind_a_backfill, records_are_produced_tailed_and_resent_unchanged, records_with_schemas_are_edited_and_resent, records_with_schemas_are_produced_and_searched, resend, searches_find_what_a_consumer_reads
+from steps import BOOTSTRAP, Console, DOHLE, HOSTILE, NODE_3, REGISTRY, SASL, WORK, WORKER, await_metadata, eventually, open_transaction, problems, produce, rejection
 
 
 def records_are_deleted_only_as_specified(api):
@@ -163,113 +82,6 @@ def topics_are_created_changed_and_deleted(api):
     assert api.status_of('PATCH', '/brokers/1/configs', configs={'log.dirs': '/x'}) == 400
     api.call('DELETE', '/topics/orders')
     assert api.status_of('GET', '/topics/orders') == 404
-
-
-def searches_find_what_a_consumer_reads(api):
-    """Random searches over plain, compressed, committed and aborted records."""
-    draw = random.Random(1)
-    api.call('POST', '/topics', name='mixed', partitions=4)
-    aborted = open_transaction('mixed')
-    eventually(lambda: api.get('/topics/mixed')['partitions'][0]['endOffset'] not in ('0', None))
-    aborted.kill()
-    for start in ('newest', 'tail'):
-        page = api.call('POST', '/topics/mixed/records/search', **{'from': start})
-        assert not page['records'] and [(t['partition'], t['offset']) for t in page['openTransactions']] == [(0, '0')]
-    for options in (['-X', 'transactional.id=mixed'], ['-z', 'zstd'], ['-X', 'batch.num.messages=7'], ['-X', 'transactional.id=mixed']):
-        produce('mixed', [f'k{draw.randrange(50)}|Value{draw.randrange(1000)}{"." * draw.choice([0, 0, 3000])}' for _ in range(300)], *options)
-    api.call('POST', '/topics/mixed/delete-records', partitions=[1], before='20')
-    eventually(lambda: len(consumed('mixed')) >= 1180)  # the markers are written after the commit has returned
-    everything = consumed('mixed')
-    assert len(everything) == 1180
-    for _ in range(25):
-        search = {'from': draw.choice(['newest', 'oldest', 'offset']), 'offset': str(draw.randrange(300)), 'limit': draw.choice([13, 100, 1000]),
-                  'partitions': draw.sample(range(4), draw.randint(1, 4)), 'search': draw.choice(['', 'vALUE1', 'k1', 'absent'])}
-        found = [(r['partition'], int(r['offset']), r['key']['text'], r['value']['text']) for r in api.records('mixed', **search)]
-        expected = [(p, o, k, v) for p, o, k, v in everything if p in search['partitions'] and search['search'].lower() in f'{k} {v}'.lower()
-                    and (search['from'] != 'offset' or o >= int(search['offset']))]
-        assert sorted(found) == expected, search
-    assert api.records('mixed', search='uncommitted', uncommitted=True, limit=1000)
-    assert api.status_of('POST', '/topics/mixed/records/search', search='(', regex=True) == 400
-
-
-def records_are_produced_tailed_and_resent_unchanged(api):
-    api.call('POST', '/topics', name='bytes', partitions=1)
-    tail = eventually(lambda: api.call('POST', '/topics/bytes/records/search', **{'from': 'tail'})['cursor'])
-    api.call('POST', '/topics/bytes/records', key={'format': 'hex', 'text': 'ff 00'}, value={'text': '한' * 100_000}, headers=[{'key': 'h', 'value': None}])
-    api.call('POST', '/topics/bytes/records/0/0/resend')
-    # A step of a search may run out of time after the first record.
-    first, second = eventually(lambda: len(found := api.call('POST', '/topics/bytes/records/search', cursor=tail, **{'from': 'tail'})['records']) > 1 and found)
-    assert first['value']['truncated'] and first['value']['size'] == 300_000 and set(first['value']['text']) == {'한'}
-    assert first['key']['text'] == 'ff00' and all(first[part] == second[part] for part in ('key', 'value', 'headers'))
-    assert [r['offset'] for r in api.records('bytes', time=second['timestamp'], **{'from': 'time'})][-1] == '1'
-
-
-def hex_field(text):
-    return {'format': 'hex', 'text': text}
-
-
-def record_at(api, position, **search):
-    return api.call('POST', f'/topics/{position["topic"]}/records/search', partitions=[position['partition']], offset=position['offset'], limit=1,
-                    **search, **{'from': 'offset'})['records'][0]
-
-
-def resend(api, position, **edits):
-    return api.call('POST', '/topics/{topic}/records/{partition}/{offset}/resend'.format(**position), **edits)
-
-
-def a_resent_record_keeps_what_was_not_edited(api):
-    api.call('POST', '/topics', name='edited', partitions=4)
-    headers = [{'key': 'h', 'value': hex_field('ff')}, {'key': 'h', 'value': None}]
-    for partition in range(4):
-        first = eventually(lambda: api.call('POST', '/topics/edited/records', partition=partition, key={'text': 'k'}, value=hex_field('0d0a'), headers=headers))
-        before = record_at(api, first)
-        for edits in ({}, {'value': None}, {'key': {'text': 'k'}}, {'headers': [{'source': 1}, {'source': 0, 'key': 'i'}]}):
-            after = record_at(api, resend(api, first, **edits))
-            assert all(after[part] == before[part] for part in {'partition', 'key', 'value', 'headers'} - edits.keys()), edits
-        assert [(h['key']['text'], h['value'] and h['value']['text']) for h in after['headers']] == [('h', None), ('i', 'ff')]
-    rejection(api, 'POST', '/topics/edited/records/0/0/resend', headers=[{'source': 2}])
-
-
-def records_with_schemas_are_edited_and_resent(api):
-    schema = 'syntax = "proto3"; message Created { string id = 1; } message Cancelled { string id = 1; }'
-    number = api.call('POST', '/registry/subjects/events/versions', schemaType='PROTOBUF', schema=schema)['id']
-    guid = api.get('/registry/subjects/events/versions/1')['guid'].replace('-', '')
-    api.call('POST', '/registry/subjects/events/versions', schemaType='PROTOBUF', schema=schema + ' message Paid {}')
-    for prefix, header in ((f'00{number:08x}0202', None), ('', f'00{number:08x}0202'), ('', f'01{guid}0202')):
-        headers = [{'key': '__value_schema_id', 'value': hex_field(header)}] if header else []
-        first = api.call('POST', '/topics/typed/records', value=hex_field(prefix + '0a0161'), headers=headers)
-        shown = record_at(api, first)['value']
-        assert (shown['text'], shown['message'], shown['schemaId']) == ('{"id":"a"}', 'Cancelled', number), shown
-        copy_of_shown = api.call('POST', '/topics/typed/records', value=shown, headers=headers)
-        edited = resend(api, first, value={'format': 'schema', 'text': '{"id": "b"}'})
-        assert [record_at(api, at, valueFormat='hex')['value']['text'] for at in (copy_of_shown, edited)] == [prefix + '0a0161', prefix + '0a0162']
-    assert api.call('POST', '/record-template', subject='events')['messages'] == ['Created', 'Cancelled', 'Paid']
-    unknown = api.call('POST', '/topics/typed/records', value=hex_field('00000f423f01'))
-    assert '999999' in record_at(api, unknown)['value']['error']
-    assert any(page['filterError'] for page in api.pages(unknown['topic'], filter='value.absent = 1'))
-
-
-def newest_filters_and_end_times_span_all_partitions(api):
-    api.call('POST', '/topics', name='wide', partitions=40, replicationFactor=1)
-    produce('wide', [f'k{n}|{{"n":{n}}}' for n in range(400)], '-H', 'region=us')
-    produce('wide', [f'k{n}|{{"n":{n}}}' for n in range(400, 420)], '-H', 'region=kr')
-    newest = api.records('wide', limit=7, columns=['value.n'])
-    times = [int(r['timestamp']) for r in newest]
-    assert times == sorted(times, reverse=True) and sorted(int(r['columns'][0]) for r in newest[:20]) == list(range(400, 420)) and len(times) == 420
-    assert len(api.records('wide', filter='value.n > 409 and headers.region = "kr" or value.n < 5')) == 15
-    for start in ('newest', 'oldest'):
-        assert len(api.records('wide', endTime=times[19], limit=1000, **{'from': start})) == 400
-    assert 'character 11' in rejection(api, 'POST', '/topics/wide/records/search', filter='value.n = kr')
-
-
-def newest_reports_records_behind_a_backfill(api):
-    api.call('POST', '/topics', name='backfilled', partitions=2, replicationFactor=1)
-    now = int(time.time() * 1000)
-    produce_at(api, 'backfilled', 0, [now - 10_000, *range(now - 900_000, now - 899_980), now])
-    produce_at(api, 'backfilled', 1, range(now - 500_000, now - 480_000, 2000))
-    assert [page['unorderedPartitions'] for page in api.pages('backfilled', limit=5)][:2] == [[0], [0]]
-    assert not any(page['unorderedPartitions'] for page in api.pages('backfilled', limit=3, partitions=[1]))
-    assert not any(page['unorderedPartitions'] for page in api.pages('backfilled', limit=3, partitions=[1], endTime=now - 490_000))
 
 
 def masks_and_connector_secrets_are_hidden_and_never_written(api):
@@ -398,27 +210,21 @@ def reassignments_run_with_a_throttle_that_is_removed(api):
     assert api.status_of('POST', '/reassignments/plan', goal='drain', broker=1) == 400
 
 
-def registry_and_connect_are_partial_while_down_and_then_work(api):
-    assert 'connect' in [gap['part'] for gap in api.get('/overview')['gaps']] and api.status_of('GET', '/registry/subjects') == 503
+def start_registry_and_worker(log):
     (WORK / 'worker.properties').write_text(f'bootstrap.servers={BOOTSTRAP}\nlisteners=http://127.0.0.1:{WORKER}\noffset.storage.file.filename={WORK}/offsets\nplugin.path=connect-file\n'
                                             'key.converter=org.apache.kafka.connect.json.JsonConverter\nvalue.converter=org.apache.kafka.connect.json.JsonConverter\n')
-    log = WORK / 'servers.log'
-    servers = [subprocess.Popen([DOHLE, *arguments], stderr=log.open('a')) for arguments in (
+    return [subprocess.Popen([DOHLE, *arguments], stderr=log.open('a')) for arguments in (
         ['schema-registry', '--override', f'kafkastore.bootstrap.servers={BOOTSTRAP}', '--override', f'listeners=http://127.0.0.1:{REGISTRY}',
          '--override', 'kafkastore.timeout.ms=30000'],
         ['connect-standalone', str(WORK / 'worker.properties')])]
+
+
+def registry_and_connect_are_partial_while_down_and_then_work(api):
+    assert 'connect' in [gap['part'] for gap in api.get('/overview')['gaps']] and api.status_of('GET', '/registry/subjects') == 503
+    log = WORK / 'servers.log'
+    servers = start_registry_and_worker(log)
     try:
-        schema = json.dumps({'type': 'record', 'name': 'R', 'fields': [{'name': 'amount', 'type': 'long'}]})
-        eventually(lambda: api.call('POST', '/registry/subjects/typed-value/versions', schema=schema))
-        api.call('POST', '/topics', name='typed', partitions=1)
-        api.call('POST', '/topics/typed/records', value={'format': 'schema', 'subject': 'typed-value', 'text': '{"amount": 9007199254740993}'})
-        assert [r['value']['text'] for r in api.records('typed', search='740993')] == ['{"amount":9007199254740993}']
-        price = json.dumps({'type': 'record', 'name': 'P', 'fields': [{'name': 'p', 'type': {'type': 'bytes', 'logicalType': 'decimal', 'precision': 9, 'scale': 2}}]})
-        api.call('POST', '/registry/subjects/prices/versions', schema=price)
-        api.call('POST', '/topics/typed/records', value={'format': 'schema', 'subject': 'prices', 'text': json.dumps({'p': '\x04\xd2'})})
-        [found] = api.records('typed', search='12.34')
-        assert found['value']['text'] == '{"p":12.34}' and json.loads(found['value']['editable']['text']) == {'p': '\x04\xd2'}
-        assert 'editable' not in api.records('typed', search='12.34', plain=True)[0]['value']
+        records_with_schemas_are_produced_and_searched(api)
         records_with_schemas_are_edited_and_resent(api)
         assert api.status_of('GET', '/registry/subjects/%2E%2E/versions') == 400
         config = {'connector.class': 'FileStreamSink', 'topics': 'typed', 'file': str(WORK / 'sink'), 'my.secret.value': 's3cret'}  # the worker does not hide this name; the console does
