@@ -165,7 +165,7 @@ Result<> NodeOfRoles::open_directories() {
   manager.shard_of = [shards = shards_.size()](const TopicIdPartition& id) { return Broker::shard_of(id, shards); };
   DOHLE_ASSIGN(logs_, storage::LogManager::open(shards_, std::move(manager)));
   if (config_.is_broker() && logs_->log_directories().empty()) {
-    return fail(Errc::kStorage, fmt::format("all directories of log.dirs have failed: {}",
+    return fail(Errc::kStorage, fmt::format("there is no online log directory: {} failed",
                                             fmt::join(logs_->failed_directories(), ", ")));
   }
   const auto& directories = logs_->directories();
