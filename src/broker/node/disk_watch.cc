@@ -93,7 +93,9 @@ Result<> DiskWatch::write_and_sync(std::uint64_t sequence) {
     DOHLE_ASSIGN(file_, shard_.files().open(path, runtime::OpenMode::kCreate));
   }
   DOHLE_TRY(file_->write_at(0, as_bytes(fmt::format("{:020}\n", sequence))));
-  return file_->sync();
+  auto synced = file_->sync();
+  if (!synced) file_ = nullptr;  // an open file keeps its error
+  return synced;
 }
 
 metadata::DiskEvidence DiskWatch::evidence() const {

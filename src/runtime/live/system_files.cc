@@ -11,6 +11,7 @@
 #include <atomic>
 #include <cerrno>
 #include <filesystem>
+#include <mutex>
 
 #include <runtime/live/system.h>
 
@@ -49,6 +50,7 @@ class LiveFile final : public File {
   std::string path_;
   TailWindow window_;
   PagesAhead pages_;
+  std::mutex syncing_;
   std::atomic<bool> was_synced_ = false;
   std::atomic<int> writeback_error_ = 0;  // an errno
 };
@@ -171,9 +173,11 @@ Result<std::uint64_t> LiveFile::size() const {
   return static_cast<std::uint64_t>(info.st_size);
 }
 
+// The kernel reports a write error to only one caller for each descriptor. So callers take turns, and the error stays.
 Result<> LiveFile::sync() {
+  const std::scoped_lock turn(syncing_);
   was_synced_.store(true, std::memory_order_relaxed);
-  if (::fdatasync(descriptor_) != 0) return system_failure(path_, errno);
+  if (::fdatasync(descriptor_) != 0) writeback_error_.store(errno);
   if (const int error = writeback_error_.load(); error != 0) return system_failure(path_, error);
   return {};
 }

@@ -59,7 +59,10 @@ LogDirectory::LogDirectory(const std::string& path, runtime::Shards& shards, std
                    .reads = shards.make_io_thread("read " + path),
                    .writes = shards.make_io_thread("write " + path),
                    .background = shards.make_io_thread("tidy " + path),
-                   .checkpoints = shards.make_io_thread("checkpoint " + path)},
+                   .checkpoints = shards.make_io_thread("checkpoint " + path),
+                   .lanes = {shards.make_io_thread("flush " + path), shards.make_io_thread("flush " + path),
+                             shards.make_io_thread("flush " + path)},
+                   .files = shards.make_io_thread("sync " + path)},
                   [this](const Error& error) {
                     failure_ = error;
                     for (auto& callback : callbacks_) callback(error);

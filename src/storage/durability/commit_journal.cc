@@ -118,6 +118,7 @@ Result<std::unique_ptr<CommitJournal>> CommitJournal::take_over(runtime::FileSys
   }
   if (!any) return std::unique_ptr<CommitJournal>();
   std::unique_ptr<CommitJournal> out(new CommitJournal(std::move(files), whole_blocks(file_bytes), newest + 1));
+  if (usable) DOHLE_TRY(out->open_for_lanes(fs, directory));
   const auto cleared = usable ? out->start_over() : Result<>{};
   if (usable && cleared) return out;
   if (!cleared && cleared.error().code == Errc::kIo) return fail(cleared.error());
@@ -133,6 +134,7 @@ Result<std::unique_ptr<CommitJournal>> CommitJournal::make(runtime::FileSystem& 
       DOHLE_ASSIGN(files[which], make_file(fs, path_of(directory, which), whole_blocks(file_bytes)));
     }
     std::unique_ptr<CommitJournal> out(new CommitJournal(std::move(files), whole_blocks(file_bytes), 1));
+    DOHLE_TRY(out->open_for_lanes(fs, directory));
     DOHLE_TRY(out->start_over());
     DOHLE_TRY(fs.sync_directory(directory));
     return out;
@@ -140,6 +142,15 @@ Result<std::unique_ptr<CommitJournal>> CommitJournal::make(runtime::FileSystem& 
   auto journal = made();
   if (!journal) static_cast<void>(remove_files(fs, directory));
   return journal;
+}
+
+Result<> CommitJournal::open_for_lanes(runtime::FileSystem& fs, const std::string& directory) {
+  for (auto& files : lane_files_) {
+    for (std::size_t which = 0; which < files.size(); ++which) {
+      DOHLE_ASSIGN(files[which], fs.open(path_of(directory, which), runtime::OpenMode::kReadWrite));
+    }
+  }
+  return {};
 }
 
 std::uint64_t CommitJournal::most_group_bytes() const {
@@ -161,22 +172,18 @@ Result<> CommitJournal::append(std::span<CommitRun* const> runs) {
     if (!written) break;
     begin = end;
   }
-  return sync();
+  return {};
 }
 
 // False: there is no room.
 Result<bool> CommitJournal::write_group(std::span<CommitRun* const> runs) {
-  const std::size_t before = written_.size();
   DOHLE_ASSIGN(const std::uint32_t count, encode(runs));
   if (count == 0) return true;
   if (std::max(position_, kBlockBytes) + group_.size() > file_bytes_) {
     DOHLE_MARK("storage.journal_full");
-    std::vector<CommitRun*> of_this_group(written_.begin() + static_cast<std::ptrdiff_t>(before), written_.end());
-    written_.resize(before);
     const JournalGeneration full = generation_;
     DOHLE_TRY(turn());
     if (generation_ == full) return false;
-    written_ = std::move(of_this_group);
   }
   position_ = std::max(position_, kBlockBytes);
   store_be(group_.data() + header::kGeneration, generation_);
@@ -185,21 +192,25 @@ Result<bool> CommitJournal::write_group(std::span<CommitRun* const> runs) {
   const auto written = group_.size() < kMinDirectBytes ? file.write_at(position_, Bytes(group_))
                                                        : runtime::write_directly(file, position_, group_);
   if (!written) {
-    written_.resize(written_.size() - count);
     // Of a file system that writes to new blocks always: the logs' own files may have some.
     if (written.error().code == Errc::kNoSpace) return false;
     return fail(written.error());
   }
   position_ += group_.size();
+  for (CommitRun* run : encoded_) {
+    run->generation = generation_;
+    note(*run);
+  }
   return true;
 }
 
-// Into group_, in whole blocks; generation and CRC are not there yet. Those that go in are added to written_. A log
+// Into group_, in whole blocks; generation and CRC are not there yet. Those that go in are put into encoded_. A log
 // that was cut while its bytes were read may have given some of before and some of after.
 Result<std::uint32_t> CommitJournal::encode(std::span<CommitRun* const> runs) {
   std::uint64_t most = header::kGroupBytes;
   for (const auto* run : runs) most += encoded_bytes(*run);
   resize_group(whole_blocks(most));
+  encoded_.clear();
   std::uint32_t count = 0;
   auto* at = group_.data() + header::kGroupBytes;
   for (CommitRun* run : runs) {
@@ -221,7 +232,7 @@ Result<std::uint32_t> CommitJournal::encode(std::span<CommitRun* const> runs) {
       }
       at += run->bytes();
     }
-    written_.push_back(run);
+    encoded_.push_back(run);
     ++count;
   }
   const auto bytes = static_cast<std::uint64_t>(at - group_.data());
@@ -241,14 +252,8 @@ void CommitJournal::resize_group(std::size_t bytes) {
   group_ = {static_cast<std::uint8_t*>(std::align(runtime::kDirectIoBlockBytes, bytes, start, room)), bytes};
 }
 
-Result<> CommitJournal::sync() {
-  if (written_.empty()) return {};
-  DOHLE_TRY(file_of(generation_)->sync());
-  for (CommitRun* run : std::exchange(written_, {})) {
-    run->generation = generation_;
-    note(*run);
-  }
-  return {};
+Result<> CommitJournal::flush(JournalGeneration generation, std::optional<std::size_t> lane) const {
+  return (lane ? lane_files_[*lane] : files_)[generation % 2]->sync();
 }
 
 void CommitJournal::note(const CommitRun& run) {
@@ -263,7 +268,7 @@ void CommitJournal::note(const CommitRun& run) {
 
 Result<> CommitJournal::turn() {
   if (position_ == 0 || sealed_ || cleared_.load() + 1 < generation_) return {};
-  DOHLE_TRY(sync());
+  DOHLE_TRY(flush(generation_, std::nullopt));  // later flushes cover only the other file
   open_.generation = generation_;
   sealed_ = std::exchange(open_, {});
   ++generation_;

@@ -48,6 +48,7 @@ class CommitJournalTest : public ::testing::Test {
     std::vector<CommitRun*> pointers;
     for (auto& each : runs) pointers.push_back(&each);
     EXPECT_TRUE(journal->append(pointers));
+    EXPECT_TRUE(journal->flush(std::ranges::max(runs, {}, &CommitRun::generation).generation, 0));
     return std::ranges::all_of(runs, [](const auto& each) { return each.generation > 0; });
   }
   std::string at(std::size_t log, std::uint64_t position, Offset segment = Offset(0), TopicId id = kId) {
@@ -178,9 +179,11 @@ TEST_F(CommitJournalTest, AnUnfinishedGroupCountsForNothing) {
         .log = logs[0], .topic_id = kId, .file = file, .from = first.size(), .to = first.size() + second.size()};
     CommitRun* runs[] = {&one};
     ASSERT_TRUE(mine->append(runs));
+    ASSERT_TRUE(mine->flush(one.generation, 0));
     fs.inject({.operation = FileOperation::kSync, .path_part = "journal"});
     runs[0] = &two;
-    EXPECT_FALSE(mine->append(runs));
+    ASSERT_TRUE(mine->append(runs));
+    EXPECT_FALSE(mine->flush(two.generation, 1));
     fs.crash(CrashLoss::kAnyOrder);
     const auto contents = *JournalContents::read(fs, "/d");
     EXPECT_TRUE(as_text(contents->at("a-0", kId, Offset(0), 0)) == first) << "seed " << seed;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
@@ -31,6 +32,22 @@ bool is_done(const Commit& commit) {
   return generation_of(commit) > 0 && set.files.empty() && set.small_files.empty() && set.directories.empty();
 }
 
+// A log whose own file is synced anyhow has no use for the journal, but for saying that it was cut.
+bool needs_journal(const Commit& commit) {
+  if (!commit.run || commit.run->bytes() > CommitJournal::kMostRunBytes) return false;
+  return commit.run->is_cut() || std::ranges::find(commit.set.files, commit.run->file) == commit.set.files.end();
+}
+
+// Removes and returns the commits that are not kept. Both parts stay in order.
+auto split_off(std::vector<std::unique_ptr<Commit>>& commits, bool (*is_kept)(const Commit&)) {
+  std::vector<std::unique_ptr<Commit>> others;
+  for (auto& commit : commits) {
+    if (!is_kept(*commit)) others.push_back(std::move(commit));
+  }
+  std::erase(commits, nullptr);
+  return others;
+}
+
 }  // namespace
 
 CommitLog::CommitLog(std::string directory, runtime::Shard& owner, Threads threads,
@@ -44,7 +61,18 @@ CommitLog::CommitLog(std::string directory, runtime::Shard& owner, Threads threa
       background_(std::move(threads.background)),
       writes_(std::move(threads.writes)),
       reads_(std::move(threads.reads)),
-      syncs_(std::move(threads.syncs)) {}
+      files_(std::move(threads.files)),
+      syncs_(std::move(threads.syncs)) {
+  for (std::size_t lane = 0; lane < kFlushLanes; ++lane) lanes_[lane].thread = std::move(threads.lanes[lane]);
+}
+
+std::vector<runtime::IoThread*> CommitLog::serving_threads() {
+  std::vector threads{syncs_.get(), files_.get(), writes_.get(), reads_.get()};
+  for (const Lane& lane : lanes_) {
+    if (lane.is_busy.load()) threads.push_back(lane.thread.get());
+  }
+  return threads;
+}
 
 runtime::Task<Result<>> CommitLog::commit(CommitSet set) {
   DOHLE_CO_TRY(co_await commit_run(std::move(set), std::nullopt));
@@ -62,6 +90,9 @@ runtime::Task<Result<JournalGeneration>> CommitLog::commit_run(CommitSet set, st
 }
 
 void CommitLog::commit_all(Commits commits) {
+  if (!journal_.exists()) return post_to_files(std::move(commits));
+  post_to_files(split_off(commits, needs_journal));
+  if (commits.empty()) return;
   posted_.fetch_add(1);
   syncs_->post([this, commits = std::move(commits)]() mutable { take(std::move(commits)); });
 }
@@ -73,30 +104,73 @@ void CommitLog::take(Commits commits) {
                }));
   std::ranges::move(commits, std::back_inserter(batch_));
   const bool last = posted_.fetch_sub(1) == 1;
-  if (last || batch_.size() >= kMaxBatch) sync_batch();
+  if (last || batch_.size() >= kMaxBatch) start_round();
 }
 
-void CommitLog::sync_batch() {
+void CommitLog::start_round() {
   sync_turns_.fetch_add(1, std::memory_order_relaxed);
   const auto began = clock_.now();
-  Result<> result;
-  if (offline()) result = fail(Errc::kStorage, fmt::format("log directory {} is offline", directory_));
-  if (result) result = journal_runs();
-  // Before the release, after which a single sender's next commit may be waiting too.
-  const bool is_shared = std::exchange(is_shared_, false) || posted_.load() > 0;
-  if (result) {
-    const auto rest = std::ranges::partition(batch_, [](const auto& commit) { return is_done(*commit); });
-    Commits done(std::make_move_iterator(batch_.begin()), std::make_move_iterator(rest.begin()));
-    batch_.erase(batch_.begin(), rest.begin());
-    release(std::move(done), result);
-    if (batch_.empty()) return runtime::pause_io_thread(pacer_.pause_after(began, clock_.now(), is_shared));
-    result = sync_files();
+  Commits round = std::exchange(batch_, {});
+  bool is_shared = std::exchange(is_shared_, false) ||
+                   std::ranges::any_of(lanes_, [](const Lane& lane) { return lane.is_busy.load(); });
+  if (const auto written = journal_runs(round); !written) return release(std::move(round), written);
+  if (const auto lane = choose_lane()) {
+    flush_on_lane(std::move(round), *lane, began);
+  } else {
+    const Result<> flushed = flush_journal(round, std::nullopt);
+    // Before the release, after which a single sender's next commit may be waiting too.
+    is_shared = is_shared || posted_.load() > 0;
+    finish_round(std::move(round), flushed);
+    pacer_.record(clock_.now() - began);
   }
-  release(std::exchange(batch_, {}), result);
+  overlaps_.store(pacer_.overlaps(), std::memory_order_relaxed);
+  runtime::pause_io_thread(began + pacer_.interval_after(began, is_shared) - clock_.now());
+}
+
+// Without a lane the sync thread flushes, and the next round waits for it.
+std::optional<std::size_t> CommitLog::choose_lane() {
+  if (!pacer_.overlaps()) return std::nullopt;
+  for (std::size_t lane = 0; lane < kFlushLanes; ++lane) {
+    if (!lanes_[lane].is_busy.exchange(true)) return lane;
+  }
+  return std::nullopt;
+}
+
+void CommitLog::flush_on_lane(Commits round, std::size_t lane, runtime::MonotonicTime began) {
+  if (lane > 0) DOHLE_MARK("storage.commit_rounds_overlap");
+  if (const auto took = std::exchange(lanes_[lane].took, std::nullopt)) pacer_.record(*took);
+  lanes_[lane].thread->post([this, round = std::move(round), lane, began]() mutable {
+    const Result<> flushed = flush_journal(round, lane);
+    lanes_[lane].took = clock_.now() - began;
+    lanes_[lane].is_busy.store(false);
+    finish_round(std::move(round), flushed);
+  });
+}
+
+Result<> CommitLog::flush_journal(const Commits& round, std::optional<std::size_t> lane) {
+  JournalGeneration newest = 0;
+  for (const auto& commit : round) newest = std::max(newest, commit->run->generation);
+  return newest == 0 ? Result<>{} : settled(journal_.flush(newest, lane));
+}
+
+void CommitLog::finish_round(Commits round, const Result<>& result) {
+  if (result) post_to_files(split_off(round, is_done));
+  release(std::move(round), result);
+}
+
+void CommitLog::post_to_files(Commits commits) {
+  if (commits.empty()) return;
+  posted_to_files_.fetch_add(1);
+  files_->post([this, commits = std::move(commits)]() mutable {
+    std::ranges::move(commits, std::back_inserter(file_batch_));
+    const bool is_last = posted_to_files_.fetch_sub(1) == 1;
+    if (is_last || file_batch_.size() >= kMaxBatch) sync_files(std::exchange(file_batch_, {}));
+  });
 }
 
 // A failure of the disk is for good: those who wait are told, and so is the directory.
 Result<> CommitLog::settled(Result<> done) {
+  if (done && offline()) return fail(Errc::kStorage, fmt::format("log directory {} is offline", directory_));
   if (done) return done;
   report_failure(done.error());
   return fail(Errc::kStorage, done.error().message);
@@ -119,17 +193,9 @@ void CommitLog::release(Commits done, const Result<>& result) {
   }
 }
 
-// A log whose own file is synced anyhow has no use for the journal, but for saying that it was cut.
-Result<> CommitLog::journal_runs() {
-  std::vector<CommitRun*> runs;
-  for (const auto& commit : batch_) {
-    if (!commit->run) continue;
-    const auto& files = commit->set.files;
-    if (!commit->run->is_cut() && std::ranges::find(files, commit->run->file) != files.end()) continue;
-    runs.push_back(&*commit->run);
-  }
-  if (runs.empty()) return {};
-  return settled(journal_.append(runs));
+Result<> CommitLog::journal_runs(const Commits& round) {
+  DOHLE_TRY(settled({}));
+  return settled(journal_.append(to_vector(round, [](const auto& commit) { return &*commit->run; })));
 }
 
 void CommitLog::settle_journal() {
@@ -138,16 +204,18 @@ void CommitLog::settle_journal() {
   });
 }
 
-Result<> CommitLog::sync_files() {
+void CommitLog::sync_files(Commits round) {
+  sync_turns_.fetch_add(1, std::memory_order_relaxed);
+  if (std::ranges::count_if(round, [](const auto& commit) { return needs_journal(*commit); }) > 1) journal_.make_soon();
   CommitSet all;
-  for (const auto& commit : batch_) {
+  for (const auto& commit : round) {
     const CommitSet& set = commit->set;
     std::ranges::copy(set.files, std::back_inserter(all.files));
     if (commit->run && commit->run->file && commit->run->generation == 0) all.files.push_back(commit->run->file);
     std::ranges::copy(set.small_files, std::back_inserter(all.small_files));
     std::ranges::copy(set.directories, std::back_inserter(all.directories));
   }
-  return settled(sync_set(fs_, directory_, std::move(all)));
+  release(std::move(round), settled(offline() ? Result<>{} : sync_set(fs_, directory_, std::move(all))));
 }
 
 runtime::Task<Result<>> CommitLog::warm(runtime::FileRange range) {

@@ -37,6 +37,10 @@ Result<> DirectoryJournal::take_over(std::uint64_t file_bytes) {
   return {};
 }
 
+void DirectoryJournal::make_soon() {
+  if (to_make_.load() > 0) checkpoints_->post([this] { make(); });
+}
+
 // Without it all goes on, more slowly.
 void DirectoryJournal::make() {
   const std::uint64_t file_bytes = to_make_.exchange(0);
@@ -54,8 +58,6 @@ void DirectoryJournal::use(std::unique_ptr<CommitJournal> journal) {
 
 Result<> DirectoryJournal::append(std::span<CommitRun* const> runs) {
   CommitJournal* const journal = journal_.load();
-  if (journal == nullptr && runs.size() > 1 && to_make_.load() > 0) checkpoints_->post([this] { make(); });
-  if (journal == nullptr) return {};
   std::vector<CommitRun*> small;
   std::ranges::copy_if(runs, std::back_inserter(small), [&](const CommitRun* run) { return journal->takes(*run); });
   DOHLE_TRY(journal->append(small));

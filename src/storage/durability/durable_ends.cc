@@ -37,15 +37,14 @@ void DurableEnds::start_anew_at(Offset start) {
 }
 
 std::optional<DurableEnds::Stretch> DurableEnds::take_stretch(Place active_end) {
-  if (const auto cut = std::exchange(cut_at_, std::nullopt)) return Stretch{cut->first, cut->second, cut->second};
   const auto [segment, size] = active_end;
-  return active_bytes_ < size ? std::optional(Stretch{segment, active_bytes_, size}) : std::nullopt;
+  const std::uint64_t from = std::exchange(active_bytes_, size);
+  if (const auto cut = std::exchange(cut_at_, std::nullopt)) return Stretch{cut->first, cut->second, cut->second};
+  return from < size ? std::optional(Stretch{segment, from, size}) : std::nullopt;
 }
 
-void DurableEnds::note_durable(const Extent& extent, Offset active, JournalGeneration in, JournalGeneration cleared) {
+void DurableEnds::note_durable(const Extent& extent, JournalGeneration in, JournalGeneration cleared) {
   flushed_ = std::max(flushed_, extent.end);
-  const auto [segment, size] = extent.active_end;
-  if (segment == active) active_bytes_ = std::max(active_bytes_, size);
   if (in == 0) {
     journaled_.clear();
     synced_ = std::max(synced_, extent.end);

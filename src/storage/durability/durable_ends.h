@@ -43,16 +43,18 @@ class DurableEnds {
     std::uint64_t from = 0;
     std::uint64_t to = 0;
   };
-  // For a commit that is made now, with the active segment ending at `active_end`. Nothing: it is durable already.
+  // For a commit that is made now, with the active segment ending at `active_end`. Nothing: earlier commits have it all.
   [[nodiscard]] std::optional<Stretch> take_stretch(Place active_end);
+  // The bytes at the end of the active segment that no commit has taken.
+  [[nodiscard]] std::uint64_t untaken_bytes(std::uint64_t active_size) const { return active_size - active_bytes_; }
 
   // What a commit holds: all before `end`, which was at `active_end`.
   struct Extent {
     Offset end;
     Place active_end;
   };
-  // It is done, in the log's own files (0) or in the journal's generation `in`. `active`: the segment that is now.
-  void note_durable(const Extent& extent, Offset active, JournalGeneration in, JournalGeneration cleared);
+  // It is done, in the log's own files (0) or in the journal's generation `in`. In the order of the commits.
+  void note_durable(const Extent& extent, JournalGeneration in, JournalGeneration cleared);
 
  private:
   Offset flushed_{0};
@@ -62,7 +64,7 @@ class DurableEnds {
     Offset end;
   };
   std::vector<Journaled> journaled_;  // beyond synced_, ascending
-  std::uint64_t active_bytes_ = 0;    // of the active segment, in its file or in the journal
+  std::uint64_t active_bytes_ = 0;    // of the active segment, taken by commits
   std::optional<Place> cut_at_;       // since the last commit
 };
 

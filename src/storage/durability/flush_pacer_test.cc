@@ -9,12 +9,13 @@ using runtime::Duration;
 using std::chrono::microseconds;
 
 struct PacedDisk {
-  // Returns the last pause.
+  // Returns the last interval.
   Duration flush(int times, Duration takes, bool is_shared) {
     Duration pause{0};
     for (int i = 0; i < times; ++i) {
-      pause = pacer.pause_after(now, now + takes, is_shared);
-      now = now + takes + pause;
+      pacer.record(takes);
+      pause = pacer.interval_after(now, is_shared);
+      now = now + (pacer.overlaps() ? pause : std::max(pause, takes));
     }
     return pause;
   }
@@ -22,12 +23,23 @@ struct PacedDisk {
   runtime::MonotonicTime now;
 };
 
-TEST(FlushPacer, PausesAsLongAsAFlushTakesUpToALimit) {
-  for (const Duration takes : {microseconds(30), microseconds(400), microseconds(20'000)}) {
-    const Duration expected = std::min(takes, FlushPacer::kMaxPause);
-    const Duration pause = PacedDisk().flush(1000, takes, true);
-    EXPECT_LE(pause, expected);
-    EXPECT_GE(pause, expected * 9 / 10);
+TEST(FlushPacer, FastDiskPausesAsLongAsAFlushTakes) {
+  for (const Duration takes : {microseconds(30), microseconds(400)}) {
+    PacedDisk disk;
+    const Duration interval = disk.flush(1000, takes, true);
+    EXPECT_FALSE(disk.pacer.overlaps());
+    EXPECT_LE(interval, 2 * takes);
+    EXPECT_GE(interval, 2 * takes * 9 / 10);
+  }
+}
+
+TEST(FlushPacer, SlowDiskOverlapsAtMostAThousandRoundsASecond) {
+  for (Duration takes = microseconds(1100); takes < std::chrono::seconds(10); takes *= 2) {
+    PacedDisk disk;
+    const Duration interval = disk.flush(1000, takes, true);
+    EXPECT_TRUE(disk.pacer.overlaps());
+    EXPECT_GE(interval, microseconds(1000));
+    EXPECT_LT(interval, std::min<Duration>(takes, microseconds(10'001)));
   }
 }
 

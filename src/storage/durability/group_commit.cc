@@ -10,14 +10,20 @@ runtime::Future<Result<>> GroupCommit::wait(Offset up_to, From from) {
   return waiters_.back().promise.future();
 }
 
-void GroupCommit::begin_round() {
+std::uint64_t GroupCommit::begin_round() {
   is_asked_ = false;
-  ++round_;
+  return ++round_;
+}
+
+runtime::Future<Result<>> GroupCommit::wait_until_oldest(std::uint64_t round) {
+  waiters_.push_back({kNoOffset, round - 1, {}});
+  return waiters_.back().promise.future();
 }
 
 void GroupCommit::finish_round(const Result<>& result, Offset log_end, Offset flushed_end) {
+  ++finished_;
   for (auto& waiter : waiters_) {
-    const bool is_covered = waiter.round <= round_ && std::min(waiter.up_to, log_end) <= flushed_end;
+    const bool is_covered = waiter.round <= finished_ && std::min(waiter.up_to, log_end) <= flushed_end;
     if (!result || is_covered) waiter.promise.set(result);
   }
   std::erase_if(waiters_, [](const Waiter& waiter) { return waiter.promise.is_set(); });
@@ -25,12 +31,11 @@ void GroupCommit::finish_round(const Result<>& result, Offset log_end, Offset fl
 }
 
 void GroupCommit::stop() {
-  is_running_ = false;
-  if (idle_) std::exchange(idle_, std::nullopt)->set();
+  if (--runners_ == 0 && idle_) std::exchange(idle_, std::nullopt)->set();
 }
 
 runtime::Task<void> GroupCommit::wait_idle() {
-  if (!is_running_) co_return;
+  if (runners_ == 0) co_return;
   auto future = idle_.emplace().future();
   co_await future;
 }

@@ -1,7 +1,8 @@
-// GroupCommit: who waits for a log to be durable, and the turns of its syncs. One runs at a time; whoever comes while
-// it does shares the next one.
+// GroupCommit: who waits for a log to be durable, and the rounds of its syncs. Rounds may overlap, and finish in the
+// order in which they began.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -26,10 +27,15 @@ class GroupCommit {
   void ask() { is_asked_ = true; }
   void set_listener(std::function<void(const Result<>&)> listener) { listener_ = std::move(listener); }
 
-  // Whoever asks or waits runs the syncs, unless somebody does: start(), then round by round while one is due, stop().
-  [[nodiscard]] bool is_running() const { return is_running_; }
-  void start() { is_running_ = true; }
-  void begin_round();
+  // Each runner calls start(), then runs one round after the other, and calls stop(). The last one stays while a round
+  // is due.
+  [[nodiscard]] std::size_t runners() const { return runners_; }
+  void start() { ++runners_; }
+  // Returns the number of the round.
+  [[nodiscard]] std::uint64_t begin_round();
+  // A round may finish only if it is the oldest.
+  [[nodiscard]] bool is_oldest(std::uint64_t round) const { return round == finished_ + 1; }
+  [[nodiscard]] runtime::Future<Result<>> wait_until_oldest(std::uint64_t round);
   // Tells those for whom it was the last one, and the listener.
   void finish_round(const Result<>& result, Offset log_end, Offset flushed_end);
   [[nodiscard]] bool is_due() const { return !waiters_.empty() || is_asked_; }
@@ -46,8 +52,9 @@ class GroupCommit {
   std::vector<Waiter> waiters_;
   std::function<void(const Result<>&)> listener_;
   std::optional<runtime::Promise<>> idle_;
-  std::uint64_t round_ = 0;  // that runs, or ran last
-  bool is_running_ = false;
+  std::uint64_t round_ = 0;     // that began last
+  std::uint64_t finished_ = 0;  // that finished last
+  std::uint8_t runners_ = 0;
   bool is_asked_ = false;
 };
 

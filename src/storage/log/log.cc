@@ -223,7 +223,6 @@ runtime::Task<Result<ReadInfo>> Log::read_cold(Offset from, ReadLimits limits) {
 }
 
 runtime::Task<Result<>> Log::commit(Offset up_to) { return state_->commit(up_to); }
-void Log::flush_soon() { state_->commit_in_background(); }
 void Log::set_commit_listener(std::function<void(const Result<>&)> listener) {
   state_->group.set_listener(std::move(listener));
 }

@@ -1,4 +1,4 @@
-// How a log becomes durable: what each sync takes along, and one sync after the other.
+// How a log becomes durable: what each sync takes along, and when the next one starts.
 #include <algorithm>
 #include <utility>
 
@@ -14,13 +14,28 @@ runtime::Task<Result<>> Log::State::commit(Offset up_to) {
 
 runtime::Future<Result<>> Log::State::wait_for_sync(Offset up_to, GroupCommit::From from) {
   auto synced = group.wait(up_to, from);
-  if (!group.is_running()) runtime::spawn(run_syncs(shared_from_this()));
+  if (may_commit_beside(group.runners())) runtime::spawn(run_syncs(shared_from_this()));
   return synced;
 }
 
 void Log::State::commit_in_background() {
   group.ask();
-  if (!group.is_running()) runtime::spawn(run_syncs(shared_from_this()));
+  if (may_commit_beside(group.runners())) runtime::spawn(run_syncs(shared_from_this()));
+}
+
+void Log::flush_soon() {
+  // A commit without records would sync the segment's file.
+  const bool is_covered = state_->group.runners() > 0 && state_->untaken_bytes() == 0;
+  if (!is_covered) state_->commit_in_background();
+}
+
+std::uint64_t Log::State::untaken_bytes() { return durable.untaken_bytes(segments.active().size()); }
+
+// Only commits through the journal gain from overlapping, because the syncs of one file take turns.
+bool Log::State::may_commit_beside(std::size_t running) {
+  if (running == 0) return true;
+  if (running >= kFlushLanes || !commits_may_overlap || !services.commit_log.overlaps_commits()) return false;
+  return untaken_bytes() > 0 && untaken_bytes() <= CommitJournal::kMostRunBytes && !epochs.is_unwritten();
 }
 
 runtime::Task<void> Log::State::run_syncs(std::shared_ptr<State> self) {
@@ -30,21 +45,23 @@ runtime::Task<void> Log::State::run_syncs(std::shared_ptr<State> self) {
     // A full disk may keep an epoch without records off its checkpoint; one with records got there before them.
     Result<> result;
     if (self->epochs.is_unwritten()) result = co_await self->write_epochs_in_turn();
-    group.begin_round();
+    const std::uint64_t round = group.begin_round();
     const std::uint64_t cuts = self->journaled_log->cuts;
     const bool written = result || result.error().code == Errc::kNoSpace;
-    auto commit = written ? self->take_commit() : Result<TakenCommit>(std::unexpected(result.error()));
-    if (commit) {
-      const auto done = co_await self->services.commits.commit_run(std::move(commit->set), std::move(commit->run));
-      result = done ? Result<>{} : Result<>(std::unexpected(done.error()));
-      if (done && self->journaled_log->cuts == cuts) self->note_durable(commit->extent, *done);
-    } else {
-      result = self->guard(Result<>(std::unexpected(commit.error())));
+    auto commit = self->guard(written ? self->take_commit() : Result<TakenCommit>(std::unexpected(result.error())));
+    Result<JournalGeneration> done = commit ? Result<JournalGeneration>(0) : std::unexpected(commit.error());
+    if (commit) done = co_await self->services.commits.commit_run(std::move(commit->set), std::move(commit->run));
+    while (!group.is_oldest(round)) {
+      DOHLE_MARK("storage.commit_overtook_another");
+      static_cast<void>(co_await group.wait_until_oldest(round));
     }
+    // If an earlier commit has failed, the directory is offline, and this one's records follow a hole.
+    result = done ? self->check_online() : Result<>(std::unexpected(done.error()));
+    if (result && self->journaled_log->cuts == cuts) self->note_durable(commit->extent, *done);
     if (self->abandoned) result = fail(Errc::kClosed, "the log was removed");
     group.finish_round(result, self->log_end, self->durable.flushed());
     if (!result) break;
-  } while (group.is_due());
+  } while (group.is_due() && self->may_commit_beside(group.runners() - 1));
   group.stop();
 }
 
@@ -79,7 +96,8 @@ void Log::State::note_durable(const DurableEnds::Extent& extent, JournalGenerati
   const bool is_active = extent.active_end.first == segments.active().base();
   JournalGeneration& last = is_active ? active_journaled_in : sealed_journaled_in;
   last = std::max(last, in);
-  durable.note_durable(extent, segments.active().base(), in, services.commit_log.journal_cleared());
+  commits_may_overlap = in > 0;
+  durable.note_durable(extent, in, services.commit_log.journal_cleared());
 }
 
 }  // namespace dohle::storage

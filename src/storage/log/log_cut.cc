@@ -80,6 +80,7 @@ Result<bool> Log::State::cut_to(Offset offset, std::optional<ProducerState> repl
     return true;
   }
   ++journaled_log->cuts;
+  commits_may_overlap = false;
   touched = true;
   tail.clear();
   follower_cache.reset();
@@ -116,6 +117,7 @@ runtime::Task<Result<>> Log::truncate_fully_and_start_at_waiting(Offset offset, 
 Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_start) {
   DOHLE_TRY(guard(write_partition_metadata()));  // a later topic of this name must not inherit the offset
   ++journaled_log->cuts;
+  commits_may_overlap = false;
   touched = true;
   tail.clear();
   follower_cache.reset();

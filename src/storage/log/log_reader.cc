@@ -92,7 +92,11 @@ Result<ReadInfo> LogReader::read_records(Offset from, const ReadLimits& limits) 
     const std::uint64_t wanted = std::max<std::uint64_t>(limits.max_bytes, first->size);
     info.bytes = end - first->position;
     info.has_more = info.bytes > wanted || (next != log_.segments.end() && next->first < upper);
-    if (info.bytes > wanted) {
+    if (info.bytes <= wanted) {
+      info.next_offset = info.has_more ? next->first : upper;
+    } else if (limits.needs_next_offset) {
+      DOHLE_TRY(end_before_indexed_batch(segment, window, *first, wanted, info));
+    } else {
       DOHLE_ASSIGN(info.bytes, whole_batches(segment, window, *first, wanted));
     }
     if (tell_aborted) {
@@ -105,6 +109,7 @@ Result<ReadInfo> LogReader::read_records(Offset from, const ReadLimits& limits) 
       // The batches before the end of a short file are still served.
       log_.suspects.add(segment_);
       info.bytes = first->size;
+      info.next_offset = kNoOffset;
       info.has_more = true;
       records = fragment(segment, first->position, info.bytes);
     }
@@ -136,6 +141,20 @@ Result<std::uint64_t> LogReader::whole_batches(Segment& segment, OffsetIndex::Wi
   DOHLE_ASSIGN(const auto last, segment.offset_index().batch_before(end, window, probe_));
   const bool is_cut = last && *last >= first.end() && end - *last < first.size;
   return is_cut ? *last - first.position : bytes;
+}
+
+// Limits `info` to at most `bytes` from `first` on, and finds its next offset if the index has a batch among them.
+Result<> LogReader::end_before_indexed_batch(Segment& segment, OffsetIndex::Window& window, const BatchPlace& first,
+                                             std::uint64_t bytes, ReadInfo& info) {
+  info.bytes = bytes;
+  DOHLE_ASSIGN(const auto last, segment.offset_index().batch_before(first.position + bytes, window, probe_));
+  if (!last || *last < first.end()) return {};
+  DOHLE_ASSIGN(const auto file, segment.file(probe_));
+  DOHLE_ASSIGN(const auto batch, BatchHeaderScanner(file, *last, segment.size(), probe_, true).next_intact());
+  if (!batch || batch->magic != records::kMagicV2) return {};
+  info.bytes = *last - first.position;
+  info.next_offset = batch->base_offset;
+  return {};
 }
 
 // Where in `segment` the batches end that lie below `upper`.

@@ -23,6 +23,8 @@ class LogReader {
   [[nodiscard]] Result<std::uint64_t> end_position(Segments::Map::iterator segment, Offset upper);
   [[nodiscard]] Result<std::uint64_t> whole_batches(Segment& segment, OffsetIndex::Window& window,
                                                     const BatchPlace& first, std::uint64_t bytes);
+  [[nodiscard]] Result<> end_before_indexed_batch(Segment& segment, OffsetIndex::Window& window, const BatchPlace& first,
+                                                  std::uint64_t bytes, ReadInfo& info);
   [[nodiscard]] Result<runtime::Fragment> fragment(Segment& segment, std::uint64_t position, std::uint64_t length);
   [[nodiscard]] Result<std::optional<TimestampOffset>> offset_of_max_timestamp();
 

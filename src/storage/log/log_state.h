@@ -160,6 +160,9 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   // The last generations of the directory's journal that tell of the active segment, and of any before it.
   JournalGeneration active_journaled_in = 0;
   JournalGeneration sealed_journaled_in = 0;
+  // The last commit needed only the journal, and the log was not truncated since. Recovery trusts a valid batch in the
+  // file, so later records must not reach the journal before a truncation has reached the file.
+  bool commits_may_overlap = false;
   // What was appended last, for the commit that is to come.
   struct Uncommitted {
     DurableEnds::Place at;
@@ -247,6 +250,8 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   };
   [[nodiscard]] static runtime::Task<void> run_syncs(std::shared_ptr<State> self);
   [[nodiscard]] runtime::Future<Result<>> wait_for_sync(Offset up_to, GroupCommit::From from);
+  [[nodiscard]] std::uint64_t untaken_bytes();
+  [[nodiscard]] bool may_commit_beside(std::size_t running);
   [[nodiscard]] Result<TakenCommit> take_commit();
   void note_durable(const DurableEnds::Extent& extent, JournalGeneration in);
 

@@ -84,6 +84,7 @@ std::optional<ReadInfo> TailCache::read(Offset from, Offset upper, std::uint64_t
     }
     found.records.emplace_back(entry.bytes);
     found.bytes += entry.bytes.size();
+    found.next_offset = entry.last.next();
   }
   return found;
 }

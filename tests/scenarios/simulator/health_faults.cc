@@ -33,7 +33,7 @@ class HungDisk final : public Fault {
     if (arguments().choose(simulation().random(), "what", "sync|all") == "all") {
       return machine.process().hang_io(path, duration);
     }
-    for (const char* const thread : {"sync ", "probe ", "checkpoint "})
+    for (const char* const thread : {"sync ", "flush ", "probe ", "checkpoint "})
       machine.process().hang_io(thread + path, duration);
   }
 };

@@ -25,6 +25,7 @@
 #include <base/result.h>
 #include <base/uuid.h>
 #include <runtime/file_system.h>
+#include <storage/flush_pacer.h>
 
 namespace dohle::storage {
 
@@ -75,9 +76,12 @@ class CommitJournal {
                                                                    std::uint64_t file_bytes);
 
   [[nodiscard]] bool takes(const CommitRun& run) const;
-  // Those that takes() is true of, each of another log. Those that have a generation on return are durable. The others
-  // found no room before a checkpoint ends, or their log was cut meanwhile.
+  // Writes runs that takes() is true of, those of one log in order. A run without a generation on return found no room
+  // before a checkpoint ends, or its log was truncated meanwhile. The others are durable after flush().
   [[nodiscard]] Result<> append(std::span<CommitRun* const> runs);
+  // Makes all runs durable that were appended before the call, up to `generation`. Blocks. Each flush lane passes its
+  // index, and the sync thread none; they may all be in here at once, also during append().
+  [[nodiscard]] Result<> flush(JournalGeneration generation, std::optional<std::size_t> lane) const;
 
   // A generation that nothing is added to any more, and what is to be synced for it.
   struct Sealed {
@@ -105,15 +109,17 @@ class CommitJournal {
   [[nodiscard]] Result<bool> write_group(std::span<CommitRun* const> runs);
   [[nodiscard]] Result<std::uint32_t> encode(std::span<CommitRun* const> runs);
   void resize_group(std::size_t bytes);
-  [[nodiscard]] Result<> sync();
+  [[nodiscard]] Result<> open_for_lanes(runtime::FileSystem& fs, const std::string& directory);
   void note(const CommitRun& run);
 
   std::array<runtime::FileRef, 2> files_;
+  // The same files. The kernel reports a write error once for each descriptor, and every lane must see it.
+  std::array<std::array<runtime::FileRef, 2>, kFlushLanes> lane_files_;
   std::uint64_t file_bytes_;
   JournalGeneration generation_;
   std::atomic<JournalGeneration> cleared_;
   std::uint64_t position_ = 0;       // behind the last group; 0: none yet
-  std::vector<CommitRun*> written_;  // and not synced yet
+  std::vector<CommitRun*> encoded_;  // the runs in group_
   Sealed open_;                      // what will be sealed
   std::optional<Sealed> sealed_;
   std::vector<std::uint8_t> buffer_;

@@ -1,8 +1,9 @@
-// CommitLog: makes a log directory's data durable, on the directory's sync thread. Commits that arrive during a sync
-// are handled together afterwards: small runs of records go to the journal, with one write and one fdatasync; other
-// files are synced once each, or the whole file system if there are many.
+// CommitLog: makes a log directory's data durable, in two stages that each gather commits into rounds. The sync thread
+// writes small runs of records to the journal, whose flushes overlap on the lanes. The file thread syncs all other
+// files once each, or the whole file system if there are many. Commits may complete in any order.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -36,7 +37,7 @@ struct CommitSet {
 // What a directory has done and met so far.
 struct DirectoryCounts {
   std::uint64_t commits = 0;  // calls that were told their data is durable
-  std::uint64_t syncs = 0;    // by so many turns of the thread that syncs
+  std::uint64_t syncs = 0;    // by so many rounds of either stage
   std::uint64_t refused_appends = 0;
   std::uint64_t slow_writes = 0;  // appends that took more than kSlowWrite
   std::uint64_t reserve_bytes = 0;
@@ -57,7 +58,7 @@ struct Commit {
 
 class CommitLog {
  public:
-  // One for what blocks longest, fdatasync; one for cold reads and one for slow appends and new logs, which clients
+  // The lanes and two more for fdatasync; one for cold reads and one for slow appends and new logs, which clients
   // wait for; one for removals and checkpoint files; one for the syncs behind the journal. Nobody waits for these two.
   struct Threads {
     std::unique_ptr<runtime::IoThread> syncs;
@@ -65,6 +66,8 @@ class CommitLog {
     std::unique_ptr<runtime::IoThread> writes;
     std::unique_ptr<runtime::IoThread> background;
     std::unique_ptr<runtime::IoThread> checkpoints;
+    std::array<std::unique_ptr<runtime::IoThread>, kFlushLanes> lanes;
+    std::unique_ptr<runtime::IoThread> files;
   };
   // `on_failure` is called on `owner`, once.
   CommitLog(std::string directory, runtime::Shard& owner, Threads threads,
@@ -80,6 +83,8 @@ class CommitLog {
   [[nodiscard]] runtime::Task<Result<>> commit_names(std::string path);
   // Several calls of commit_run(), from the shard that made them.
   void commit_all(std::vector<std::unique_ptr<Commit>> commits);
+  // From any shard: whether a commit can start while others run.
+  [[nodiscard]] bool overlaps_commits() const { return overlaps_.load(std::memory_order_relaxed); }
   // From any shard: what was journaled up to this generation is durable in its own files too.
   [[nodiscard]] JournalGeneration journal_cleared() const { return journal_.cleared(); }
   // From any shard: makes what the journal holds durable in its own files soon.
@@ -117,9 +122,7 @@ class CommitLog {
   // From any shard: appends belong on writes() now.
   [[nodiscard]] bool is_slow() const { return slow_.load(std::memory_order_relaxed); }
   // The threads that clients wait for. Work that is posted to one and does not run shows that the disk hangs.
-  [[nodiscard]] std::vector<runtime::IoThread*> serving_threads() {
-    return {syncs_.get(), writes_.get(), reads_.get()};
-  }
+  [[nodiscard]] std::vector<runtime::IoThread*> serving_threads();
   // From any shard: the disk has not completed an operation for log.dir.stall.timeout.ms. Set by the node's watchdog.
   [[nodiscard]] bool is_stalled() const { return stalled_.load(std::memory_order_relaxed); }
   void set_stalled(bool is_stalled) { stalled_.store(is_stalled); }
@@ -147,12 +150,24 @@ class CommitLog {
 
  private:
   using Commits = std::vector<std::unique_ptr<Commit>>;
+  struct Lane {
+    std::atomic<bool> is_busy{false};
+    std::optional<runtime::Duration> took;  // its last round; the sync thread takes it while the lane is not busy
+    std::unique_ptr<runtime::IoThread> thread;
+  };
   [[nodiscard]] std::string reserve_path() const;
   // These run on syncs_.
   void take(Commits commits);
-  void sync_batch();
-  [[nodiscard]] Result<> journal_runs();
-  [[nodiscard]] Result<> sync_files();
+  void start_round();
+  [[nodiscard]] Result<> journal_runs(const Commits& round);
+  [[nodiscard]] std::optional<std::size_t> choose_lane();
+  void flush_on_lane(Commits round, std::size_t lane, runtime::MonotonicTime began);
+  // On files_.
+  void sync_files(Commits round);
+  // On any thread.
+  [[nodiscard]] Result<> flush_journal(const Commits& round, std::optional<std::size_t> lane);
+  void finish_round(Commits round, const Result<>& result);
+  void post_to_files(Commits commits);
   [[nodiscard]] Result<> settled(Result<> done);
   void release(Commits done, const Result<>& result);
   // On reads_.
@@ -175,6 +190,7 @@ class CommitLog {
   std::atomic<std::uint64_t> commits_{0};
   std::atomic<std::uint64_t> slow_writes_{0};
   std::atomic<bool> slow_{false};
+  std::atomic<bool> overlaps_{false};
   std::atomic<bool> stalled_{false};
   std::atomic<runtime::Duration> last_slow_{runtime::Duration{0}};  // when the last slow write ended
   std::atomic<runtime::Duration> watched_until_{runtime::Duration{0}};
@@ -182,12 +198,16 @@ class CommitLog {
   Commits batch_;                       // of syncs_ alone, as are the next two
   bool is_shared_ = false;              // the batch has commits of several senders
   FlushPacer pacer_;
+  std::atomic<std::size_t> posted_to_files_{0};
+  Commits file_batch_;  // of files_ alone
   DirectoryJournal journal_;
   ReadAhead ahead_;           // of reads_ alone
   bool reads_ahead_ = false;  // and this: there is a message for it on the way
   std::unique_ptr<runtime::IoThread> background_;
   std::unique_ptr<runtime::IoThread> writes_;
   std::unique_ptr<runtime::IoThread> reads_;
+  std::unique_ptr<runtime::IoThread> files_;
+  std::array<Lane, kFlushLanes> lanes_;
   std::unique_ptr<runtime::IoThread> syncs_;
 };
 

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -25,12 +26,20 @@ class DirectoryJournal {
   // one again. A small one at once, a larger one when two logs commit together for the first time. 0: there is none.
   // Once.
   [[nodiscard]] runtime::Task<void> begin(std::uint64_t file_bytes);
+  // From any thread. Once it exists, it stays.
+  [[nodiscard]] bool exists() const { return journal_.load() != nullptr; }
+  // From any thread: logs have committed together, so a journal is worth making if there is none.
+  void make_soon();
   // Before a stop, when nothing is committed any more: afterwards it holds nothing.
   [[nodiscard]] runtime::Task<void> end(runtime::IoThread& syncs);
 
-  // On the sync thread. Those that have a generation on return are durable. Where a log was cut has one, or no journal
-  // tells of it.
+  // On the sync thread, if it exists. Those that have a generation on return are durable after flush(). Where a log was
+  // cut has one, or no journal tells of it.
   [[nodiscard]] Result<> append(std::span<CommitRun* const> runs);
+  // See CommitJournal.
+  [[nodiscard]] Result<> flush(JournalGeneration generation, std::optional<std::size_t> lane) const {
+    return journal_.load()->flush(generation, lane);
+  }
   // On the sync thread: brings what it holds into its own files soon, so that a recovery has less to read.
   [[nodiscard]] Result<> settle();
   // From any shard: up to this generation everything is durable in its own files.

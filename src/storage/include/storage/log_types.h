@@ -56,9 +56,10 @@ using AppendResult = std::expected<AppendInfo, AppendFailure>;
 
 struct ReadLimits {
   std::uint32_t max_bytes = 1024 * 1024;
-  Offset upper_bound{kMaxLong};  // exclusive; the high watermark for consumers
-  bool min_one_batch = true;     // the first batch is returned whole even when larger than max_bytes
-  bool tell_aborted = false;     // for a reader of committed records, who drops by it
+  Offset upper_bound{kMaxLong};    // exclusive; the high watermark for consumers
+  bool min_one_batch = true;       // the first batch is returned whole even when larger than max_bytes
+  bool tell_aborted = false;       // for a reader of committed records, who drops by it
+  bool needs_next_offset = false;  // ReadInfo::next_offset is worth reading a batch header
 };
 
 // Of a producer, up to its next marker.
@@ -73,6 +74,7 @@ struct ReadInfo {
   bool has_more = false;                    // a read behind these records would find some
   std::vector<AbortedTransaction> aborted;  // all that have records among these, and perhaps some behind
   Offset segment = kNoOffset;               // whose file the records come from, unchecked; none: from memory
+  Offset next_offset = kNoOffset;           // where the next read would continue, if known; unchecked
 };
 
 struct TimestampOffset {
