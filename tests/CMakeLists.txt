@@ -25,6 +25,9 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   target_link_options(dohle_counts PRIVATE -fno-sanitize=all)
   target_link_libraries(dohle_counts PRIVATE ${CMAKE_DL_LIBS})
 endif()
+# The distance between zones and the network volumes of tests/bench/sustained.
+add_executable(dohle_link bench/sustained/link.cc)
+add_library(dohle_volume MODULE bench/sustained/volume.cc)
 # What tests/bench/instructions counts.
 add_executable(dohle_instructions bench/instructions/driver.cc)
 target_link_libraries(dohle_instructions PRIVATE dohle_broker_testing)

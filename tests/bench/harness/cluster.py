@@ -127,9 +127,9 @@ class SpreadCluster(Cluster):
         self.retry_tool('get-offsets', '--topic', topic)
 
 
-def dohle(shards=1, settings=PATIENT, *, name='Dohle', kind=Cluster, flushes=False):
+def dohle(shards=1, settings=PATIENT, *, name='Dohle', kind=Cluster, flushes=False, program=brokers.DOHLE):
     settings = [f'shards={shards}', *([] if flushes else [brokers.PAGE_CACHE]), *settings]
-    return kind(name, [brokers.DOHLE, 'storage', 'format', '-t', brokers.random_uuid()], [brokers.DOHLE, 'server'], settings)
+    return kind(name, [brokers.DOHLE, 'storage', 'format', '-t', brokers.random_uuid()], [program, 'server'], settings)
 
 
 def kafka(libs, *, name='Kafka', kind=Cluster, flushes=False):

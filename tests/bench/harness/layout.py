@@ -10,10 +10,21 @@ def production(label: str, title: str, unit: str, table: str = DEFAULTS) -> Row:
     return Row(label, 'production', title, unit, table, is_higher_better=unit in ('MiB/s', ''))
 
 
-def sustained(label: str, title: str) -> list[Row]:
-    return [Row(f'{label}: throughput', 'sustained', f'{title}: MiB/s', 'MiB/s', is_higher_better=True),
-            Row(f'{label}: CPU per GiB', 'sustained', f'{title}: broker CPU, s/GiB', 's'),
-            Row(f'{label}: p99 latency', 'sustained', f'{title}: p99, µs', 'µs')]
+def sustained(label: str, title: str = '', table: str = 'Loopback') -> list[Row]:
+    title = title or label
+    return [Row(f'{label}: throughput', 'sustained', f'{title}: MiB/s', 'MiB/s', table, is_higher_better=True),
+            Row(f'{label}: CPU per GiB', 'sustained', f'{title}: broker CPU, s/GiB', 's', table),
+            Row(f'{label}: p99 latency', 'sustained', f'{title}: p99, µs', 'µs', table)]
+
+
+def percentiles(label: str, title: str, table: str) -> list[Row]:
+    return [Row(f'{label} {each} latency', 'sustained', f'{title} {each}, µs', 'µs', table) for each in ('p50', 'p99')]
+
+
+def distant(table: str) -> list[Row]:
+    return [*sustained('128 KiB batches', table=table), *sustained('16 KiB batches', table=table),
+            *percentiles('Single records:', 'single records:', table),
+            Row('Single records: CPU per request', 'sustained', 'single records: broker CPU, µs/request', 'µs', table)]
 
 
 def same_durability(name: str, table: str) -> list[Row]:
@@ -75,18 +86,24 @@ def controller(label: str, title: str, unit: str) -> Row:
 
 
 CHART = [
-    Load('Sustained load', '128 KiB batches', 'sustained', '128 KiB batches'),
-    Load('Sustained load', '16 KiB batches', 'sustained', '16 KiB batches'),
-    Load('Short bursts', 'large batches', 'production', 'Large batches'),
-    Load('Short bursts', 'one record per request', 'production', 'Single records',
-         [('requests per second', '/s'), ('CPU per request', ' each'), ('p99 latency', '')]),
+    Load(title, batches, block, batches)
+    for title, block in (('Three zones, 2 ms', 'zones'), ('Three regions, 30 ms', 'regions'))
+    for batches in ('16 KiB batches', '128 KiB batches')
 ]
 
 PERFORMANCE = [
+    Block('zones', [
+        *distant('Zones'),
+        *percentiles('Transactions:', 'transactions:', 'Zones'),
+        *sustained('3,000 IOPS, 128 KiB batches', '128 KiB batches', 'Limited volumes'),
+        *sustained('3,000 IOPS, 16 KiB batches', '16 KiB batches', 'Limited volumes'),
+        *percentiles('Follower fetching: end-to-end', 'single records: end-to-end', 'Follower fetching'),
+    ]),
+    Block('regions', distant('Regions')),
     Block('sustained', [
-        *sustained('128 KiB batches', 'at the limit, 128 KiB batches'),
-        *sustained('16 KiB batches', 'at the limit, 16 KiB batches'),
-        *sustained('128 KiB batches with consumers', 'at the limit, 128 KiB batches with consumers'),
+        *sustained('128 KiB batches'),
+        *sustained('16 KiB batches'),
+        *sustained('128 KiB batches with consumers'),
         *sustained('New topics, 128 KiB batches', 'new topics, 128 KiB batches'),
         *sustained('New topics, 16 KiB batches', 'new topics, 16 KiB batches'),
     ]),

@@ -37,6 +37,8 @@ class Results:
             return f'other programs used {self.other_load:.0%} of the machine'
         if not self.has_kafka:
             return 'Apache Kafka was not installed'
+        if not all(warm_up['has_converged'] for warm_up in self.warm_ups):
+            return 'Kafka was still getting faster when its warm-up ended'
         for row in self.rows:
             for target in row['targets']:
                 if target['against'] and target['against'] not in row['figures']:

@@ -4,13 +4,16 @@
 //   value=(of every record, in base64)
 //   in_flight=1 (requests on a connection) idempotent=0 check_offsets=1
 //   seconds=5, or requests=N in all; rate=0 (closed loop), or requests a second over all connections (open loop)
+//   random=0 (1: in an open loop, requests arrive at random times and connections)
 //   settle=0 (seconds of the same load before, which do not count)
 //   consume=0 (1: a consumer for each partition reads at its end, and end-to-end latency is reported) tls=0
+//   from_follower=0 (1: the consumers read from the broker after the leader)
 //
 // Connection i sends to the partitions i, i + connections, ... in turn. With n brokers it goes to broker i modulo n,
 // which must lead them. In an open loop, latency counts from when a request was to be sent, whatever is before it.
 #include <algorithm>
 #include <deque>
+#include <random>
 
 #include <base/base64.h>
 #include <protocol/error_code.h>
@@ -41,7 +44,9 @@ struct Shape {
         requests(options.number("requests", INT64_MAX)),
         duration(options.duration("seconds", requests == INT64_MAX ? 5 : 600)),
         settle(options.duration("settle", 0)),
-        rate(options.number("rate", 0)) {
+        rate(options.number("rate", 0)),
+        is_random(options.number("random", 0) != 0),
+        from_follower(options.number("from_follower", 0) != 0) {
     const auto name = options.text("codec", "none");
     const auto type = records::compression_type(name);
     if (!type) give_up("no codec: " + name);
@@ -62,6 +67,8 @@ struct Shape {
   Duration duration;
   Duration settle;
   std::int64_t rate;
+  bool is_random;
+  bool from_follower;
   records::CompressionType codec{};
 };
 
@@ -86,9 +93,9 @@ struct Producer {
 // The producers' connections, and then one for each consumer.
 std::vector<Endpoint> endpoints_of(const Shape& shape, const std::vector<Endpoint>& brokers) {
   std::vector<Endpoint> endpoints;
-  for (const int count : {shape.connections, shape.consumers}) {
-    for (int i = 0; i < count; ++i) endpoints.push_back(brokers[static_cast<std::size_t>(i) % brokers.size()]);
-  }
+  const auto add = [&](int broker) { endpoints.push_back(brokers[static_cast<std::size_t>(broker) % brokers.size()]); };
+  for (int i = 0; i < shape.connections; ++i) add(i);
+  for (int i = 0; i < shape.consumers; ++i) add(shape.from_follower ? i + 1 : i);
   return endpoints;
 }
 
@@ -205,11 +212,13 @@ class Producers final : public Load {
   }
 
   void open_loop(Duration duration) {
-    run_open_loop(wires_, shape_.rate, duration, shape_.requests, [this](std::int64_t n, Time intended) {
-      const auto index = n % shape_.connections;
+    std::mt19937 random(1);
+    const auto send_due = [&](std::int64_t n, Time intended) {
+      const auto index = (shape_.is_random ? static_cast<std::int64_t>(random()) : n) % shape_.connections;
       producers_[static_cast<std::size_t>(index)].due.push_back(intended);
       pump(producers_[static_cast<std::size_t>(index)], wires_.at(static_cast<int>(index)));
-    });
+    };
+    run_open_loop(wires_, shape_.rate, duration, shape_.requests, send_due, shape_.is_random);
     // What was to be sent is sent, however late.
     end_ = Time::max();
     for (const auto& producer : producers_) {
