@@ -76,7 +76,8 @@ bool InSyncSet::on_fetch(const FollowerFetch& fetch, Offset from, const Circumst
   Follower& follower = *found;
   if (from >= at.log_end) {
     follower.caught_up_at = at.now;
-  } else if (follower.end_when_asked != kNoOffset && from >= follower.end_when_asked) {
+  } else if (follower.end_when_asked != kNoOffset && from >= follower.end_when_asked &&
+             (follower.was_sent_all || !fetch.is_acknowledgement)) {
     // It has got all there was when it asked the last time: where there is always more to come nobody is ever at the
     // very end.
     follower.caught_up_at = std::max(follower.caught_up_at.value_or(follower.asked_at), follower.asked_at);
@@ -84,9 +85,20 @@ bool InSyncSet::on_fetch(const FollowerFetch& fetch, Offset from, const Circumst
   follower.end = from;
   follower.log_start = fetch.log_start;
   follower.broker_epoch = fetch.broker_epoch;
+  follower.heard_at = at.now;
+  if (fetch.is_acknowledgement) return true;
+  follower.was_sent_all = false;
   follower.asked_at = at.now;
   follower.end_when_asked = std::max(at.log_end, follower.end_when_asked);
   return true;
+}
+
+void InSyncSet::on_read_to_end(BrokerId follower, const Circumstances& at) {
+  const auto found = std::ranges::find(followers_, follower, &Follower::id);
+  if (found == followers_.end() || (found->was_sent_all && found->end < found->end_when_asked)) return;
+  found->was_sent_all = true;
+  found->asked_at = at.now;
+  found->end_when_asked = at.log_end;
 }
 
 // The replicas that a move adds count, as in Kafka. Its controller keeps replicas eligible while the ISR is below the
@@ -135,7 +147,7 @@ std::optional<IsrProposal> InSyncSet::propose(Offset high_watermark, bool drop_l
   for (const Follower& follower : followers_) {
     if (is_in_sync(follower.id) || follower.end < least) continue;
     // One that fell silent holds what it held, but the next record would have to wait for it.
-    const bool is_there = follower.end == at.log_end || at.now - follower.asked_at <= at.lag_time_max;
+    const bool is_there = follower.end == at.log_end || at.now - follower.heard_at <= at.lag_time_max;
     if (is_there && may_join(follower, at)) wanted.push_back(follower.id);
   }
   if (std::ranges::equal(wanted, isr_)) return std::nullopt;

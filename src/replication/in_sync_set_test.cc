@@ -58,6 +58,19 @@ class InSyncSetTest : public ::testing::Test, public ClusterView {
 
 using Ids = std::vector<BrokerId>;
 
+// Each second brings ten offsets. Both followers stay three seconds behind, but only B is being sent the log's end.
+TEST_F(InSyncSetTest, PipelinedFollowerIsInSyncWhileItReceivesTheLogEnd) {
+  decide({kA, kB, kC}, 1);
+  for (std::int64_t end = 40; end <= 1000; end += 10) {
+    now = now + seconds(1);
+    set.on_read_to_end(kB, at_end(end));
+    for (const BrokerId follower : {kB, kC}) {
+      ASSERT_TRUE(set.on_fetch({.follower = follower, .is_acknowledgement = true}, Offset(end - 30), at_end(end)));
+    }
+  }
+  EXPECT_EQ(ids(set.propose(Offset(970), true, at_end(1000))), (Ids{kA, kB}));
+}
+
 TEST_F(InSyncSetTest, TheSlowestInSyncReplicaDecides) {
   decide({kA, kB}, 1);
   EXPECT_EQ(watermark(12), kNoOffset) << "nothing is known of a follower that has not asked yet";

@@ -20,6 +20,7 @@ void add_records(storage::ReadInfo found, PartitionRead& to) {
   to.records = std::move(found.records);
   to.aborted = std::move(found.aborted);
   to.segment = found.segment;
+  to.next_offset = found.next_offset;
 }
 
 bool needs_remote_tier(const storage::Log& log, std::int64_t timestamp) {
@@ -224,7 +225,8 @@ storage::ReadLimits Partition::limits_of(const ReadRequest& request) const {
   return {.max_bytes = request.max_bytes,
           .upper_bound = fetchable_end(request.isolation),
           .min_one_batch = request.min_one_batch,
-          .tell_aborted = request.isolation == Isolation::kReadCommitted};
+          .tell_aborted = request.isolation == Isolation::kReadCommitted,
+          .needs_next_offset = request.follower.has_value()};
 }
 
 Result<PartitionRead> Partition::read_now(const ReadRequest& request) {
@@ -242,6 +244,7 @@ Result<PartitionRead> Partition::read_now(const ReadRequest& request) {
     return out;
   }
   DOHLE_ASSIGN(auto info, log_->read(request.from, limits));
+  if (request.follower && !info.has_more) in_sync_.on_read_to_end(request.follower->follower, circumstances());
   add_records(std::move(info), out);
   return out;
 }
@@ -254,10 +257,12 @@ runtime::Task<Result<PartitionRead>> Partition::read(ReadRequest request) {
   for (;;) {
     DOHLE_CO_ASSIGN(PartitionRead out, describe_read(request));
     const storage::Log* const log = log_;
+    const Circumstances before = circumstances();
     auto info = co_await log_->read_cold(request.from, limits_of(request));
     if (!info && log_ != log) continue;  // its files have gone to another directory
     if (!info && request.from < log_->local_log_start()) co_return read_now(request);
     DOHLE_CO_TRY(info);
+    if (request.follower && !info->has_more) in_sync_.on_read_to_end(request.follower->follower, before);
     add_records(std::move(*info), out);
     co_return out;
   }

@@ -22,6 +22,7 @@ Result<> keep_valid_batches(storage::Log& log, PartitionRead& read) {
   read.records = {all->sub(0, *valid_bytes)};
   read.bytes = *valid_bytes;
   read.has_more = true;
+  read.next_offset = kNoOffset;
   return {};
 }
 

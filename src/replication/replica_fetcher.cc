@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <base/backoff.h>
+#include <base/collections.h>
 #include <base/log.h>
 #include <protocol/messages/offset_for_leader_epoch_request.h>
 #include <replication/cleaned_end_query.h>
@@ -16,6 +17,7 @@
 #include <transport/peer.h>
 #include <replication/peer_calls.h>
 
+#include "fetch_window.h"
 #include "fetcher_session.h"
 
 namespace dohle::replication {
@@ -33,6 +35,9 @@ constexpr std::int16_t kFirstVersionWithReplicaState = 15;
 // All partitions of an answer share a sync, after which the leader is to know at once. Those of another, slower disk
 // are not waited for much longer.
 constexpr milliseconds kPatience{50};
+// A partition that takes longer leaves the pipeline, which discards the records on their way. A disk that is only busy
+// is better served by holding its slots.
+constexpr milliseconds kStreamingPatience{500};
 constexpr milliseconds kFirstPause{20};
 
 LeaderMarks marks_of(const FetchResponse::PartitionData& data) {
@@ -50,7 +55,17 @@ struct ReplicaFetcher::Answer {
 // The partitions of an answer that something is done for.
 struct ReplicaFetcher::Round {
   std::size_t missing = 0;
+  std::vector<bool> is_streaming;  // by row: it is not flushed yet, and the leader sends more behind it
+  bool is_late = false;            // kPatience has passed
   runtime::Promise<> done;
+
+  Task<void> wait(runtime::Executor& executor, Duration limit) {
+    if (missing == 0) co_return;
+    done = {};
+    const auto timer = executor.start_timer(limit, [this] { done.try_set(); });
+    co_await done.future();
+    executor.cancel_timer(timer);
+  }
 };
 
 ReplicaFetcher::ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerId leader, FetcherConfig config)
@@ -58,7 +73,8 @@ ReplicaFetcher::ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerI
       host_(host),
       leader_(leader),
       config_(std::move(config)),
-      session_(std::make_unique<FetcherSession>(config_.partition_bytes)) {}
+      session_(std::make_unique<FetcherSession>(config_.partition_bytes, config_.max_in_flight > 1)),
+      window_(std::make_unique<FetchWindow>(config_.max_in_flight, config_.response_bytes)) {}
 
 ReplicaFetcher::~ReplicaFetcher() = default;
 
@@ -70,7 +86,7 @@ void ReplicaFetcher::reach(const std::optional<runtime::Endpoint>& endpoint) {
   options.client_id = fmt::format("broker-{}-fetcher-{}", host_.self().value(), shard_.id());
   options.security = config_.security;
   peer_ = std::make_shared<transport::Peer>(shard_, *endpoint, std::move(options));
-  if (resting_) resting_->stop();
+  retry_at_ = {};
   news_.set();
 }
 
@@ -90,7 +106,6 @@ void ReplicaFetcher::forget(const TopicIdPartition& id) {
 Task<void> ReplicaFetcher::close() {
   const auto self = shared_from_this();
   stop_.stop();
-  if (resting_) resting_->stop();
   news_.set();
   if (const auto peer = std::exchange(peer_, nullptr)) co_await peer->close();
   co_await gate_.wait_empty();
@@ -123,7 +138,9 @@ Task<void> ReplicaFetcher::ask_again(Followed followed, Result<> before) {
   const auto self = shared_from_this();
   const auto pass = gate_.enter();
   Partition& partition = *followed.partition;
+  if (followed.appends != nullptr) static_cast<void>(co_await followed.appends->lock());  // rows of the previous turn
   for (;;) {
+    const Offset end = partition.has_failed() ? kNoOffset : partition.log().log_end();
     if (before) {
       ++in_work_;
       before = co_await partition.secure();
@@ -131,14 +148,17 @@ Task<void> ReplicaFetcher::ask_again(Followed followed, Result<> before) {
     }
     Followed* const now = current(followed);
     if (now == nullptr) co_return;
+    if (before && partition.log().log_end() != end) continue;  // an append of an earlier turn has ended meanwhile
     const Duration throttled = before ? host_.fetch_pause(partition) : Duration(0);
     if (throttled > Duration(0)) {
       co_await stay_away(throttled);
       continue;
     }
     if (before) {
-      session_->want(partition.id(), partition.position(), host_.fetch_limit(partition));
-      news_.set();
+      const bool is_limited = now->is_slow || is_throttled(partition);
+      session_->want(partition.id(), partition.position(),
+                     is_limited ? std::optional(host_.fetch_limit(partition)) : std::nullopt);
+      send_changes();
       co_return;
     }
     // It stays followed, and is not asked for, until its host forgets it: the two are never of different opinions.
@@ -171,25 +191,46 @@ Task<void> ReplicaFetcher::stay_away(Duration pause) {
 Task<void> ReplicaFetcher::run() {
   const auto self = shared_from_this();
   const auto pass = gate_.enter();
-  int failures = 0;
+  const auto due_at = [this]() -> std::optional<runtime::MonotonicTime> {
+    const auto at = peer_ != nullptr && session_->wanted() > 0 ? window_->next_request_at() : std::nullopt;
+    return at ? std::optional(std::max(*at, retry_at_)) : std::nullopt;
+  };
   while (!stop_.stopped()) {
-    if (peer_ == nullptr || session_->wanted() == 0) {
-      news_.reset();
-      co_await news_.wait();
+    if (const auto at = due_at(); !at || *at > host_.now()) {
+      co_await wait_for_news(at);
       continue;
     }
-    const auto done = co_await exchange();
-    if (done) {
-      failures = 0;
-      continue;
+    const auto peer = peer_;
+    const auto ready = co_await peer->ready(config_.timeout);
+    if (peer != peer_) continue;
+    const auto version =
+        ready ? peer->versions().usable(FetchRequest::kApiKey, kFirstVersionWithTopicIds, FetchRequest::kMaxVersion)
+              : std::unexpected(ready.error());
+    if (!version) {
+      back_off(version.error());
+    } else if (due_at()) {
+      runtime::spawn(exchange(peer, *version));
     }
-    if (stop_.stopped()) break;
-    if (failures == 0)
-      log::info("replication", "No response from broker {}: {}", leader_.value(), done.error().message);
-    resting_.emplace();  // stopped when the leader's address changes
-    co_await runtime::sleep_for(pause_after(++failures), &*resting_);
-    resting_.reset();
   }
+}
+
+Task<void> ReplicaFetcher::wait_for_news(std::optional<runtime::MonotonicTime> until) {
+  runtime::Executor& executor = shard_.executor();
+  news_.reset();
+  const auto timer = until ? executor.start_timer(*until - host_.now(), [this] { news_.set(); }) : runtime::kNoTimer;
+  co_await news_.wait();
+  executor.cancel_timer(timer);
+}
+
+void ReplicaFetcher::back_off(const Error& error) {
+  if (stop_.stopped()) return;
+  if (failures_ == 0) log::info("replication", "No response from broker {}: {}", leader_.value(), error.message);
+  retry_at_ = host_.now() + pause_after(++failures_);
+}
+
+void ReplicaFetcher::send_changes() {
+  if (session_->has_changes()) window_->expedite();
+  news_.set();
 }
 
 Duration ReplicaFetcher::pause_after(int failures) const {
@@ -199,18 +240,19 @@ Duration ReplicaFetcher::pause_after(int failures) const {
 // Who comes back soon is not to wait for an answer that has nothing to tell.
 std::int32_t ReplicaFetcher::longest_wait_ms() const {
   Duration wait = milliseconds(config_.wait_max_ms);
+  if (session_->is_pipelined()) return std::max(config_.wait_max_ms, 1);  // a later request ends the wait
   if (in_work_ > 0) wait = std::min<Duration>(wait, kPatience);
   if (!back_at_.empty()) wait = std::min(wait, *back_at_.begin() - host_.now());
   return std::max(static_cast<std::int32_t>(std::chrono::duration_cast<milliseconds>(wait).count()), 1);
 }
 
-Task<Result<>> ReplicaFetcher::exchange() {
-  const auto peer = peer_;
-  DOHLE_CO_TRY(co_await peer->ready(config_.timeout));
-  if (session_->wanted() == 0) co_return Result<>{};
-  DOHLE_CO_ASSIGN(const std::int16_t version,
-                  peer->versions().usable(FetchRequest::kApiKey, kFirstVersionWithTopicIds, FetchRequest::kMaxVersion));
+// One request, for as long as it occupies a slot of the window.
+Task<void> ReplicaFetcher::exchange(std::shared_ptr<transport::Peer> peer, std::int16_t version) {
+  const auto self = shared_from_this();
+  const auto pass = gate_.enter();
+  window_->on_request(host_.now());
   FetchRequest request = session_->next_request();
+  const std::uint64_t number = session_->last_request();
   if (version < kFirstVersionWithReplicaState) {
     request.replica_id = host_.self().value();
   } else {
@@ -219,69 +261,117 @@ Task<Result<>> ReplicaFetcher::exchange() {
   }
   request.max_wait_ms = longest_wait_ms();
   request.min_bytes = config_.min_bytes;
-  request.max_bytes = config_.response_bytes;
+  request.max_bytes = window_->response_bytes();
   auto reply = co_await peer->call(request, config_.timeout, version);
-  if (!reply) {
-    session_->lose();
-    co_return std::unexpected(std::move(reply).error());
+  auto answer = std::make_shared<Answer>();
+  if (reply) {
+    answer->reply = std::move(*reply);
+    answer->given = session_->take(number, answer->reply.message);
+    const auto error = protocol::error_code_from(answer->reply.message.error_code);
+    if (error == ErrorCode::kNone) failures_ = 0;
+    // A session that is gone is begun anew at once; a leader that refuses that as well has some other trouble.
+    if (error != ErrorCode::kNone && request.session_epoch == 0) {
+      back_off({Errc::kInvalidRequest, fmt::format("it responded to a fetch with {}", protocol::name(error))});
+    }
+  } else if (session_->lose(number)) {
+    back_off(reply.error());
   }
-  auto answer = std::make_shared<Answer>(Answer{std::move(*reply), {}});
-  answer->given = session_->take(answer->reply.message);
-  const auto error = protocol::error_code_from(answer->reply.message.error_code);
-  // A session that is gone is begun anew at once; a leader that refuses that as well has some other trouble.
-  if (error != ErrorCode::kNone && request.session_epoch == 0) {
-    co_return fail(Errc::kInvalidRequest, fmt::format("it responded to a fetch with {}", protocol::name(error)));
-  }
+  window_->set_pipelined(session_->is_pipelined());
+  window_->on_response(!answer->given.empty(), answer->reply.bytes.size());
+  news_.set();
   co_await accept(std::move(answer));
-  co_return Result<>{};
+  window_->on_processed();
+  send_changes();
 }
 
 Task<void> ReplicaFetcher::accept(std::shared_ptr<const Answer> answer) {
   const auto round = std::make_shared<Round>();
   std::vector<std::pair<std::size_t, Followed>> busy;
   for (std::size_t row = 0; row < answer->given.size(); ++row) {
-    const auto& [id, asked, data] = answer->given[row];
-    const auto followed = followed_.find(id);
-    if (followed == followed_.end()) continue;
-    const bool has_records = data->records && !data->records->empty();
-    if (data->error_code == 0 && data->diverging_epoch.epoch < 0 && !has_records) {
-      followed->second.clear_failures();
-      Partition& partition = *followed->second.partition;
+    const auto& [id, asked, data, next] = answer->given[row];
+    Followed* const followed = find_or_null(followed_, id);
+    if (followed == nullptr) continue;
+    Partition& partition = *followed->partition;
+    if (next == asked.from && followed->rows_in_work == 0 && partition.stands_at(asked)) {
+      followed->clear_failures();
       partition.take_marks(marks_of(*data));
-      session_->want(id, partition.position());  // the leader waits to hear that records are deleted here too
-      continue;
+      session_->acknowledge(id, partition.position());  // the leader waits to hear that records are deleted here too
+    } else {
+      ++followed->rows_in_work;
+      if (followed->appends == nullptr) followed->appends = std::make_shared<runtime::Mutex>();
+      busy.emplace_back(row, *followed);
     }
-    session_->leave(id);
-    busy.emplace_back(row, followed->second);
   }
   if (busy.empty()) co_return;
   round->missing = busy.size();
-  auto all = round->done.future();
-  for (auto& [row, followed] : busy) runtime::spawn(work(answer, row, std::move(followed), round));
-  runtime::Executor& executor = shard_.executor();
-  const auto timer = executor.start_timer(kPatience, [round] { round->done.try_set(); });
-  co_await all;
-  executor.cancel_timer(timer);
+  round->is_streaming.resize(answer->given.size());
+  for (const auto& [row, followed] : busy) round->is_streaming[row] = answer->given[row].next != kNoOffset;
+  for (const auto& [row, followed] : busy) runtime::spawn(work(answer, row, followed, round));
+  answer.reset();
+  co_await round->wait(shard_.executor(), kPatience);
+  round->is_late = true;
+  if (std::ranges::count(round->is_streaming, true) == 0) co_return;
+  send_changes();
+  co_await round->wait(shard_.executor(), kStreamingPatience - kPatience);
+  // The slot is about to be free, so nothing else would keep more records from piling up before a slow disk.
+  for (auto& [row, followed] : busy) {
+    Followed* const now = round->is_streaming[row] ? current(followed) : nullptr;
+    if (now == nullptr) continue;
+    now->is_slow = true;
+    restart(followed);
+    runtime::spawn(ask_again(std::move(followed), {}));
+  }
 }
 
+// Appends a row, and reports it once it is durable. The partition's next row is appended during that flush.
 Task<void> ReplicaFetcher::work(std::shared_ptr<const Answer> answer, std::size_t row, Followed followed,
                                 std::shared_ptr<Round> round) {
   const auto self = shared_from_this();
   const auto pass = gate_.enter();
+  Partition& partition = *followed.partition;
+  Result<> done;
+  std::optional<FetchPosition> appended;  // if the log ends at the leader's cursor
   ++in_work_;
-  auto done = co_await carry_out(*answer, row, *followed.partition);
-  if (done) done = co_await followed.partition->secure();
-  --in_work_;
+  {
+    const auto hold = co_await followed.appends->lock();
+    if (current(followed) != nullptr) done = co_await carry_out(*answer, row, partition);
+    if (current(followed) != nullptr) {
+      if (done && partition.log().log_end() == answer->given[row].next) appended = partition.position();
+      if (!appended) restart(followed);
+    }
+  }
   answer.reset();
-  if (Followed* const now = done ? current(followed) : nullptr) now->clear_failures();
-  // What is secure by now is in the next request.
-  auto asked = ask_again(std::move(followed), std::move(done));
-  runtime::spawn(std::move(asked));
+  if (done) done = co_await partition.secure();
+  --in_work_;
+  if (Followed* const now = current(followed)) {
+    if (done) now->clear_failures();
+    if (!round->is_late) now->is_slow = false;
+    // A later row may have truncated the log, or a throttle may have begun.
+    if (done && appended && appended->from <= partition.log().log_end() && !is_throttled(partition)) {
+      --now->rows_in_work;
+      session_->acknowledge(partition.id(), *appended);
+    } else {
+      restart(followed);
+      runtime::spawn(ask_again(std::move(followed), std::move(done)));
+    }
+  }
+  round->is_streaming[row] = false;
   if (--round->missing == 0) round->done.try_set();
 }
 
+void ReplicaFetcher::restart(Followed& followed) {
+  Followed& known = *current(followed);
+  session_->leave(followed.partition->id());
+  followed.turn = known.turn = ++turns_;
+  known.rows_in_work = 0;
+}
+
+bool ReplicaFetcher::is_throttled(const Partition& partition) const {
+  return host_.fetch_pause(partition) > Duration(0) || host_.fetch_limit(partition) != UINT32_MAX;
+}
+
 Task<Result<>> ReplicaFetcher::carry_out(const Answer& answer, std::size_t row, Partition& partition) {
-  const auto& [id, asked, data] = answer.given[row];
+  const auto& [id, asked, data, next] = answer.given[row];
   const auto error = protocol::error_code_from(data->error_code);
   if (error == ErrorCode::kOffsetOutOfRange) co_return co_await fit_into_leader(partition, asked);
   if (error == ErrorCode::kOffsetMovedToTieredStorage) co_return co_await skip_tiered(partition, asked);
@@ -290,6 +380,10 @@ Task<Result<>> ReplicaFetcher::carry_out(const Answer& answer, std::size_t row, 
   if (data->diverging_epoch.epoch >= 0) {
     co_return co_await partition.cut_diverging(
         asked, {LeaderEpoch(data->diverging_epoch.epoch), Offset(data->diverging_epoch.end_offset)});
+  }
+  if (!data->records || data->records->empty()) {
+    if (partition.stands_at(asked)) partition.take_marks(marks_of(*data));
+    co_return Result<>{};
   }
   if (partition.needs_purged_end(marks_of(*data))) {
     DOHLE_CO_ASSIGN(const Offset end, co_await query_purged_end(peer_, partition.name()));

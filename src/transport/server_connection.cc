@@ -5,6 +5,7 @@
 #include <base/check.h>
 #include <base/log.h>
 #include <base/reader.h>
+#include <protocol/messages/fetch_request.h>
 #include <runtime/sync.h>
 #include <tls/tls_connection.h>
 
@@ -58,6 +59,7 @@ void ServerConnection::close(std::string_view why) {
   if (!why.empty()) log::warn("transport", "closed the connection of {} on {}: {}", peer_.to_string(), listener_, why);
   connection_->close();
   closed_.stop();
+  polls.release_all();
   changed_.pass();
 }
 
@@ -80,11 +82,14 @@ bool ServerConnection::get_memory(std::uint64_t bytes) {
 }
 
 void ServerConnection::release(Charge charge) {
-  if (charge.bytes == 0) {
-    allowance_used_ = false;
-  } else {
-    server_->release(charge.pool, charge.bytes);
-  }
+  if (charge.bytes > 0) return server_->release(charge.pool, charge.bytes);
+  allowance_used_ = waiting_for_memory_ && input_.splitter().size() <= server_->options().allowance_bytes;
+  if (!allowance_used_) return;
+  // The waiting frame takes over the allowance: the pool may be full of Produce requests that wait for this follower.
+  waiting_for_memory_ = false;
+  charge_ = {pool(), 0};
+  server_->give_up_waiting(waiting_pool_, *this);
+  changed_.pass();
 }
 
 // One between two frames is nobody's fault.
@@ -146,6 +151,7 @@ Result<> ServerConnection::start(Slice frame) {
     return fail(Errc::kMalformed, header ? "a malformed request header" : header.error().message);
   }
   const Bytes body = reader.rest();
+  if (header->api_key != protocol::FetchRequest::kApiKey) polls.release_all();
   last_started_ = answers_.begin();
   counted_waiting_ = false;
   ++running_;
@@ -190,6 +196,11 @@ bool ServerConnection::must_wait(Wait wait) {
   return wait == Wait::kMemory ? waiting_for_memory_ : !may_start() || !has_room();
 }
 
+// The next request cannot start. Unless the connection makes progress anyway, the oldest poll must make room for it.
+void ServerConnection::release_blocking_poll() {
+  if (last_enqueued_ == last_started_ && !sending_) polls.release_oldest();
+}
+
 Task<ShardServer*> ServerConnection::run() {
   if (security_ != nullptr && security_->tls == nullptr && security_->sasl.empty()) {
     report_failure("the listener is closed, because its security settings cannot be loaded");
@@ -214,7 +225,10 @@ Task<ShardServer*> ServerConnection::run() {
       continue;
     }
     input_.keep_pending();
-    while (must_wait(*wait) && !is_closed_) co_await changed_.wait();
+    while (must_wait(*wait) && !is_closed_) {
+      release_blocking_poll();
+      co_await changed_.wait();
+    }
     last_active_ = server_->now();
   }
 }

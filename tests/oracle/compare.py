@@ -6,7 +6,7 @@ n-th. Lines without JSON are items of a set, and compared whole.
 
 A line of DIFFERENCES is `pattern # reason`. The pattern is a regular expression over a whole difference, which is for a field
 `API<tab>version<tab>case<tab>path: Kafka's JSON -> our JSON` (`nothing` where a side lacks it), and for a line the line itself.
-No pattern may excuse an error code, an offset, an epoch, a timestamp, or the value of a setting other than flush.messages; one that
+No pattern may excuse an error code, an offset, an epoch, a timestamp, or the value of a setting other than those of MAY_DIFFER; one that
 matches nothing fails.
 """
 import collections
@@ -17,7 +17,7 @@ import sys
 import tempfile
 
 NEVER = re.compile(r'.*\b(?:errorCode|\w*offset|\w*epoch|\w*timestamp\w*|\w*timems|\w*watermark|value|connection)$', re.IGNORECASE)
-MAY_DIFFER = ('log.flush.interval.messages', 'flush.messages')
+MAY_DIFFER = ('log.flush.interval.messages', 'flush.messages', 'socket.receive.buffer.bytes', 'socket.send.buffer.bytes')
 KEYS = ('name', 'apiKey')
 NOTHING = object()
 

@@ -66,7 +66,8 @@ std::string_view type_name(ValueType type) {
 }
 
 std::string shown(std::string_view name, const std::optional<std::string>& value) {
-  // The one default that differs, and is meant to.
+  // The defaults that differ, and are meant to.
+  if (name.starts_with("socket.") && name.ends_with(".buffer.bytes") && value == "-1") return "102400";
   if ((name == "flush.messages" || name == "log.flush.interval.messages") && value == "1") return kLargestLong;
   return value.value_or("(null)");
 }

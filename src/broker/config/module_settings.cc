@@ -188,6 +188,7 @@ replication::ReplicationConfig replication_config(const ServerConfig& server) {
                       .min_bytes = v.get_int("replica.fetch.min.bytes"),
                       .partition_bytes = v.get_int("replica.fetch.max.bytes"),
                       .response_bytes = v.get_int("replica.fetch.response.max.bytes"),
+                      .max_in_flight = v.get_int("replica.fetch.max.in.flight"),
                       .backoff = std::chrono::milliseconds(v.get_int("replica.fetch.backoff.ms")),
                       .timeout = std::chrono::milliseconds(v.get_int("replica.socket.timeout.ms"))},
           .lag_time_max = v.get_duration("replica.lag.time.max.ms"),

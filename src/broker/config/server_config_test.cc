@@ -164,6 +164,16 @@ TEST(ServerConfig, AcrossSettings) {
   EXPECT_NE(refused(with({{"cordoned.log.dirs", "/other"}})).find("/other"), std::string::npos);
 }
 
+TEST(ServerConfig, WarnsAboutSmallFixedSocketBuffers) {
+  for (const std::string name : {"socket.receive.buffer.bytes", "socket.send.buffer.bytes"}) {
+    const auto warnings = good(with({{name, "102400"}})).warnings();
+    ASSERT_EQ(warnings.size(), 1U);
+    EXPECT_TRUE(warnings.front().starts_with(name + " is fixed at 102400 bytes"));
+    EXPECT_TRUE(good(with({{name, "-1"}})).warnings().empty());
+    EXPECT_TRUE(good(with({{name, "4194304"}})).warnings().empty());
+  }
+}
+
 TEST(ServerConfig, DirectoriesLoseTheirTrailingSlashes) {
   const auto config = good(with({{"log.dirs", "/a/, b//,/,/a"}, {"metadata.log.dir", "/a//"}, {"cordoned.log.dirs", "b/"}}));
   EXPECT_EQ(config.log_dirs(), (std::vector<std::string>{"/a", "b", "/"}));

@@ -102,6 +102,14 @@ std::vector<std::string> ServerConfig::warnings() const {
         fmt::format("ignoring settings that do not apply to Dohle: {}",
                     fmt::join(moot, ", ")));
   }
+  for (const std::string_view name : {"socket.receive.buffer.bytes", "socket.send.buffer.bytes"}) {
+    constexpr std::int32_t kAmpleBytes = 1 << 20;
+    const auto bytes = values_.get_int(name);
+    if (bytes <= 0 || bytes >= kAmpleBytes) continue;
+    out.push_back(fmt::format("{} is fixed at {} bytes, which limits throughput between zones and regions; remove it, "
+                              "so that Linux sizes the buffer for each connection",
+                              name, bytes));
+  }
   const auto interval_ms = values_.get_int("broker.heartbeat.interval.ms");
   const auto session_ms = values_.get_int("broker.session.timeout.ms");
   if (std::int64_t{interval_ms} * 2 > session_ms) {

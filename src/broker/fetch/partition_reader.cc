@@ -47,6 +47,10 @@ ReadOutcome outcome_of(BrokerShard& shard, replication::Partition& partition, co
   out.last_stable_offset = read->last_stable_offset;
   out.log_start = read->log_start;
   out.log_end = read->log_end;
+  // A follower stops at a gap that compaction has left, and would discard what was sent beyond it.
+  if (item.read.follower && !partition.has_failed() && item.read.from >= partition.log().cleaned_end()) {
+    out.next_offset = read->next_offset;
+  }
   out.diverging = read->diverging;
   out.aborted = std::move(read->aborted);
   return out;

@@ -56,6 +56,7 @@ struct ReadOutcome {
   Offset last_stable_offset = kNoOffset;
   Offset log_start = kNoOffset;
   Offset log_end = kNoOffset;
+  Offset next_offset = kNoOffset;       // where a pipeline may continue after the records
   BrokerId better_replica = kNoBroker;  // for who asks; then there is nothing else
   std::optional<storage::EpochEndOffset> diverging;
   std::vector<storage::AbortedTransaction> aborted;

@@ -2,6 +2,7 @@
 // is replicated; followers all there is, and by asking they say what they hold.
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -9,6 +10,7 @@
 
 #include <base/collections.h>
 #include <protocol/messages/fetch_request.h>
+#include <replication/fetch_pipeline.h>
 #include <replication/replica_repair.h>
 
 #include "fetch/fetch_round.h"
@@ -26,6 +28,7 @@ namespace {
 using protocol::ErrorCode;
 using protocol::FetchRequest;
 using protocol::FetchResponse;
+using replication::PipelineFlag;
 
 constexpr std::int16_t kFirstVersionWithRacks = 11;
 constexpr std::int16_t kFirstVersionWithTopicIds = 13;
@@ -39,6 +42,22 @@ std::int32_t replica_of(const FetchRequest& request) {
   return std::max(request.replica_id, request.replica_state.replica_id);
 }
 
+bool has_flag(const auto& message, PipelineFlag flag) {
+  return !message.unknown_tags.empty() && replication::has_pipeline_flag(message.unknown_tags, flag);
+}
+
+FetchTarget target_of(const FetchRequest::FetchTopic& topic, const FetchRequest::FetchPartition& partition) {
+  return {.topic_id = {topic.topic_id},
+          .topic = topic.topic.str(),
+          .partition = partition.partition,
+          .current_leader_epoch = partition.current_leader_epoch,
+          .fetch_offset = Offset(partition.fetch_offset),
+          .last_fetched_epoch = partition.last_fetched_epoch,
+          .max_bytes = partition.partition_max_bytes,
+          .log_start = Offset(partition.log_start_offset),
+          .is_single_read = has_flag(partition, PipelineFlag::kSingleRead)};
+}
+
 FetchSessionRequest session_request(const RequestContext& ctx, const FetchRequest& request) {
   FetchSessionRequest out;
   out.session_id = request.session_id;
@@ -48,21 +67,16 @@ FetchSessionRequest session_request(const RequestContext& ctx, const FetchReques
   out.read_committed = is_read_committed(request);
   out.acl_version = ctx.here.image()->security().acls.version();
   out.is_immediate = !out.from_follower && (request.max_wait_ms <= 0 || request.min_bytes <= 0);
+  out.is_pipelined = out.from_follower && out.epoch > kInitialFetchEpoch && has_flag(request, PipelineFlag::kAccepted);
   // A partition named twice is one, and what is said last of it counts, as in Kafka. One of name and id is empty.
   FirstPlaces<std::tuple<std::string_view, Uuid, std::int32_t>> places;
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) {
+      if (out.is_pipelined && has_flag(partition, PipelineFlag::kAcknowledgement)) continue;
       const auto [place, first] =
           places.add({topic.topic.get(), topic.topic_id, partition.partition}, out.targets.size());
       if (first) out.targets.emplace_back();
-      out.targets[place] = {.topic_id = {topic.topic_id},
-                            .topic = topic.topic.str(),
-                            .partition = partition.partition,
-                            .current_leader_epoch = partition.current_leader_epoch,
-                            .fetch_offset = Offset(partition.fetch_offset),
-                            .last_fetched_epoch = partition.last_fetched_epoch,
-                            .max_bytes = partition.partition_max_bytes,
-                            .log_start = Offset(partition.log_start_offset)};
+      out.targets[place] = target_of(topic, partition);
     }
   }
   for (const auto& topic : request.forgotten_topics_data) {
@@ -102,6 +116,12 @@ struct Resolved {
   std::vector<ReadItem> items;
   std::vector<Found> found;  // by target
 };
+
+void note_outcomes(FetchRound& round, Resolved& resolved) {
+  for (std::size_t i = 0; i < round.outcomes.size(); ++i) {
+    resolved.found[resolved.items[i].target] = {round.outcomes[i].error, &round.outcomes[i]};
+  }
+}
 
 // Here, unlike in other requests, any number below 0 names no epoch.
 LeaderEpoch epoch_or_none(std::int32_t epoch) { return epoch < 0 ? kNoLeaderEpoch : LeaderEpoch(epoch); }
@@ -194,6 +214,50 @@ Resolved resolve(const metadata::MetadataImage& image, const FetchPlan& plan, st
   return out;
 }
 
+// Counts the acknowledgements of a pipelined request, ahead of the requests that wait before it. One that is rejected
+// becomes an ordinary row of `update`, so that the follower gets its error.
+runtime::Task<void> take_acknowledgements(RequestContext& ctx, const FetchRequest& request, Asker asker,
+                                          FetchSessionRequest& update) {
+  FetchPlan plan;
+  for (const auto& topic : request.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (has_flag(partition, PipelineFlag::kAcknowledgement)) plan.targets.push_back(target_of(topic, partition));
+    }
+  }
+  if (plan.targets.empty()) co_return;
+  asker.follower->is_acknowledgement = true;
+  Resolved resolved = resolve(*ctx.here.image(), plan, 0, asker);
+  FetchRound round = co_await read_round(ctx.here, resolved.items, {.bytes = 0, .hard = true});
+  note_outcomes(round, resolved);
+  for (std::size_t i = 0; i < plan.targets.size(); ++i) {
+    const auto [error, read] = resolved.found[i];
+    if (error != ErrorCode::kNone || read->diverging) update.targets.push_back(std::move(plan.targets[i]));
+  }
+}
+
+// Lets the connection's next request start, and completes when the earlier ones have their responses.
+runtime::Task<void> wait_in_pipeline(RequestContext& ctx, const FetchRequest& request, const Asker& asker,
+                                     SessionHome& session, FetchSessionRequest& update,
+                                     std::optional<transport::PollQueue::Place>& place) {
+  // A follower that has replaced the session may have truncated its log since it sent this request.
+  const bool has_session =
+      co_await runtime::submit_to(session.shard, [&] { return session.sessions.contains(request.session_id); });
+  if (has_session) co_await take_acknowledgements(ctx, request, asker, update);
+  transport::ConnectionContext& connection = ctx.request.connection();
+  if (!has_session || !update.targets.empty()) connection.polls.release_all();
+  place.emplace(connection.polls);
+  if (connection.closed().stopped()) place->released().stop();
+  ctx.request.enqueued();
+  co_await place->turn();
+}
+
+// A connection moves to its session's shard only between requests, so it gets that chance first.
+bool accepts_pipeline(const RequestContext& ctx, const FetchRequest& request, const Asker& asker,
+                      const SessionHome& session) {
+  if (!asker.follower || !asker.is_broker || !has_flag(request, PipelineFlag::kOffered)) return false;
+  return session.shard.id() == ctx.here.index() || request.session_epoch > 2 * transport::ShardAffinity::kLead;
+}
+
 struct Reading {
   FetchPlan plan;  // the last one
   Resolved resolved;
@@ -229,14 +293,15 @@ void keep_unheard(const Reading& before, FetchPlan& renewed) {
 
 // Passes over the partitions until there is enough, an error, or no more time.
 runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest& request, const Asker& asker,
-                                         SessionHome& session, FetchPlan plan, AllShards<FetchSessions> sessions) {
+                                         SessionHome& session, FetchPlan plan, AllShards<FetchSessions> sessions,
+                                         runtime::StopSource& released) {
   auto max_bytes = static_cast<std::uint32_t>(std::clamp(request.max_bytes, 0, ctx.broker.settings().fetch_max_bytes));
   const bool has_quota = !asker.follower && ctx.client_quotas.has(metadata::QuotaKind::kFetch);
   if (has_quota) max_bytes = static_cast<std::uint32_t>(std::min<std::uint64_t>(max_bytes, most_to_fetch(ctx)));
   const auto min_bytes = std::min<std::uint64_t>(static_cast<std::uint64_t>(std::max(request.min_bytes, 0)), max_bytes);
   Reading out{.plan = std::move(plan)};
   out.resolved = resolve(*ctx.here.image(), out.plan, request.max_bytes, asker);
-  const bool may_wait = !out.resolved.items.empty() || out.plan.resting > 0;
+  const bool may_wait = !out.resolved.items.empty() || out.plan.resting > 0 || out.plan.is_pipelined;
   runtime::Clock& clock = ctx.here.shard().clock();
   std::optional<runtime::MonotonicTime> deadline;
   for (;;) {
@@ -247,13 +312,13 @@ runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest
     if (asker.follower) note_heard(out.resolved);
     const auto now = clock.now();
     // As in Kafka, remote.fetch.max.wait.ms replaces the request's own wait.
-    if (!deadline) deadline = now + out.round.download_wait.value_or(std::chrono::milliseconds(std::max(request.max_wait_ms, 0)));
+    const auto since = out.plan.is_pipelined ? ctx.request.received_at() : now;
+    if (!deadline) deadline = since + out.round.download_wait.value_or(std::chrono::milliseconds(std::max(request.max_wait_ms, 0)));
     if (asker.follower && std::ranges::any_of(out.round.outcomes, &ReadOutcome::is_throttled)) {
       deadline = std::min(*deadline, now + ctx.broker.quotas().leader.pause(now));
     }
-    if (now >= *deadline) break;
-    if (!co_await wait_for_news(ctx.here, sessions, out.resolved.items, out.round, out.plan, *deadline - now,
-                                ctx.request.connection().closed())) {
+    if (now >= *deadline || released.stopped()) break;
+    if (!co_await wait_for_news(ctx.here, sessions, out.resolved.items, out.round, out.plan, *deadline - now, released)) {
       // The high watermark may have moved meanwhile, for which a follower is not woken.
       if (asker.follower || out.round.download_wait) {
         out.round = co_await read_round(ctx.here, out.resolved.items, {.bytes = max_bytes, .waits_for_download = false});
@@ -324,7 +389,7 @@ int rank_of(const Found& found) {
 }
 
 void add_row(RequestContext& ctx, const FetchRequest& request, const FetchTarget& target, const Found& found,
-             FetchResponse& out) {
+             bool is_pipelined, FetchResponse& out) {
   const bool same_topic = !out.responses.empty() && out.responses.back().topic_id == target.topic_id.uuid &&
                           out.responses.back().topic.get() == target.topic;
   if (!same_topic) {
@@ -334,6 +399,9 @@ void add_row(RequestContext& ctx, const FetchRequest& request, const FetchTarget
   }
   auto row = make_row(ctx, target, found, is_read_committed(request));
   add_leader_hint(ctx, target, replica_of(request) < 0, row, out);
+  if (is_pipelined && found.read != nullptr && found.read->bytes > 0) {
+    replication::set_cursor_move(row.unknown_tags, {.from = target.fetch_offset, .next = found.read->next_offset});
+  }
   if (row.error_code != 0) count_error(ctx, row.error_code);
   out.responses.back().partitions.push_back(std::move(row));
 }
@@ -348,6 +416,7 @@ FetchedState state_of(const Found& found) {
   state.has_records = read->bytes > 0;
   state.diverging = read->diverging.has_value();
   state.has_preferred_replica = read->better_replica != kNoBroker;
+  state.next_offset = read->next_offset;
   return state;
 }
 
@@ -404,17 +473,27 @@ Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& requ
   FetchResponse out;
   SessionHome session = session_home(ctx, request, sessions);
   FetchSessionRequest update = session_request(ctx, request);
+  const Asker asker = asker_of(ctx, request, access);
+  std::optional<transport::PollQueue::Place> place;
+  if (update.is_pipelined) {
+    co_await wait_in_pipeline(ctx, request, asker, session, update, place);
+  } else {
+    ctx.request.connection().polls.release_all();
+  }
   FetchPlan begun = co_await runtime::submit_to(
       session.shard, [&] { return session.sessions.begin(std::move(update), session.shard.clock().now()); });
   if (begun.error != ErrorCode::kNone) co_return reject_request(request, begun.error);
   out.session_id = begun.session_id;
+  if (accepts_pipeline(ctx, request, asker, session)) replication::set_pipeline_flag(out.unknown_tags, PipelineFlag::kAccepted);
 
-  const Asker asker = asker_of(ctx, request, access);
-  Reading reading = co_await read_until_enough(ctx, request, asker, session, std::move(begun), sessions);
+  Reading reading = co_await read_until_enough(ctx, request, asker, session, std::move(begun), sessions,
+                                               place ? place->released() : ctx.request.connection().closed());
   auto& [plan, resolved, round] = reading;
   auto& found = resolved.found;
+  note_outcomes(round, resolved);
   for (std::size_t i = 0; i < round.outcomes.size(); ++i) {
-    found[resolved.items[i].target] = {round.outcomes[i].error, &round.outcomes[i]};
+    ReadOutcome& read = round.outcomes[i];
+    if (read.bytes == 0 || plan.targets[resolved.items[i].target].is_single_read) read.next_offset = kNoOffset;
   }
   const auto states = to_vector(found, state_of);
   auto at_end = read_to_end(reading);
@@ -428,7 +507,7 @@ Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& requ
   }
   for (int rank = 0; rank < kRanks; ++rank) {
     for (std::size_t i = 0; i < found.size(); ++i) {
-      if (carried[i] && rank_of(found[i]) == rank) add_row(ctx, request, plan.targets[i], found[i], out);
+      if (carried[i] && rank_of(found[i]) == rank) add_row(ctx, request, plan.targets[i], found[i], plan.is_pipelined, out);
     }
   }
   co_return out;

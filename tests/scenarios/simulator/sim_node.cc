@@ -117,7 +117,10 @@ broker::config::TextMap properties_of(std::int32_t id, const std::string& addres
       {"shards", std::to_string(shards)},
   };
   add_topology_settings(id, plan, out);
-  for (const auto& [key, value] : settings) out[key] = value;
+  for (const auto& [key, value] : settings) {
+    const std::size_t at = key.find('@');
+    if (at == std::string::npos || key.substr(at + 1) == std::to_string(id)) out[key.substr(0, at)] = value;
+  }
   if (!plan.is_controller(id)) out.erase("controller.quorum.auto.join.enable");
   if (plan.minimal_controllers && !plan.is_broker(id)) {
     remove_broker_settings(out);

@@ -29,6 +29,7 @@ OPTIONAL_SETTINGS = {
     'checkpoints': (0.7, ('log.flush.offset.checkpoint.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms'), (1000, 3000, 5000)),
     'watermark_checkpoints': (0.4, ('replica.high.watermark.checkpoint.interval.ms',), (500, 2000)),
     'lag_time': (0.5, ('replica.lag.time.max.ms',), (2000, 5000)),
+    'small_fetches': (0.2, ('replica.fetch.max.bytes',), (5000, 20000)),
     'leader_balance': (0.3, ('leader.imbalance.check.interval.seconds',), (2, 6)),
     'snapshots': (0.3, ('metadata.log.max.record.bytes.between.snapshots',), (2000, 10000)),
     'commit_timeout': (0.3, ('offsets.commit.timeout.ms',), (500, 2000)),
@@ -79,6 +80,21 @@ def draw_cluster(rng: random.Random) -> Cluster:
     metadata_dir, log_dirs = rng.choice(LAYOUTS)
     return Cluster(roles=roles, static_voters=rng.random() < 0.4, metadata_dir=metadata_dir, log_dirs=log_dirs, shards=rng.choice((1, 1, 1, 2, 2, 4)),
                    durable=rng.random() < 0.8, victim=rng.randint(1, len(roles)))
+
+
+def draw_fetch_depths(cluster: Cluster, rng: random.Random) -> list[str]:
+    """A follower with a depth of 1 fetches as Apache Kafka does."""
+    if not cluster.replicated or rng.random() >= 0.5:
+        return []
+    return [f'set replica.fetch.max.in.flight@{node}={rng.choice((1, 2, 5, 16))}' for node in cluster.brokers]
+
+
+def draw_distance(cluster: Cluster, seconds: int, rng: random.Random) -> list[str]:
+    """The one-way delay of zones or regions, on every link."""
+    if not cluster.replicated or rng.random() >= 0.3:
+        return []
+    one_way = rng.choice((0.001, 0.004, 0.015))
+    return [f'fault latency at=0.1 shortest={one_way} spread={one_way / 4} for={seconds - 1}']
 
 
 def draw_setting(name: str, rng: random.Random) -> list[str]:

@@ -9,7 +9,7 @@ import re
 from collections.abc import Callable, Collection
 
 from . import incidents, listeners, tiering, workloads
-from .cluster import OPTIONAL_SETTINGS, PAGE_CACHE, Cluster, draw_cluster, draw_setting
+from .cluster import OPTIONAL_SETTINGS, PAGE_CACHE, Cluster, draw_cluster, draw_distance, draw_fetch_depths, draw_setting
 
 SHORTEST_LIFE_S = 10
 SETTLE_S = 45
@@ -123,6 +123,9 @@ def draw(seed: int) -> Plan:
     if features['tiered'] and features['delete_records']:
         end = max(end, store_end) + tiering.DELETION_S
     features.update(listeners.draw_features(cluster, stream))
+    seconds = max(SHORTEST_LIFE_S, math.ceil(end) + 1)
+    features['fetch_depths'] = draw_fetch_depths(cluster, stream('fetch_depths'))
+    features['distance'] = draw_distance(cluster, seconds, stream('distance'))
     drop_conflicts(cluster, features)
-    return Plan(cluster, max(SHORTEST_LIFE_S, math.ceil(end) + 1), workloads.base(cluster, stream('base')),
+    return Plan(cluster, seconds, workloads.base(cluster, stream('base')),
                 {label: lines for label, lines in features.items() if lines})

@@ -64,6 +64,7 @@ struct FollowerFetch {
   BrokerId follower = kNoBroker;
   std::int64_t broker_epoch = -1;  // -1: it did not say
   Offset log_start = kNoOffset;
+  bool is_acknowledgement = false;  // of a pipeline: more records may be on their way to it
 };
 
 struct InSyncReplica {
@@ -128,6 +129,8 @@ class InSyncSet {
   void on_append(Offset before, runtime::MonotonicTime now);
   // A follower holds everything below `from`. False for one that is no follower, or that has another life since.
   bool on_fetch(const FollowerFetch& fetch, Offset from, const Circumstances& at);
+  // The follower is being sent everything up to the log end. Once it acknowledges that, it had caught up at this time.
+  void on_read_to_end(BrokerId follower, const Circumstances& at);
 
   // min.insync.replicas, capped by the number of replicas as Kafka does.
   [[nodiscard]] std::size_t needed(std::int32_t min_in_sync_replicas) const;
@@ -160,9 +163,12 @@ class InSyncSet {
     Offset log_start = kNoOffset;
     std::optional<std::int64_t> broker_epoch;            // of whom was heard; -1 when it did not say
     std::optional<runtime::MonotonicTime> caught_up_at;  // when it last held everything
-    // When it asked last, and where the leader's log ended then.
+    runtime::MonotonicTime heard_at;
+    // When it asked last, and where the leader's log ended then. In a pipeline, the oldest read to the log end that it
+    // has yet to acknowledge.
     runtime::MonotonicTime asked_at;
     Offset end_when_asked = kNoOffset;
+    bool was_sent_all = false;  // up to that end; a follower that is catching up was not
   };
   [[nodiscard]] const Follower* find(BrokerId broker) const;
   [[nodiscard]] bool counts(BrokerId broker) const;

@@ -3,7 +3,7 @@
 //
 // The high watermark follows the in-sync set. Where acknowledgements wait for the disk (flush.messages=1) the leader
 // counts itself with its flushed end, and keeps a commit of the log in flight while there is something to flush; a
-// follower asks for more only once it has flushed what it got.
+// follower reports only offsets that it has flushed.
 #pragma once
 
 #include <algorithm>
@@ -40,7 +40,7 @@ struct ReadRequest {
   Isolation isolation = Isolation::kReadUncommitted;
   LeaderEpoch current_leader_epoch = kNoLeaderEpoch;  // as the client believes; none: not checked (KIP-320)
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;    // none: no check for divergence (KIP-595)
-  // Of a follower, which holds everything below `from`. `is_news`: it has just said so.
+  // Of a follower. `is_news`: it has just said that it holds everything below `from`.
   std::optional<FollowerFetch> follower;
   bool is_news = true;
 };
@@ -58,6 +58,7 @@ struct PartitionRead {
   std::optional<storage::EpochEndOffset> diverging;  // the client's log parts from ours here
   std::vector<storage::AbortedTransaction> aborted;  // for kReadCommitted: see storage::ReadInfo
   Offset segment = kNoOffset;                        // see storage::ReadInfo
+  Offset next_offset = kNoOffset;                    // likewise
 };
 
 // What a follower tells its leader: how far it has come, and in which epochs.

@@ -1,5 +1,7 @@
 // ReplicaFetcher: keeps those partitions of one shard up to date that follow the same leader: one connection, one fetch
-// session, one request at a time. A partition that fails waits by itself; the others go on.
+// session. A partition that fails waits by itself; the others go on.
+//
+// This class does the I/O. FetcherSession decides what a request says and which rows count, and FetchWindow when it is sent.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +13,7 @@
 
 #include <base/ids.h>
 #include <base/result.h>
+#include <replication/fetch_pipeline.h>
 #include <replication/partition.h>
 #include <runtime/network.h>
 #include <runtime/shard.h>
@@ -29,12 +32,14 @@ struct FetcherConfig {
   std::int32_t min_bytes = 1;                            // replica.fetch.min.bytes
   std::int32_t partition_bytes = 1 << 20;                // replica.fetch.max.bytes
   std::int32_t response_bytes = 10 << 20;                // replica.fetch.response.max.bytes
+  int max_in_flight = kMaxFetchDepth;                    // replica.fetch.max.in.flight
   runtime::Duration backoff = std::chrono::seconds(1);   // replica.fetch.backoff.ms, the longest pause
   runtime::Duration timeout = std::chrono::seconds(30);  // replica.socket.timeout.ms
   transport::ClientSecurityRef security{};
 };
 
 class FetcherSession;
+class FetchWindow;
 
 class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher> {
  public:
@@ -58,9 +63,12 @@ class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher>
  private:
   struct Followed {
     std::shared_ptr<Partition> partition;
-    std::uint64_t turn = 0;  // of follow(): what was begun in another one is of no interest
+    std::uint64_t turn = 0;  // of follow() or restart(): what was begun in another one is of no interest
     int failures = 0;        // in a row
     std::string logged_reason;  // of these failures
+    int rows_in_work = 0;       // of this turn: received, and not flushed yet
+    bool is_slow = false;       // its last row took too long, so it gets one row at a time
+    std::shared_ptr<runtime::Mutex> appends;  // keeps those rows in order; null before the first
     void clear_failures() {
       failures = 0;
       logged_reason.clear();
@@ -70,12 +78,18 @@ class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher>
   struct Round;
 
   runtime::Task<void> run();
-  runtime::Task<Result<>> exchange();
+  runtime::Task<void> wait_for_news(std::optional<runtime::MonotonicTime> until);
+  runtime::Task<void> exchange(std::shared_ptr<transport::Peer> peer, std::int16_t version);
+  void back_off(const Error& error);
+  void send_changes();
   runtime::Task<void> accept(std::shared_ptr<const Answer> answer);
   runtime::Task<void> begin(Followed followed);
   runtime::Task<void> ask_again(Followed followed, Result<> before);
   runtime::Task<void> work(std::shared_ptr<const Answer> answer, std::size_t row, Followed followed,
                            std::shared_ptr<Round> round);
+  // Drops the rows of the partition that are on their way. `followed` must be current, and becomes so again.
+  void restart(Followed& followed);
+  [[nodiscard]] bool is_throttled(const Partition& partition) const;
   runtime::Task<Result<>> carry_out(const Answer& answer, std::size_t row, Partition& partition);
   runtime::Task<Result<>> fit_into_leader(Partition& partition, FetchPosition asked);
   runtime::Task<Result<>> skip_tiered(Partition& partition, FetchPosition asked);
@@ -96,12 +110,14 @@ class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher>
   std::shared_ptr<transport::Peer> peer_;  // null while nobody knows where the leader is
   std::map<TopicIdPartition, Followed> followed_;
   std::unique_ptr<FetcherSession> session_;
+  std::unique_ptr<FetchWindow> window_;
+  int failures_ = 0;                 // of requests, in a row
+  runtime::MonotonicTime retry_at_;  // after the last of them
   std::uint64_t turns_ = 0;
   std::size_t in_work_ = 0;  // partitions
   std::uint64_t bytes_received_ = 0;
   std::multiset<runtime::MonotonicTime> back_at_;  // of partitions that pause
   runtime::Event news_;                            // something to ask for, or somebody to ask
-  std::optional<runtime::StopSource> resting_;
   runtime::StopSource stop_;
   bool running_ = false;
   runtime::Gate gate_;

@@ -14,6 +14,7 @@
 #include <runtime/fragment.h>
 #include <runtime/network.h>
 #include <runtime/sync.h>
+#include <transport/poll_queue.h>
 #include <transport/shard_affinity.h>
 
 namespace dohle::transport {
@@ -43,6 +44,8 @@ class ConnectionContext {
   // Handlers vote for the shards on which they work. Between two requests the server may move the connection to the
   // preferred one, unless a callback is registered with closed().
   ShardAffinity affinity;
+  // For pipelined Fetch requests. The server releases them when they would hold up a later request, and on closing.
+  PollQueue polls;
 
  protected:
   std::string listener_;

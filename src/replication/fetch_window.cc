@@ -1,0 +1,51 @@
+#include "fetch_window.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <base/check.h>
+#include <replication/fetch_pipeline.h>
+
+namespace dohle::replication {
+namespace {
+
+// Including expedited requests. A leader holds no more than kMaxFetchDepth, so at this limit responses are on their
+// way.
+constexpr int kMaxFetchesInFlight = 2 * kMaxFetchDepth;
+
+}  // namespace
+
+void FetchWindow::set_pipelined(bool is_pipelined) {
+  is_pipelined_ = is_pipelined;
+  if (!is_pipelined) depth_ = 1;
+}
+
+std::optional<runtime::MonotonicTime> FetchWindow::next_request_at() const {
+  const int occupied = in_flight_ + processing_;
+  if (occupied == 0) return last_request_at_;
+  if (is_pipelined_ && is_expedited_ && in_flight_ < kMaxFetchesInFlight) return last_request_at_;
+  if (occupied >= depth_) return std::nullopt;
+  return has_backlog_ ? last_request_at_ : last_request_at_ + kRefillInterval;
+}
+
+void FetchWindow::on_request(runtime::MonotonicTime now) {
+  DOHLE_CHECK(in_flight_ < (is_pipelined_ ? kMaxFetchesInFlight : 1));
+  ++in_flight_;
+  is_expedited_ = false;
+  last_request_at_ = now;
+}
+
+void FetchWindow::on_response(bool has_rows, std::uint64_t bytes) {
+  DOHLE_CHECK(in_flight_ > 0);
+  --in_flight_;
+  ++processing_;
+  has_backlog_ = std::cmp_greater(2 * bytes, response_bytes());
+  if (is_pipelined_) depth_ = std::clamp(depth_ + (has_rows ? 1 : -1), 1, max_depth_);
+}
+
+void FetchWindow::on_processed() {
+  DOHLE_CHECK(processing_ > 0);
+  --processing_;
+}
+
+}  // namespace dohle::replication
