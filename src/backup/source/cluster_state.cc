@@ -63,14 +63,11 @@ std::vector<std::string> excluded_topics(const BackupRun& run) {
 Task<Result<>> find_blind_spots(BackupRun& run) {
   Summary& summary = run.manifest.summary;
   mirror::NameFilters filters = run.options.names;
+  filters.copier = "backup";
   filters.copies_topic = [&run](std::string_view name) { return run.copies_topic(name); };
-  DOHLE_CO_ASSIGN(auto hidden, result_of(co_await mirror::find_hidden_names(run.admin, filters, {}),
-                                         "look for topics that ACLs hide"));
-  for (std::string& sentence : hidden) {
-    constexpr std::string_view kSubject = "The mirror";
-    if (sentence.starts_with(kSubject)) sentence.replace(0, kSubject.size(), "The backup");
-    add_sentence(summary.doubts, sentence);
-  }
+  DOHLE_CO_ASSIGN(const auto hidden, result_of(co_await mirror::find_hidden_names(run.admin, filters, {}),
+                                               "look for topics that ACLs hide"));
+  for (const std::string& sentence : hidden) add_sentence(summary.doubts, sentence);
   const std::vector<std::string> needed{std::string(kConsumerOffsetsTopic), run.options.schemas_topic};
   DOHLE_CO_ASSIGN(const auto denied,
                   result_of(co_await mirror::find_hidden_topics(run.admin, needed), "look for topics that ACLs hide"));

@@ -34,6 +34,14 @@ Task<client::Answer<>> write_group_offsets(client::Admin& admin, std::string nam
   co_return client::Answer<>{};
 }
 
+// Whether the target rejects a topic whose only setting is the link, as Apache Kafka does.
+Task<bool> rejects_link(client::Admin& admin, std::string name, std::string link) {
+  mirror::NewTopic probe{.name = std::move(name), .replicas = 1};
+  probe.settings[std::string(protocol::kMirrorSourceConfig)] = std::move(link);
+  const auto validated = co_await mirror::create_topic(admin, std::move(probe), true);
+  co_return !validated && validated.error().code == ErrorCode::kInvalidConfig;
+}
+
 class Restorer {
  public:
   Restorer(client::Cluster& target, const RestorePoint& point, RestoreOptions options)
@@ -112,7 +120,7 @@ class Restorer {
       const auto created = co_await mirror::create_topic(admin_, wanted);
       // It may be this client's own, after a lost response. prepare_topics() finds that out.
       if (created || created.error().code == ErrorCode::kTopicAlreadyExists) continue;
-      if (created.error().message.contains(protocol::kMirrorSourceConfig))
+      if (created.error().code == ErrorCode::kInvalidConfig && co_await rejects_link(admin_, name, topic.link))
         co_return fail(Errc::kUnsupported, "The target cannot keep offsets: it is not Dohle");
       co_return fail(error_of(created.error(), "create the topic " + name));
     }

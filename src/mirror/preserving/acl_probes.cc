@@ -95,9 +95,9 @@ Task<client::Answer<>> probe_prefixes(client::Admin& source, const NameFilters& 
   DOHLE_CO_ASSIGN(const auto hidden, co_await find_hidden_topics(source, std::move(probes)));
   if (hidden.empty()) co_return client::Answer<>{};
   found.push_back(
-      fmt::format("The mirror may not describe all topics that {} matches on the source; grant Describe, or list the "
+      fmt::format("The {} may not describe all topics that {} matches on the source; grant Describe, or list the "
                   "topics by name",
-                  pattern));
+                  filters.copier, pattern));
   co_return client::Answer<>{};
 }
 
@@ -116,7 +116,8 @@ Task<client::Answer<>> probe_groups(client::Admin& source, const NameFilters& fi
   DOHLE_CO_ASSIGN(const auto reply, co_await source.call(std::move(request)));
   for (const auto& group : reply->groups) {
     if (group.error_code == number(ErrorCode::kGroupAuthorizationFailed))
-      found.push_back(fmt::format("The mirror may not describe the group {} on the source", group.group_id.get()));
+      found.push_back(
+          fmt::format("The {} may not describe the group {} on the source", filters.copier, group.group_id.get()));
   }
   co_return client::Answer<>{};
 }
@@ -178,7 +179,7 @@ Task<client::Answer<Sentences>> find_hidden_names(client::Admin& source, const N
   });
   DOHLE_CO_ASSIGN(const auto hidden, co_await find_hidden_topics(source, to_vector(candidates)));
   for (const std::string& name : hidden)
-    found.push_back(fmt::format("The mirror may not describe the topic {} on the source", name));
+    found.push_back(fmt::format("The {} may not describe the topic {} on the source", filters.copier, name));
   co_return found;
 }
 

@@ -72,7 +72,8 @@ Result<ObjectInfo> parse_object_headers(const http::ClientResponse& response, co
 
 std::string RestClient::name_of(std::string_view key) const { return fmt::format("{}/{}", context_.location, key); }
 
-Result<http::ClientResponse> RestClient::send_once(http::ClientRequest request, std::string_view key) {
+Result<http::ClientResponse> RestClient::send_once(http::ClientRequest request, std::string_view key,
+                                                   http::ClientResponse* rejection) {
   if (context_.cancellation.is_cancelled()) return cancelled_call();
   DOHLE_ASSIGN(const Credentials credentials, context_.credentials.get());
   const std::int64_t skew_ms = context_.clock_skew_ms;
@@ -92,6 +93,7 @@ Result<http::ClientResponse> RestClient::send_once(http::ClientRequest request, 
     error->code = Errc::kClosed;
   }
   if (error->code == Errc::kAuthenticationFailed) context_.credentials.invalidate(credentials);
+  if (rejection != nullptr) *rejection = std::move(*response);
   return fail(std::move(*error));
 }
 

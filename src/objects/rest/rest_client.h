@@ -88,8 +88,9 @@ class RestClient {
     return context_.retries.timeouts.for_bytes(bytes);
   }
   [[nodiscard]] const runtime::Clock& clock() const { return context_.clock; }
-  // An error response is an error.
-  [[nodiscard]] Result<http::ClientResponse> send_once(http::ClientRequest request, std::string_view key);
+  // An error response is an error, and is also stored in `rejection` unless that is null.
+  [[nodiscard]] Result<http::ClientResponse> send_once(http::ClientRequest request, std::string_view key,
+                                                       http::ClientResponse* rejection = nullptr);
   [[nodiscard]] Result<http::ClientResponse> send(const http::ClientRequest& request, std::string_view key);
   // Repeats `attempt` after transient errors.
   template <typename T>

@@ -64,10 +64,14 @@ constexpr auto kCausesByCode = std::to_array<std::pair<std::string_view, Cause>>
 
 }  // namespace
 
+std::string error_code_in(const http::ClientResponse& response) {
+  return xml_text(response.body, "Code").substr(0, 100);
+}
+
 std::optional<Error> error_in(const http::ClientResponse& response, bool has_xml_body, std::string_view name) {
   const bool is_success = response.status >= 200 && response.status < 300;
   if (is_success && !(has_xml_body && has_xml_element(response.body, "Error"))) return std::nullopt;
-  const std::string code = xml_text(response.body, "Code").substr(0, 100);
+  const std::string code = error_code_in(response);
   const std::string detail =
       code.empty() ? "" : fmt::format("{}: {}", code, xml_text(response.body, "Message").substr(0, 500));
   Error error = error_for_status(response.status, name, detail);

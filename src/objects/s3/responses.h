@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include <http/client.h>
@@ -13,6 +14,8 @@ namespace dohle::objects {
 // "s3://bucket/key", for messages.
 [[nodiscard]] std::optional<Error> error_in(const http::ClientResponse& response, bool has_xml_body,
                                             std::string_view name);
+// The code of an error response, such as "NoSuchKey"; empty if it has none.
+[[nodiscard]] std::string error_code_in(const http::ClientResponse& response);
 // Of ListObjectsV2. Nothing if the listing is incomplete or not valid.
 [[nodiscard]] std::optional<ListPage> parse_listing(std::string_view xml);
 

@@ -107,12 +107,21 @@ std::optional<Error> S3Client::error_of(const http::ClientRequest& request, cons
   return error_in(response, request.method != "GET" || request.target.contains('?'), name);
 }
 
+Result<http::ClientResponse> S3Client::attempt(const http::ClientRequest& request, std::string_view key,
+                                               std::string& error_code) {
+  http::ClientResponse rejection;
+  auto response = send_once(request, key, &rejection);
+  error_code = error_code_in(rejection);
+  return response;
+}
+
 Result<> S3Client::check_bucket() {
   http::ClientRequest request = request_for("GET", "", "max-keys=1");
   request.timeout = std::min<runtime::Duration>(request.timeout, std::chrono::seconds(30));
-  auto response = send_once(request, "");
-  if (!response && response.error().message.contains(", RequestTimeTooSkewed: ")) response = send_once(request, "");
-  if (response || response.error().message.contains(", AccessDenied: ")) return {};
+  std::string error_code;
+  auto response = attempt(request, "", error_code);
+  if (error_code == "RequestTimeTooSkewed") response = attempt(request, "", error_code);
+  if (response || error_code == "AccessDenied") return {};
   return fail(response.error());
 }
 
@@ -160,12 +169,11 @@ Result<std::string> S3Client::complete(const MultipartUpload& upload, const Writ
   request.headers.push_back({"content-type", "application/xml"});
   request.timeout *= 4;  // the server assembles the parts
   add_condition(request, condition);
+  std::string error_code;
   auto etag = with_retries<std::string>([&]() -> Result<std::string> {
-    const auto response = send_once(request, upload.key);
+    const auto response = attempt(request, upload.key, error_code);
     // After this conflict, S3 wants all parts again.
-    if (!response && response.error().message.contains(", ConditionalRequestConflict: ")) {
-      return fail(Errc::kNotFound, response.error().message);
-    }
+    if (error_code == "ConditionalRequestConflict") return fail(Errc::kNotFound, response.error().message);
     if (!response) return fail(response.error());
     // The status 200 and white space are sent before the outcome is known.
     if (has_xml_element(response->body, "CompleteMultipartUploadResult")) {
@@ -174,7 +182,7 @@ Result<std::string> S3Client::complete(const MultipartUpload& upload, const Writ
     return fail(Errc::kClosed, fmt::format("{}: the server did not confirm the upload", name_of(upload.key)));
   });
   if (etag || (etag.error().code != Errc::kNotFound && etag.error().code != Errc::kAlreadyExists)) return etag;
-  if (etag.error().message.contains(", NoSuchKey: ")) return failed_condition(name_of(upload.key), condition);
+  if (error_code == "NoSuchKey") return failed_condition(name_of(upload.key), condition);
   // An earlier attempt may have succeeded although its response was lost.
   const auto object = head(upload.key);
   if (!object && is_transient(object.error())) return fail(object.error());

@@ -48,6 +48,9 @@ class S3Client final : public RestClient {
 
   [[nodiscard]] http::ClientRequest request_for(std::string method, std::string_view key, const std::string& query,
                                                 std::string_view body = {}) const;
+  // Like send_once(). Sets `error_code` to S3's code for the failure, or clears it.
+  [[nodiscard]] Result<http::ClientResponse> attempt(const http::ClientRequest& request, std::string_view key,
+                                                     std::string& error_code);
   void add_customer_key(http::ClientRequest& request) const;
   void add_object_headers(http::ClientRequest& request, const ObjectMetadata& metadata) const;
 

@@ -32,6 +32,7 @@ struct NameFilters {
   // These also apply the exclusions.
   std::function<bool(std::string_view)> copies_topic;
   std::function<bool(std::string_view)> copies_group;
+  std::string_view copier = "mirror";  // the subject of sentences about the filters; a literal
 };
 // A sentence for each topic or group that the filters select and that ACLs hide, or for each filter for which this
 // cannot be ruled out. `source` has the metadata of all topics. `candidates` are topics that it may have.
