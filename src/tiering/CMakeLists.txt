@@ -1,1 +1,1 @@
-dohle_module(NAME tiering NO_EXCEPTIONS DEPS base runtime records protocol storage LIBS fmt::fmt PkgConfig::ZSTD OpenSSL::Crypto)
+dohle_module(NAME tiering NO_EXCEPTIONS DEPS base runtime records protocol security storage LIBS fmt::fmt PkgConfig::ZSTD OpenSSL::Crypto)

@@ -1,6 +1,5 @@
 #include <tiering/encryption.h>
 
-#include <algorithm>
 #include <array>
 #include <optional>
 #include <utility>
@@ -11,15 +10,14 @@
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/rsa.h>
+#include <security/aes_gcm.h>
 
 namespace dohle::tiering {
 namespace {
 
 constexpr std::size_t kKeyBytes = 32;
-constexpr std::size_t kNonceBytes = 12;
-constexpr std::size_t kTagBytes = kEncryptionOverhead - kNonceBytes;
+static_assert(kEncryptionOverhead == security::kGcmOverheadBytes);
 
-using CipherContext = std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)>;
 enum class Direction : std::uint8_t { kDecrypt, kEncrypt };
 
 // Errors that stay in OpenSSL's queue would be blamed on the thread's next TLS call.
@@ -29,22 +27,6 @@ std::unexpected<Error> openssl_failure(Errc code, std::string message) {
 }
 
 bool fill_randomly(MutableBytes bytes) { return RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) == 1; }
-
-// Writes as many bytes to `out` as `in` has, and writes or checks the tag.
-bool run_gcm(Direction direction, const DataKey& key, const std::uint8_t* nonce, Bytes in, std::uint8_t* out,
-             std::uint8_t* tag) {
-  const CipherContext context(EVP_CIPHER_CTX_new(), &EVP_CIPHER_CTX_free);
-  EVP_CIPHER_CTX* const cipher = context.get();
-  const bool encrypts = direction == Direction::kEncrypt;
-  int size = 0;
-  return cipher != nullptr && key.key.size() == kKeyBytes &&
-         EVP_CipherInit_ex(cipher, EVP_aes_256_gcm(), nullptr, key.key.data(), nonce, encrypts ? 1 : 0) == 1 &&
-         EVP_CipherUpdate(cipher, nullptr, &size, key.aad.data(), static_cast<int>(key.aad.size())) == 1 &&
-         EVP_CipherUpdate(cipher, out, &size, in.data(), static_cast<int>(in.size())) == 1 &&
-         (encrypts || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_SET_TAG, kTagBytes, tag) == 1) &&
-         EVP_CipherFinal_ex(cipher, out + in.size(), &size) == 1 &&
-         (!encrypts || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_GET_TAG, kTagBytes, tag) == 1);
-}
 
 std::optional<std::vector<std::uint8_t>> run_oaep(Direction direction, EVP_PKEY* pair, Bytes in) {
   const std::unique_ptr<EVP_PKEY_CTX, decltype(&EVP_PKEY_CTX_free)> context(EVP_PKEY_CTX_new(pair, nullptr),
@@ -79,29 +61,9 @@ Result<DataKey> DataKey::generate() {
   return out;
 }
 
-Result<> DataKey::encrypt(Bytes plain, std::string& out) const {
-  const std::size_t at = out.size();
-  out.resize(at + plain.size() + kEncryptionOverhead);
-  auto* const nonce = reinterpret_cast<std::uint8_t*>(out.data() + at);
-  std::uint8_t* const body = nonce + kNonceBytes;
-  if (fill_randomly({nonce, kNonceBytes}) &&
-      run_gcm(Direction::kEncrypt, *this, nonce, plain, body, body + plain.size())) {
-    return {};
-  }
-  return openssl_failure(Errc::kInternal, "encryption failed");
-}
+Result<> DataKey::encrypt(Bytes plain, std::string& out) const { return security::gcm_encrypt({key, aad}, plain, out); }
 
-Result<std::string> DataKey::decrypt(Bytes encrypted) const {
-  if (encrypted.size() < kEncryptionOverhead) return fail(Errc::kCorrupt, "the encrypted bytes are too short");
-  std::string plain(encrypted.size() - kEncryptionOverhead, '\0');
-  std::array<std::uint8_t, kTagBytes> tag{};
-  std::ranges::copy(encrypted.last(kTagBytes), tag.begin());
-  if (!run_gcm(Direction::kDecrypt, *this, encrypted.data(), encrypted.subspan(kNonceBytes, plain.size()),
-               reinterpret_cast<std::uint8_t*>(plain.data()), tag.data())) {
-    return openssl_failure(Errc::kCorrupt, "the encrypted bytes do not match their authentication tag");
-  }
-  return plain;
-}
+Result<std::string> DataKey::decrypt(Bytes encrypted) const { return security::gcm_decrypt({key, aad}, encrypted); }
 
 Result<> KeyRing::add(const std::string& name, std::string_view public_pem, std::string_view private_pem) {
   const auto public_key = read_pem_key(public_pem, &PEM_read_bio_PUBKEY);
