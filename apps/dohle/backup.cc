@@ -8,7 +8,10 @@
 
 #include <backup/backup.h>
 #include <backup/stored/maintenance.h>
+#include <backup/stored/topic_history.h>
 #include <base/ascii.h>
+#include <base/collections.h>
+#include <base/crc32c.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <http/server.h>
@@ -22,21 +25,30 @@ namespace {
 using runtime::Task;
 
 constexpr int kExitWithDoubts = 2;
+constexpr int kExitAfterMajorLoss = 3;
 
 constexpr auto kBackupMetrics = std::to_array<prometheus::Definition>({
     {"dohle_backup_consistent_point_timestamp_seconds", prometheus::Type::kGauge, "",
-     "The time of the newest consistent restore point; 0 if there is none."},
+     "The time of the newest consistent restore point, except after an unaccepted loss; 0 if there is none."},
     {"dohle_backup_interval_seconds", prometheus::Type::kGauge, "", "The value of --every."},
     {"dohle_backup_copied_bytes_total", prometheus::Type::kCounter, "", "Bytes read from the source."},
     {"dohle_backup_failures_total", prometheus::Type::kCounter, "", "Runs and prunes that failed."},
     {"dohle_backup_missed_offsets_total", prometheus::Type::kCounter, "",
      "Offsets that the source deleted before they were copied."},
+    {"dohle_backup_lost_topics_total", prometheus::Type::kCounter, "",
+     "Topics that vanished, were replaced or were rewound."},
+    {"dohle_backup_last_point_before_loss_timestamp_seconds", prometheus::Type::kGauge, "",
+     "The time of the last restore point before the unaccepted or else the latest loss; 0 if none was seen."},
+    {"dohle_backup_pruning_suspended", prometheus::Type::kGauge, "",
+     "1 after a loss of most of the data, until --accept-loss."},
+    {"dohle_backup_locked_objects", prometheus::Type::kGauge, "",
+     "Objects that the last prune was not allowed to remove."},
 });
 
 struct BackupSchedule {
   backup::BackupOptions options;
   std::optional<std::int64_t> every_ms;
-  std::optional<std::int64_t> keep_ms;
+  std::optional<backup::Retention> retention;
   std::optional<runtime::Endpoint> metrics;
 };
 
@@ -54,10 +66,40 @@ Checked<std::optional<std::int64_t>> duration_option(const ParsedOptions& option
   return complain(fmt::format("--{} must be a positive number with the unit ms, s, m, h or d, such as 15m", name));
 }
 
+Checked<std::optional<backup::Retention>> retention_of(const ParsedOptions& options) {
+  DOHLE_ASSIGN(const auto keep_ms, duration_option(options, "keep"));
+  bool is_given = keep_ms.has_value();
+  for (const std::string_view name : {"keep-daily", "keep-weekly", "keep-monthly"}) {
+    if (options.number(name, 1) < 1) return complain(fmt::format("--{} must be at least 1", name));
+    is_given = is_given || options.has(name);
+  }
+  if (!is_given) return std::nullopt;
+  return backup::Retention{keep_ms.value_or(0), options.number("keep-daily", 0), options.number("keep-weekly", 0),
+                           options.number("keep-monthly", 0)};
+}
+
+// The same for the same patterns in any order.
+std::string selection_of(const ParsedOptions& options) {
+  constexpr std::size_t kMaxBytes = 800;
+  std::vector<std::string> parts;
+  for (const auto& [name, default_value] : {std::pair("topics", ".*"), {"exclude-topics", ""}, {"groups", ".*"}}) {
+    std::vector<std::string> patterns = list_items(options.text(name, default_value));
+    std::ranges::sort(patterns);
+    if (const std::string value = join(patterns, ","); value != default_value)
+      parts.push_back(fmt::format("--{} '{}'", name, value));
+  }
+  const std::string text = join(parts, " ");
+  return text.size() <= kMaxBytes ? text
+                                  : fmt::format("{}... ({:08x})", text.substr(0, kMaxBytes), crc32c(as_bytes(text)));
+}
+
 Checked<BackupSchedule> schedule_of(const ParsedOptions& options) {
   BackupSchedule schedule;
   DOHLE_ASSIGN(schedule.every_ms, duration_option(options, "every"));
-  DOHLE_ASSIGN(schedule.keep_ms, duration_option(options, "keep"));
+  DOHLE_ASSIGN(schedule.retention, retention_of(options));
+  DOHLE_ASSIGN(const auto purge_ms, duration_option(options, "purge-every"));
+  schedule.options.purge_ms = purge_ms.value_or(schedule.options.purge_ms);
+  schedule.options.selection = selection_of(options);
   DOHLE_ASSIGN(const auto topics, names_option(options, "topics"));
   DOHLE_ASSIGN(const auto excluded, names_option(options, "exclude-topics"));
   mirror::NameFilters& names = schedule.options.names;
@@ -77,20 +119,63 @@ Checked<BackupSchedule> schedule_of(const ParsedOptions& options) {
   return schedule;
 }
 
-Task<Result<int>> prune_archive(ArchiveSession session, std::int64_t keep_ms) {
-  DOHLE_CO_ASSIGN(const auto pruned, co_await backup::prune(session.archive, session.shard.clock().wall_ms(), keep_ms));
+Task<Result<backup::Pruned>> prune_and_print(ArchiveSession session, backup::Retention retention) {
+  DOHLE_CO_ASSIGN(auto pruned, co_await backup::prune(session.archive, session.shard.clock().wall_ms(), retention));
+  if (pruned.suspended_by) fmt::print("{}\n", major_loss_text(*pruned.suspended_by));
   fmt::print("Removed {} restore points and {} other objects.\n", pruned.points, pruned.objects);
+  if (pruned.locked > 0)
+    fmt::print("  {} objects are locked or may not be removed, and are left for a later prune: {}\n", pruned.locked,
+               pruned.denial);
+  for (const auto& [time_ms, topic] : pruned.last_copies)
+    fmt::print("  Kept {} as the last point with {}, which newer points leave out; --accept-loss releases it\n",
+               backup::time_text(time_ms), topic);
+  co_return pruned;
+}
+
+Task<Result<int>> prune_archive(ArchiveSession session, backup::Retention retention) {
+  DOHLE_CO_ASSIGN(const auto pruned, co_await prune_and_print(session, retention));
+  co_return pruned.suspended_by ? kExitAfterMajorLoss : 0;
+}
+
+Task<Result<int>> accept_loss(ArchiveSession session) {
+  // This also checks the location and the key.
+  DOHLE_CO_ASSIGN(const auto newest, co_await backup::load_point(session.archive));
+  DOHLE_CO_TRY(co_await backup::accept_losses(session.archive));
+  fmt::print("Accepted the losses up to {}. The next prune may remove the points before them.\n",
+             backup::time_text(newest.name.time_ms));
   co_return 0;
 }
 
 Task<Result<int>> list_archive(ArchiveSession session) {
-  DOHLE_CO_ASSIGN(const auto names, co_await backup::list_points(session.archive));
-  if (names.empty()) fmt::print(stderr, "{} has no restore point.\n", session.archive.name_of());
+  DOHLE_CO_ASSIGN(const auto points, co_await backup::list_summaries(session.archive));
+  if (points.empty()) fmt::print(stderr, "{} has no restore point.\n", session.archive.name_of());
+  const auto names = to_vector(points, &backup::ListedPoint::name);
   int code = 0;
-  for (const backup::ManifestName& name : names) {
-    const auto summary = co_await session.archive.read_summary(name.key);
-    if (summary) fmt::print("{}", summary_text(*summary));
-    if (!summary && summary.error().code != Errc::kNotFound) code = exit_with(summary.error().message);
+  for (const auto& [name, summary] : points) {
+    if (summary) fmt::print("{}", summary_text(*summary, names));
+    if (!summary) code = exit_with(summary.error().message);
+  }
+  DOHLE_CO_ASSIGN(const auto losses, co_await backup::read_loss_state(session.archive));
+  if (losses.unaccepted) fmt::print("{}\n", major_loss_text(*losses.unaccepted));
+  co_return code;
+}
+
+Task<Result<int>> print_topic_history(ArchiveSession session, std::string topic) {
+  DOHLE_CO_ASSIGN(const auto history, co_await backup::topic_history(session.archive, topic));
+  if (std::ranges::all_of(history, [](const auto& version) { return version.records && !version.id; }))
+    co_return exit_with(fmt::format("No restore point in {} has the topic {}", session.archive.name_of(), topic));
+  int code = 0;
+  for (const backup::TopicVersion& version : history) {
+    const std::string time = backup::time_text(version.point_ms);
+    if (!version.records) {
+      fmt::print("{} unknown: {}\n", time, version.records.error().message);
+      code = 1;
+    } else if (version.id) {
+      fmt::print("{} {} records in {} partitions, topic id {}\n", time, *version.records, version.partitions,
+                 version.id->to_string());
+    } else {
+      fmt::print("{} {}\n", time, version.is_selected ? "absent" : "not selected");
+    }
   }
   co_return code;
 }
@@ -98,7 +183,8 @@ Task<Result<int>> list_archive(ArchiveSession session) {
 Task<Result<int>> verify_archive(ArchiveSession session, std::int64_t at_ms) {
   DOHLE_CO_ASSIGN(const auto point, co_await backup::load_point(session.archive, at_ms));
   const backup::Summary& summary = point.manifest.summary;
-  fmt::print("{}{}", summary_text(summary), lacks_text(summary));
+  DOHLE_CO_ASSIGN(const auto points, co_await backup::list_points(session.archive));
+  fmt::print("{}{}", summary_text(summary, points), lacks_text(summary));
   for (const auto& [name, topic] : point.manifest.topics)
     fmt::print("  Topic {}: {} partitions\n", name, topic.logs.size());
   DOHLE_CO_TRY(co_await backup::verify_point(session.archive, point.manifest, session.meter));
@@ -113,7 +199,11 @@ class BackupLoop {
   // With --every it returns only if it cannot start.
   Task<Result<int>> run() {
     if (!schedule_.every_ms) co_return co_await run_once();
-    consistent_ms_ = (co_await backup::newest_consistent_ms(session_.archive)).value_or(std::nullopt).value_or(0);
+    const auto good_ms = co_await backup::newest_good_ms(session_.archive, schedule_.options.selection);
+    // Unlike an outage of the store, a wrong key or location does not pass.
+    if (!good_ms && good_ms.error().code == Errc::kInvalidConfig) co_return fail(good_ms.error());
+    consistent_ms_ = good_ms.value_or(std::nullopt).value_or(0);
+    losses_ = (co_await backup::read_loss_state(session_.archive)).value_or(backup::LossState{});
     http::Routes routes;
     routes.add("GET", "/metrics", [this](const http::Request& /*request*/) { return metrics_page(); });
     http::Server server(session_.shard, std::move(routes), {.limits = {.body_bytes = 0}, .max_connections = 16});
@@ -139,26 +229,51 @@ class BackupLoop {
 
  private:
   Task<Result<int>> run_once() {
-    // A prune reads every manifest and index.
-    constexpr std::int64_t kPruneIntervalMs = 3'600'000;
     DOHLE_CO_ASSIGN(const auto summary, co_await backup::take_backup(*session_.cluster, session_.archive,
                                                                      session_.meter, schedule_.options));
     schedule_.options.is_full = false;
-    if (summary.is_consistent()) consistent_ms_ = summary.time_ms;
     missed_offsets_ += summary.missed_offsets;
-    fmt::print("{}{}", summary_text(summary), summary.lacks == lacks_ ? "" : lacks_text(summary));
+    lost_topics_ += summary.lost_topics;
+    std::vector<backup::ManifestName> points;
+    if (!summary.losses.empty()) {
+      before_loss_ms_ = summary.losses.front().last_point_ms;
+      DOHLE_CO_ASSIGN(points, co_await backup::list_points(session_.archive));
+    }
+    fmt::print("{}{}", summary_text(summary, points), summary.lacks == lacks_ ? "" : lacks_text(summary));
     lacks_ = summary.lacks;
-    if (schedule_.keep_ms && summary.time_ms - pruned_ms_ >= std::min(*schedule_.keep_ms, kPruneIntervalMs)) {
+    DOHLE_CO_ASSIGN(losses_, co_await backup::read_loss_state(session_.archive));
+    if (losses_.unaccepted) {
+      fmt::print("{}\n", major_loss_text(*losses_.unaccepted));
+      co_return kExitAfterMajorLoss;
+    }
+    if (summary.is_consistent()) consistent_ms_ = summary.time_ms;
+    if (is_prune_due(summary.time_ms)) {
       pruned_ms_ = summary.time_ms;
-      DOHLE_CO_TRY(co_await prune_archive(session_, *schedule_.keep_ms));
+      DOHLE_CO_ASSIGN(const auto pruned, co_await prune_and_print(session_, *schedule_.retention));
+      locked_objects_ = pruned.locked;
     }
     co_return summary.is_consistent() ? 0 : kExitWithDoubts;
   }
 
+  [[nodiscard]] bool is_prune_due(std::int64_t now_ms) const {
+    // A prune reads every manifest and index.
+    constexpr std::int64_t kPruneIntervalMs = 3'600'000;
+    if (!schedule_.retention) return false;
+    const std::int64_t keep_ms = schedule_.retention->keep_ms;
+    return now_ms - pruned_ms_ >= (keep_ms > 0 ? std::min(keep_ms, kPruneIntervalMs) : kPruneIntervalMs);
+  }
+
   Task<http::Response> metrics_page() const {
-    const std::array<std::int64_t, kBackupMetrics.size()> values{consistent_ms_ / 1000,
-                                                                 schedule_.every_ms.value_or(0) / 1000,
-                                                                 session_.meter.bytes(), failures_, missed_offsets_};
+    const std::array<std::int64_t, kBackupMetrics.size()> values{
+        consistent_ms_ / 1000,
+        schedule_.every_ms.value_or(0) / 1000,
+        session_.meter.bytes(),
+        failures_,
+        missed_offsets_,
+        lost_topics_,
+        (losses_.unaccepted ? losses_.unaccepted->last_point_ms : before_loss_ms_) / 1000,
+        losses_.unaccepted ? 1 : 0,
+        locked_objects_};
     prometheus::Page page(prometheus::Naming::kNone);
     for (std::size_t i = 0; i < values.size(); ++i) page.add(kBackupMetrics[i], "", static_cast<double>(values[i]));
     co_return http::Response{.content_type = prometheus::kContentType, .body = {Slice::copy_of(as_bytes(page.text()))}};
@@ -171,6 +286,10 @@ class BackupLoop {
   std::int64_t pruned_ms_ = 0;
   std::int64_t failures_ = 0;
   std::int64_t missed_offsets_ = 0;
+  std::int64_t lost_topics_ = 0;
+  std::int64_t before_loss_ms_ = 0;
+  std::int64_t locked_objects_ = 0;
+  backup::LossState losses_;
 };
 
 Task<Result<int>> run_backup_loop(ArchiveSession session, BackupSchedule schedule) {
@@ -179,21 +298,25 @@ Task<Result<int>> run_backup_loop(ArchiveSession session, BackupSchedule schedul
 }
 
 Checked<int> backup_with(const ParsedOptions& options) {
-  DOHLE_TRY(require_one(options, {"from", "list", "verify", "prune"}));
-  for (const std::string_view name :
-       {"from-config", "every", "topics", "exclude-topics", "groups", "schemas-topic", "full"})
-    DOHLE_TRY(forbid(options, name, {"list", "verify", "prune"}));
-  DOHLE_TRY(forbid(options, "at", {"from", "list", "prune"}));
-  DOHLE_TRY(forbid(options, "keep", {"list", "verify"}));
-  DOHLE_TRY(forbid(options, "throttle", {"list", "prune"}));
-  if (options.has("prune")) DOHLE_TRY(require(options, {"keep"}));
+  DOHLE_TRY(require_one(options, {"from", "list", "history", "verify", "prune", "accept-loss"}));
+  for (const std::string_view name : {"from-config", "every", "topics", "exclude-topics", "groups", "schemas-topic",
+                                      "full", "compression", "purge-every"})
+    DOHLE_TRY(forbid(options, name, {"list", "history", "verify", "prune", "accept-loss"}));
+  for (const std::string_view name : {"keep", "keep-daily", "keep-weekly", "keep-monthly"})
+    DOHLE_TRY(forbid(options, name, {"list", "history", "verify", "accept-loss"}));
+  DOHLE_TRY(forbid(options, "at", {"from", "list", "history", "prune", "accept-loss"}));
+  DOHLE_TRY(forbid(options, "throttle", {"list", "history", "prune", "accept-loss"}));
   DOHLE_ASSIGN(const BackupSchedule schedule, schedule_of(options));
+  if (options.has("prune") && !schedule.retention)
+    return complain("--prune needs --keep, --keep-daily, --keep-weekly or --keep-monthly");
   DOHLE_ASSIGN(const std::int64_t at_ms, at_option(options));
   const bool copies = options.has("from");
   return with_archive(options, {"to", copies ? "from" : "", copies}, [&](ArchiveSession session) {
     if (options.has("list")) return list_archive(session);
+    if (options.has("history")) return print_topic_history(session, options.text("history", ""));
+    if (options.has("accept-loss")) return accept_loss(session);
     if (options.has("verify")) return verify_archive(session, at_ms);
-    return copies ? run_backup_loop(session, schedule) : prune_archive(session, schedule.keep_ms.value_or(INT64_MAX));
+    return copies ? run_backup_loop(session, schedule) : prune_archive(session, *schedule.retention);
   });
 }
 
@@ -206,12 +329,19 @@ std::vector<prometheus::Definition> backup_metric_definitions() {
 int run_backup(const Arguments& arguments) {
   const OptionParser parser(
       "Backs up a running cluster of Dohle or Apache Kafka, or lists, verifies or prunes the restore points. The exit "
-      "code is 2 for a restore point that is not known to be consistent.",
+      "code is 2 for a restore point that is not known to be consistent, and 3 after a loss of most of the data.",
       {{"from", Takes::kText, "host:port", "Take a restore point of this cluster."},
-       {"to", Takes::kText, "location", "REQUIRED: a directory, or s3://bucket/prefix."},
+       {"to", Takes::kText, "location", kLocationHelp},
        {"from-config", Takes::kText, "properties file", "Client settings for the cluster."},
        {"every", Takes::kText, "duration", "Keep running, and take a restore point at this interval, such as 15m."},
-       {"keep", Takes::kText, "duration", "Remove the restore points that are older than this, such as 7d."},
+       {"keep", Takes::kText, "duration", "Prune, and keep the restore points up to this age, such as 7d."},
+       {"keep-daily", Takes::kInt, "days", "Prune, and keep the last point of each of this many days."},
+       {"keep-weekly", Takes::kInt, "weeks", "The same for weeks."},
+       {"keep-monthly", Takes::kInt, "months", "The same for months."},
+       {"purge-every", Takes::kText, "duration",
+        "How long new points may hold what the source has removed; 7d by default."},
+       {"compression", Takes::kText, "zstd or none", "For batches that are not compressed; zstd by default."},
+       {"key-file", Takes::kText, "file", "Encrypt and decrypt with this key of at least 32 random bytes."},
        {"topics", Takes::kText, "regular expressions", "The topics to copy; all by default."},
        {"exclude-topics", Takes::kText, "regular expressions", "Topics not to copy."},
        {"groups", Takes::kText, "regular expressions", "The groups whose offsets are copied; all by default."},
@@ -220,9 +350,11 @@ int run_backup(const Arguments& arguments) {
        {"throttle", Takes::kLong, "bytes per second", "Read no faster than this."},
        {"metrics-listener", Takes::kText, "host:port", "With --every: serve /metrics here."},
        {"list", Takes::kNothing, "", "List the restore points."},
+       {"history", Takes::kText, "topic", "List how many records of this topic each restore point has."},
        {"verify", Takes::kNothing, "", "Read all of the newest restore point, and check its checksums."},
        {"at", Takes::kText, "time", "With --verify: the newest restore point that is not later than this."},
-       {"prune", Takes::kNothing, "", "Only apply --keep."}});
+       {"prune", Takes::kNothing, "", "Only apply the --keep options."},
+       {"accept-loss", Takes::kNothing, "", "Resume pruning after a loss of most of the data."}});
   return run_dohle_tool(parser, arguments, backup_with);
 }
 

@@ -7,13 +7,17 @@
 #include <utility>
 
 #include <absl/time/time.h>
+#include <base/collections.h>
 #include <base/log_text.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
+#include <objects/azure_store.h>
 #include <objects/directory_store.h>
+#include <objects/gcs_store.h>
 #include <objects/s3_store.h>
 #include <runtime/live/allocator.h>
 #include <runtime/live/live_shards.h>
+#include <runtime/live/private_files.h>
 
 #include "tools/cli/name_matcher.h"
 
@@ -26,9 +30,57 @@ struct OpenedStore {
   std::string prefix;
 };
 
-Result<OpenedStore> open_backup_store(runtime::Shards& shards, std::string_view location, bool creates_directory) {
+std::vector<std::unique_ptr<runtime::IoThread>> make_io_threads(runtime::Shards& shards, std::size_t count,
+                                                                const std::string& name) {
+  std::vector<std::unique_ptr<runtime::IoThread>> threads(count);
+  for (auto& thread : threads) thread = shards.make_io_thread(name);
+  return threads;
+}
+
+Result<std::unique_ptr<objects::ObjectStore>> open_bucket(runtime::Shards& shards, std::string_view scheme,
+                                                          const std::string& bucket) {
   constexpr std::size_t kStoreThreads = 4;
-  constexpr std::string_view kS3 = "s3://";
+  if (bucket.empty() || bucket.find_first_of("@:?") != std::string::npos ||
+      (scheme != "s3" && scheme != "gs" && scheme != "azure"))
+    return fail(Errc::kInvalidConfig,
+                "The location must be a directory, s3://bucket/prefix, gs://bucket/prefix or azure://container/prefix");
+  runtime::Shard& shard = shards.at(0);
+  auto threads = make_io_threads(shards, kStoreThreads, "backup-store");
+  // A bucket with Object Lock requires the MD5.
+  if (scheme == "s3")
+    return objects::make_s3_store({.bucket = bucket, .sends_md5 = true}, std::move(threads), shard.files(),
+                                  shard.clock());
+  const objects::Environment variable = objects::process_environment();
+  if (scheme == "gs") {
+    const std::string emulator = variable("STORAGE_EMULATOR_HOST");
+    const objects::GcsOptions options{
+        .bucket = bucket,
+        .endpoint = emulator.empty() || emulator.contains("://") ? emulator : "http://" + emulator,
+        .uses_default_credentials = emulator.empty()};
+    return objects::make_gcs_store(options, std::move(threads), shard.files(), shard.clock());
+  }
+  const objects::AzureOptions options{.container = bucket,
+                                      .account = variable("AZURE_STORAGE_ACCOUNT"),
+                                      .account_key = variable("AZURE_STORAGE_KEY"),
+                                      .sas_token = variable("AZURE_STORAGE_SAS_TOKEN"),
+                                      .connection_string = variable("AZURE_STORAGE_CONNECTION_STRING")};
+  if (options.account.empty() && options.connection_string.empty())
+    return fail(Errc::kInvalidConfig,
+                "An azure:// location needs AZURE_STORAGE_ACCOUNT or AZURE_STORAGE_CONNECTION_STRING");
+  return objects::make_azure_store(options, std::move(threads), shard.files(), shard.clock());
+}
+
+Result<backup::Codec> archive_codec(const ParsedOptions& options, bool writes_packs, runtime::FileSystem& files) {
+  const std::string compression = writes_packs ? options.text("compression", "zstd") : "none";
+  if (compression != "zstd" && compression != "none")
+    return fail(Errc::kInvalidConfig, "--compression must be zstd or none");
+  if (!options.has("key-file")) return backup::Codec(compression == "zstd");
+  const auto content = runtime::read_file(files, options.text("key-file", ""));
+  if (!content) return fail(content.error().code, "Failed to read --key-file: " + content.error().message);
+  return backup::Codec::encrypting(compression == "zstd", *content);
+}
+
+Result<OpenedStore> open_backup_store(runtime::Shards& shards, std::string_view location, bool creates_directory) {
   runtime::Shard& shard = shards.at(0);
   OpenedStore opened;
   if (location.starts_with("file:///")) location.remove_prefix(std::string_view("file://").size());
@@ -39,16 +91,12 @@ Result<OpenedStore> open_backup_store(runtime::Shards& shards, std::string_view 
         objects::make_directory_store({std::string(location)}, shard.files(), *opened.thread, shard.random());
     return opened;
   }
-  const std::string_view path = location.starts_with(kS3) ? location.substr(kS3.size()) : "";
+  const std::string_view scheme = location.substr(0, location.find("://"));
+  const std::string_view path = location.substr(std::min(scheme.size() + 3, location.size()));
   const std::string bucket(path.substr(0, path.find('/')));
-  if (bucket.empty() || bucket.find_first_of("@:?") != std::string::npos)
-    return fail(Errc::kInvalidConfig, "The location must be a directory or s3://bucket/prefix");
   opened.prefix = path.substr(std::min(bucket.size() + 1, path.size()));
   if (!opened.prefix.empty() && !opened.prefix.ends_with('/')) opened.prefix += '/';
-  std::vector<std::unique_ptr<runtime::IoThread>> threads(kStoreThreads);
-  for (auto& thread : threads) thread = shards.make_io_thread("backup-store");
-  DOHLE_ASSIGN(opened.store,
-               objects::make_s3_store({.bucket = bucket}, std::move(threads), shard.files(), shard.clock()));
+  DOHLE_ASSIGN(opened.store, open_bucket(shards, scheme, bucket));
   return opened;
 }
 
@@ -66,9 +114,13 @@ runtime::Task<void> print_archive_progress(const backup::Meter& meter, runtime::
 runtime::Task<int> run_on_archive(runtime::Shards& shards, client::Cluster* cluster, const ParsedOptions& options,
                                   const ArchiveOptions& names,
                                   const std::function<runtime::Task<Result<int>>(ArchiveSession)>& work) {
-  const auto opened = open_backup_store(shards, options.text(names.location, ""), names.creates_directory);
+  constexpr std::size_t kEncoderThreads = 2;
+  const auto codec = archive_codec(options, names.takes_backups, shards.at(0).files());
+  if (!codec) co_return exit_with(codec.error().message);
+  const auto opened = open_backup_store(shards, options.text(names.location, ""), names.takes_backups);
   if (!opened) co_return exit_with(opened.error().message);
-  backup::Archive archive(*opened->store, opened->prefix);
+  backup::Archive archive(*opened->store, opened->prefix, *codec,
+                          make_io_threads(shards, names.takes_backups ? kEncoderThreads : 0, "backup-encoder"));
   backup::Meter meter(shards.at(0).clock(), options.number("throttle", 0));
   runtime::StopSource stop;
   runtime::Gate gate;
@@ -86,6 +138,8 @@ Checked<int> with_archive(const ParsedOptions& options, const ArchiveOptions& na
                           const std::function<runtime::Task<Result<int>>(ArchiveSession)>& work) {
   DOHLE_TRY(require(options, {names.location}));
   if (options.number("throttle", 1) <= 0) return complain("--throttle must be a positive number of bytes per second");
+  // A backup has all records, whatever their ACLs.
+  runtime::make_new_files_private();
   runtime::retain_free_memory(std::chrono::seconds(1));
   if (names.cluster.empty()) {
     runtime::LiveShards shards;
@@ -114,12 +168,41 @@ std::string mebibytes_text(std::int64_t bytes) {
   return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / 0x1p20);
 }
 
-std::string summary_text(const backup::Summary& summary) {
-  std::string text = fmt::format("{} {}: {} topics, {} groups, {} new\n", backup::time_text(summary.time_ms),
-                                 summary.is_consistent() ? "consistent" : "not known to be consistent", summary.topics,
-                                 summary.groups, mebibytes_text(summary.copied_bytes));
+std::string loss_text(const backup::TopicLoss& loss, const std::vector<backup::ManifestName>& points) {
+  const auto event = [&loss] {
+    switch (loss.kind) {
+      case backup::LossKind::kVanished:
+        return "vanished";
+      case backup::LossKind::kReplaced:
+        return "was replaced";
+      case backup::LossKind::kRewound:
+        return "was rewound";
+    }
+    std::unreachable();
+  };
+  const bool is_kept = find_by(points, &backup::ManifestName::time_ms, loss.last_point_ms) != nullptr;
+  return fmt::format("The topic {} {}; the last point with its records is {}{}", loss.topic, event(),
+                     backup::time_text(loss.last_point_ms), is_kept ? "" : ", which has been pruned");
+}
+
+std::string major_loss_text(const backup::MajorLoss& loss) {
+  return fmt::format(
+      "The source lost most of its data after the restore point {0}. Restore that with --at {0}. Pruning is suspended "
+      "until `dohle backup --accept-loss`.",
+      backup::time_text(loss.last_point_ms));
+}
+
+std::string summary_text(const backup::Summary& summary, const std::vector<backup::ManifestName>& points) {
+  std::string text = fmt::format("{} {}{}: {} topics, {} groups, {} new\n", backup::time_text(summary.time_ms),
+                                 summary.is_consistent() ? "consistent" : "not known to be consistent",
+                                 summary.has_lost_most ? ", but most data is lost" : "", summary.topics, summary.groups,
+                                 mebibytes_text(summary.copied_bytes));
+  if (!summary.selection.empty()) text += fmt::format("  Selection: {}\n", log::single_line(summary.selection));
   for (const std::string& doubt : summary.doubts) text += fmt::format("  Doubt: {}\n", log::single_line(doubt));
   for (const std::string& gap : summary.gaps) text += fmt::format("  Gap: {}\n", log::single_line(gap));
+  for (const backup::TopicLoss& loss : summary.losses) text += fmt::format("  Loss: {}\n", loss_text(loss, points));
+  if (const std::int64_t more = summary.lost_topics - std::ssize(summary.losses); more > 0)
+    text += fmt::format("  Loss: {} smaller topics too\n", more);
   return text;
 }
 

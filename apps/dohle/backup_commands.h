@@ -7,13 +7,16 @@
 #include <string_view>
 #include <vector>
 
-#include <backup/stored/archive.h>
+#include <backup/stored/maintenance.h>
 #include <backup/stored/meter.h>
 #include <base/metric_page.h>
 
 #include "tools/cli/tool.h"
 
 namespace dohle::app {
+
+inline constexpr const char* kLocationHelp =
+    "REQUIRED: a directory, s3://bucket/prefix, gs://bucket/prefix or azure://container/prefix.";
 
 int run_backup(const Arguments& arguments);
 int run_restore(const Arguments& arguments);
@@ -28,7 +31,7 @@ struct ArchiveSession {
 struct ArchiveOptions {
   std::string_view location;      // the name of the option that has the directory or URL
   std::string_view cluster = {};  // the name of the option that has the brokers; empty if there is none
-  bool creates_directory = false;
+  bool takes_backups = false;     // so it creates the directory, and has --compression
 };
 // Runs `work`, and prints its progress. An error becomes a message and the exit code 1.
 [[nodiscard]] Checked<int> with_archive(const ParsedOptions& options, const ArchiveOptions& names,
@@ -40,8 +43,10 @@ struct ArchiveOptions {
 // --at, or the end of time.
 [[nodiscard]] Checked<std::int64_t> at_option(const ParsedOptions& options);
 [[nodiscard]] std::string mebibytes_text(std::int64_t bytes);
-// One line, then one for each doubt and gap.
-[[nodiscard]] std::string summary_text(const backup::Summary& summary);
+// One line, then one for each doubt, gap and loss. `points` are those of the archive.
+[[nodiscard]] std::string summary_text(const backup::Summary& summary, const std::vector<backup::ManifestName>& points);
+[[nodiscard]] std::string loss_text(const backup::TopicLoss& loss, const std::vector<backup::ManifestName>& points);
+[[nodiscard]] std::string major_loss_text(const backup::MajorLoss& loss);
 [[nodiscard]] std::string lacks_text(const backup::Summary& summary);
 
 }  // namespace dohle::app

@@ -4,8 +4,11 @@
 #include <algorithm>
 #include <cstdio>
 #include <map>
+#include <optional>
 #include <utility>
 
+#include <backup/stored/topic_history.h>
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
@@ -15,13 +18,27 @@
 namespace dohle::app {
 namespace {
 
-using TopicPatterns = std::map<std::string, NameMatcher>;  // the items of --topics
+using runtime::Task;
+
+constexpr int kExitWithLostOffsets = 2;
+
+struct RestoreCommand {
+  backup::RestoreOptions options;
+  std::int64_t at_ms = INT64_MAX;
+  bool accepts_doubts = false;
+  bool only_plans = false;
+  // The items of --topics and --exclude-topics.
+  std::map<std::string, NameMatcher> patterns = {};
+  std::map<std::string, NameMatcher> exclusions = {};
+};
 
 Checked<backup::RestoreOptions> restore_options_of(const ParsedOptions& options) {
   backup::RestoreOptions out;
   if (options.has("topics")) {
     DOHLE_ASSIGN(out.selects_topic, names_option(options, "topics"));
   }
+  DOHLE_ASSIGN(out.excludes_topic, names_option(options, "exclude-topics"));
+  out.skips_damage = options.has("skip-damaged");
   DOHLE_ASSIGN(out.selects_group, names_option(options, "groups"));
   for (const auto& [name, new_name] : key_values(options.all("rename"))) out.new_names[name] = new_name;
   out.settings = key_values(options.all("config"));
@@ -33,44 +50,108 @@ Checked<backup::RestoreOptions> restore_options_of(const ParsedOptions& options)
   return out;
 }
 
-runtime::Task<Result<int>> restore_from(ArchiveSession session, std::int64_t at_ms, bool accepts_doubts,
-                                        TopicPatterns patterns, backup::RestoreOptions options) {
-  DOHLE_CO_ASSIGN(const auto point, co_await backup::load_point(session.archive, at_ms));
-  const backup::Summary& summary = point.manifest.summary;
-  fmt::print("Restore point {}{}", summary_text(summary), lacks_text(summary));
+void print_point(const backup::Manifest& manifest, const std::vector<backup::ManifestName>& points,
+                 const backup::RestoreOptions& options) {
+  fmt::print("Restore point {}", summary_text(manifest.summary, points));
+  std::vector<std::string> losses;
+  for (const backup::TopicLoss& loss : manifest.earlier_losses) {
+    if (!options.selects_topic || options.selects_topic(loss.topic))
+      backup::add_sentence(losses, loss_text(loss, points));
+  }
+  for (const std::string& loss : losses) fmt::print("  Earlier loss: {}\n", loss);
+  fmt::print("{}", lacks_text(manifest.summary));
   std::fflush(stdout);
-  for (const auto& [pattern, matches] : patterns) {
-    if (std::ranges::any_of(point.manifest.topics, [&](const auto& topic) { return matches(topic.first); })) continue;
-    co_return exit_with(
-        fmt::format("The restore point has no topic that matches '{}'; choose an earlier one with --at", pattern));
+}
+
+Task<Result<>> check_patterns(backup::Archive& archive, const backup::Manifest& manifest,
+                              const RestoreCommand& command) {
+  const std::vector<std::string> topics = map_keys(manifest.topics);
+  for (const auto& [pattern, matches] : command.exclusions) {
+    if (std::ranges::none_of(topics, matches)) command.options.warn(fmt::format("'{}' excludes no topic", pattern));
   }
-  if (!summary.is_consistent() && !accepts_doubts) {
-    DOHLE_CO_ASSIGN(const auto consistent_ms, co_await backup::newest_consistent_ms(session.archive));
-    // A later point may have the damage that --at is meant to avoid.
-    const std::string choice = consistent_ms && *consistent_ms < summary.time_ms
-                                   ? "the newest consistent one with --at " + backup::time_text(*consistent_ms)
-                                   : "another from `dohle backup --list`";
-    co_return exit_with(fmt::format("Add --accept-doubts to restore it, or choose {}.", choice));
+  for (const auto& [pattern, matches] : command.patterns) {
+    if (std::ranges::any_of(topics, matches)) continue;
+    DOHLE_CO_ASSIGN(const auto last_ms, co_await backup::last_point_with(archive, matches));
+    co_return fail(Errc::kNotFound,
+                   fmt::format("The restore point has no topic that matches '{}'; {}", pattern,
+                               last_ms ? "choose the last one that has with --at " + backup::time_text(*last_ms)
+                                       : "neither has any other"));
   }
-  DOHLE_CO_ASSIGN(const auto restored, co_await backup::restore(*session.cluster, session.archive, session.meter, point,
-                                                                std::move(options)));
+  co_return Result<>{};
+}
+
+// Why the point is not restored without a further option.
+Task<Result<std::optional<std::string>>> objection_to(backup::Archive& archive, const backup::Summary& summary,
+                                                      std::vector<backup::ManifestName> points,
+                                                      const RestoreCommand& command) {
+  DOHLE_CO_ASSIGN(const auto losses, co_await backup::read_loss_state(archive));
+  if (losses.affects(summary.time_ms) && command.at_ms == INT64_MAX) {
+    co_return fmt::format(
+        "The source lost most of its data before the newest point. Choose the last one before the loss with --at {}, "
+        "or the newest with --at {}.",
+        backup::time_text(losses.unaccepted->last_point_ms), backup::time_text(summary.time_ms));
+  }
+  if (summary.is_consistent() || command.accepts_doubts) co_return std::nullopt;
+  // A later point may have the damage that --at is meant to avoid.
+  std::erase_if(points, [&summary](const backup::ManifestName& name) { return name.time_ms >= summary.time_ms; });
+  DOHLE_CO_ASSIGN(const auto consistent,
+                  co_await backup::find_newest(archive, std::move(points), &backup::Summary::is_consistent));
+  co_return fmt::format("Add --accept-doubts to restore it, or choose {}.",
+                        consistent
+                            ? "the last consistent one before it with --at " + backup::time_text(consistent->time_ms)
+                            : "another from `dohle backup --list`");
+}
+
+int print_preview(const backup::RestorePreview& preview) {
+  for (const std::string& line : preview.created) fmt::print("Create: {}\n", line);
+  for (const std::string& line : preview.left_out) fmt::print("Leave out: {}\n", line);
+  for (const std::string& line : preview.refusals) fmt::print("Refuse: {}\n", line);
+  fmt::print("The restore would {}. The target was not changed.\n", preview.refusals.empty() ? "start" : "be refused");
+  return preview.refusals.empty() ? 0 : 1;
+}
+
+int print_restored(const backup::Restored& restored) {
+  const std::vector<std::string> damage = backup::damage_sentences(restored.damage);
+  for (const std::string& sentence : damage) fmt::print("  Damage: {}\n", sentence);
   if (restored.earlier_topics > 0)
     fmt::print("{} topics were restored before, and were left as they are.\n", restored.earlier_topics);
-  fmt::print("Restored and verified {} topics and {} groups. Retention applies to the records' original timestamps.\n",
-             restored.topics, restored.groups);
-  co_return 0;
+  fmt::print(
+      "Restored and verified {} topics and {} groups{}. Retention applies to the records' original timestamps.\n",
+      restored.topics, restored.groups,
+      damage.empty() ? "" : ", without the lost offsets, so transactions may be incomplete");
+  return damage.empty() ? 0 : kExitWithLostOffsets;
+}
+
+Task<Result<int>> restore_from(ArchiveSession session, RestoreCommand command) {
+  backup::Archive& archive = session.archive;
+  DOHLE_CO_ASSIGN(const auto point, co_await backup::load_point(archive, command.at_ms));
+  DOHLE_CO_ASSIGN(const auto points, co_await backup::list_points(archive));
+  print_point(point.manifest, points, command.options);
+  DOHLE_CO_TRY(co_await check_patterns(archive, point.manifest, command));
+  DOHLE_CO_ASSIGN(const auto objection, co_await objection_to(archive, point.manifest.summary, points, command));
+  if (command.only_plans) {
+    DOHLE_CO_ASSIGN(auto preview, co_await backup::preview_restore(*session.cluster, archive, point, command.options));
+    if (objection) preview.refusals.push_back(*objection);
+    co_return print_preview(preview);
+  }
+  if (objection) co_return exit_with(*objection);
+  DOHLE_CO_ASSIGN(const auto restored,
+                  co_await backup::restore(*session.cluster, archive, session.meter, point, command.options));
+  co_return print_restored(restored);
 }
 
 Checked<int> restore_with(const ParsedOptions& options) {
-  DOHLE_ASSIGN(const auto wanted, restore_options_of(options));
-  DOHLE_ASSIGN(const std::int64_t at_ms, at_option(options));
-  TopicPatterns patterns;
-  for (const std::string& pattern : list_items(options.text("topics", ""))) {
-    DOHLE_ASSIGN(patterns[pattern], name_matcher(pattern));
+  RestoreCommand command{
+      .options = {}, .accepts_doubts = options.has("accept-doubts"), .only_plans = options.has("plan")};
+  DOHLE_ASSIGN(command.options, restore_options_of(options));
+  DOHLE_ASSIGN(command.at_ms, at_option(options));
+  for (const auto& [name, patterns] :
+       {std::pair("topics", &command.patterns), {"exclude-topics", &command.exclusions}}) {
+    for (const std::string& pattern : list_items(options.text(name, ""))) {
+      DOHLE_ASSIGN((*patterns)[pattern], name_matcher(pattern));
+    }
   }
-  return with_archive(options, {"from", "to"}, [&](ArchiveSession session) {
-    return restore_from(session, at_ms, options.has("accept-doubts"), patterns, wanted);
-  });
+  return with_archive(options, {"from", "to"}, [&](ArchiveSession session) { return restore_from(session, command); });
 }
 
 }  // namespace
@@ -79,17 +160,22 @@ int run_restore(const Arguments& arguments) {
   const OptionParser parser(
       "Restores topics with their offsets, groups, ACLs and quotas from a backup into a cluster of Dohle. It changes "
       "no existing topic. If it is interrupted, run it again.",
-      {{"from", Takes::kText, "location", "REQUIRED: a directory, or s3://bucket/prefix."},
+      {{"from", Takes::kText, "location", kLocationHelp},
        {"to", Takes::kText, "host:port", "REQUIRED: the target cluster."},
        {"to-config", Takes::kText, "properties file", "Client settings for the cluster."},
        {"at", Takes::kText, "time",
         "The newest restore point that is not later than this, such as 2027-01-31T09:30:00Z."},
        {"topics", Takes::kText, "regular expressions", "Only these topics, their groups and the schemas."},
+       {"exclude-topics", Takes::kText, "regular expressions",
+        "Topics not to restore. The ACLs and quotas are restored."},
        {"groups", Takes::kText, "regular expressions", "Only the offsets of these groups; '' for none."},
        {"rename", Takes::kText, "old=new", "Another name for a topic. May be repeated.", true},
        {"replication-factor", Takes::kInt, "replicas", "For all topics, instead of the original's."},
        {"config", Takes::kText, "name=value", "A setting for all topics. May be repeated.", true},
        {"throttle", Takes::kLong, "bytes per second", "Write and verify no faster than this."},
+       {"key-file", Takes::kText, "file", "The key of an encrypted backup."},
+       {"plan", Takes::kNothing, "", "Only show what would be created, left out or refused."},
+       {"skip-damaged", Takes::kNothing, "", "Restore what is intact, name the lost offsets, and exit with 2."},
        {"accept-doubts", Takes::kNothing, "", "Restore a point that is not known to be consistent."}});
   return run_dohle_tool(parser, arguments, restore_with);
 }

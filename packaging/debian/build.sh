@@ -38,7 +38,8 @@ rmdir "$node/usr/etc"
 sed -i -e 's|^log.dirs=.*|log.dirs=/var/lib/dohle/data|' \
   -e 's|^listeners=.*|# A fresh installation serves this machine only. For others write PLAINTEXT://:9092 here, and a name they can resolve below.\nlisteners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093|' \
   "$node/etc/dohle/server.properties"
-cp "$here/dohle.service" "$node/lib/systemd/system/"
+cp "$here/dohle.service" "$here/dohle-backup.service" "$node/lib/systemd/system/"
+install -m 600 "$here/backup.env" "$node/etc/dohle/"
 sed "s/@SETTINGS_CHECKSUM@/$(sha256sum <"$node/etc/dohle/server.properties")/" "$here/postinst" >"$node/DEBIAN/postinst"
 cp "$here/prerm" "$here/postrm" "$node/DEBIAN/"
 chmod 755 "$node/DEBIAN/postinst" "$node/DEBIAN/prerm" "$node/DEBIAN/postrm"

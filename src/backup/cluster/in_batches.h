@@ -13,7 +13,7 @@ namespace dohle::backup {
 
 // The settings of this many topics take a few megabytes.
 inline constexpr std::size_t kNamesPerRequest = 200;
-inline constexpr std::size_t kConcurrentGroups = 32;
+inline constexpr std::size_t kConcurrentNames = 32;
 
 [[nodiscard]] inline std::vector<std::vector<std::string>> in_batches(const std::vector<std::string>& names,
                                                                       std::size_t size = kNamesPerRequest) {
@@ -25,10 +25,10 @@ inline constexpr std::size_t kConcurrentGroups = 32;
   return batches;
 }
 
-// Runs `work(name)`, a task, for several groups at a time, until one fails.
+// Runs `work(name)`, a task, for several names at a time, until one fails.
 template <typename Work>
-[[nodiscard]] runtime::Task<Result<>> for_each_group(std::vector<std::string> names, Work work) {
-  for (const auto& batch : in_batches(names, kConcurrentGroups)) {
+[[nodiscard]] runtime::Task<Result<>> for_each_concurrently(std::vector<std::string> names, Work work) {
+  for (const auto& batch : in_batches(names, kConcurrentNames)) {
     for (const Result<>& done : co_await runtime::start_all(to_vector(batch, work))) DOHLE_CO_TRY(done);
   }
   co_return Result<>{};

@@ -19,6 +19,8 @@ using runtime::Task;
 using RangeIndexes = std::vector<std::size_t>;
 using RangesByPartition = std::map<std::pair<std::string_view, std::int32_t>, std::size_t>;
 
+constexpr std::int64_t kNoEnd = INT64_MAX;
+
 template <typename Wants>
 std::map<std::int32_t, RangeIndexes> group_by_leader(const LogRanges& ranges, Wants wants) {
   std::map<std::int32_t, RangeIndexes> groups;
@@ -70,7 +72,7 @@ Task<runtime::Unit> list_at_leader(client::Cluster& cluster, LogRanges& ranges, 
 // The whole batches of the response that begin within the range.
 client::Answer<FetchedPiece> piece_of(const LogRange& range, const protocol::FetchResponse::PartitionData& data) {
   if (data.error_code != 0) return client::failure(data.error_code);
-  if (data.high_watermark < range.to) return client::failure(ErrorCode::kOffsetNotAvailable);
+  if (range.to != kNoEnd && data.high_watermark < range.to) return client::failure(ErrorCode::kOffsetNotAvailable);
   const Bytes bytes = data.records ? data.records->bytes() : Bytes{};
   FetchedPiece piece{.from = range.from, .to = range.from};
   records::BatchCursor cursor(bytes);
@@ -100,6 +102,7 @@ class RangeReader {
       : cluster_(cluster), ranges_(ranges), meter_(meter), reading_(std::move(reading)) {}
 
   Task<Result<>> run() {
+    for (LogRange& range : ranges_) range.to = follows() ? kNoEnd : range.to;
     auto groups = group_by_leader(ranges_, [this](std::size_t index) { return !is_finished(index); });
     // All responses together stay within the budget, and a throttle is not exceeded in large bursts.
     const std::int64_t throttle = meter_.bytes_per_second() > 0 ? meter_.bytes_per_second() : INT64_MAX;
@@ -120,6 +123,9 @@ class RangeReader {
   // The records exist, but a broker may have to read them from remote storage.
   static constexpr std::int32_t kFetchWaitMs = 2'000;
   static constexpr int kMaxEmptyResponses = 10;
+  static constexpr std::int32_t kFollowWaitMs = 20;
+
+  [[nodiscard]] bool follows() const { return reading_.follows_until != nullptr; }
 
   [[nodiscard]] bool is_finished(std::size_t index) const {
     return ranges_[index].error || ranges_[index].from >= ranges_[index].to;
@@ -127,7 +133,7 @@ class RangeReader {
 
   [[nodiscard]] protocol::FetchRequest request_for(const RangeIndexes& indexes) const {
     protocol::FetchRequest request;
-    request.max_wait_ms = kFetchWaitMs;
+    request.max_wait_ms = follows() ? kFollowWaitMs : kFetchWaitMs;
     request.min_bytes = 1;
     request.max_bytes = fetch_bytes_;
     request.isolation_level = std::to_underlying(reading_.isolation);
@@ -174,9 +180,29 @@ class RangeReader {
     co_return has_changed;
   }
 
+  Task<void> skip_deleted(RangeIndexes indexes) {
+    std::erase_if(indexes, [this](std::size_t index) {
+      return !ranges_[index].error || ranges_[index].error->code != ErrorCode::kOffsetOutOfRange;
+    });
+    if (indexes.empty()) co_return;
+    LogRanges asked = to_vector(indexes, [this](std::size_t index) { return ranges_[index]; });
+    for (LogRange& range : asked) range.error.reset();
+    const auto starts = co_await list_offsets(cluster_, asked, client::kEarliestTimestamp, reading_.isolation);
+    for (std::size_t at = 0; at < indexes.size(); ++at) {
+      LogRange& range = ranges_[indexes[at]];
+      if (starts[at] <= range.from) continue;
+      reading_.skip(indexes[at], starts[at]);
+      range.error.reset();
+      range.from = starts[at];
+      range.to = std::max(range.to, range.from);
+    }
+  }
+
   Task<runtime::Unit> read_leader(std::int32_t leader, RangeIndexes pending) {
     for (int empty = 0; !pending.empty() && outcome_ && cluster_.now().ms() - start_ms_ < reading_.limit_ms;) {
-      const RangeIndexes asked(pending.begin(), pending.begin() + std::min(std::ssize(pending), kMaxFetchPartitions));
+      const bool is_last = follows() && reading_.follows_until->stopped();
+      const std::ptrdiff_t count = follows() ? std::ssize(pending) : std::min(std::ssize(pending), kMaxFetchPartitions);
+      const RangeIndexes asked(pending.begin(), pending.begin() + count);
       auto reply = co_await cluster_.send(leader, request_for(asked), {.max_version = kLastFetchByName});
       if (reply && reply->body.error_code != 0) reply = client::failure(reply->body.error_code);
       if (!reply) {
@@ -184,7 +210,9 @@ class RangeReader {
         break;
       }
       empty = co_await take_response(reply->body, asked) ? 0 : empty + 1;
-      if (empty >= kMaxEmptyResponses)
+      if (reading_.skip) co_await skip_deleted(asked);
+      if (is_last) break;
+      if (empty >= kMaxEmptyResponses && !follows())
         ranges_[asked.front()].error = {ErrorCode::kRequestTimedOut, "The leader returns no records"};
       std::erase_if(pending, [this](std::size_t index) { return is_finished(index); });
     }

@@ -58,7 +58,11 @@ struct RangeReading {
   client::IsolationLevel isolation = client::IsolationLevel::kReadCommitted;
   std::int64_t limit_ms = INT64_MAX;  // no request is sent after this much time
   // Several calls may be waiting, but only one for a range. An error ends the reading.
-  std::function<runtime::Task<Result<>>(FetchedPiece)> visit;
+  std::function<runtime::Task<Result<>>(FetchedPiece)> visit = {};
+  // If it is set, a range whose next offsets have been deleted continues at the log's start, after a call of this.
+  std::function<void(std::size_t range, std::int64_t start)> skip = {};
+  // If it is set, the ranges have no end: new records are awaited and read until it is stopped.
+  const runtime::StopSource* follows_until = nullptr;
 };
 // Advances `from` of each range as it reads.
 [[nodiscard]] runtime::Task<Result<>> read_ranges(client::Cluster& cluster, LogRanges& ranges, Meter& meter,

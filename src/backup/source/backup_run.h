@@ -1,6 +1,7 @@
 // The state that the steps of one run share.
 #pragma once
 
+#include <optional>
 #include <string_view>
 
 #include <backup/backup.h>
@@ -11,13 +12,19 @@
 
 namespace dohle::backup {
 
+// Streams deletes the records of such a topic as soon as it has processed them.
+[[nodiscard]] inline bool is_repartition_topic(std::string_view name) { return name.ends_with("-repartition"); }
+
 struct BackupRun {
   client::Cluster& cluster;
+  Archive& archive;
   Meter& meter;
   BackupOptions options;
-  RunWriter writer;
+  RunWriter writer{archive, cluster.shard()};
   client::Admin admin{cluster};
   Manifest manifest = {};
+  // The restore point that this run is compared with, without the topics that it does not select.
+  std::optional<Manifest> previous = {};
 
   [[nodiscard]] bool copies_topic(std::string_view name) const {
     return !mirror::is_broker_topic(name) && (name == options.schemas_topic || options.names.copies_topic(name));
@@ -40,6 +47,10 @@ struct BackupRun {
   [[nodiscard]] bool is_compacted(const std::string& topic) const {
     return topic == kConsumerOffsetsTopic || setting_of(topic, "cleanup.policy").contains("compact");
   }
+  // Null unless the previous point has this partition of the manifest, in the same topic.
+  [[nodiscard]] const Log* previous_log_of(const TopicPartition& partition) const;
+  // Lets a log of the manifest begin at `start`, which is beyond its copy, and reports the gap.
+  void skip_deleted(const TopicPartition& partition, std::int64_t start);
 };
 
 }  // namespace dohle::backup

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 #include <mirror/describing/cluster_admin.h>
 #include <mirror/preserving/topic_links.h>
+#include <protocol/messages/list_config_resources_request.h>
 
 #include "cluster/in_batches.h"
 #include "cluster/kafka_result.h"
@@ -40,8 +41,23 @@ Result<T> optional_part(client::Answer<T> answer, std::string_view what, Summary
   return T{};
 }
 
+// Kafka lists them since 4.1 (KIP-1142).
+Task<client::Answer<std::set<std::string>>> list_configured_groups(BackupRun& run) {
+  protocol::ListConfigResourcesRequest request{.resource_types = {std::to_underlying(mirror::ConfigResource::kGroup)}};
+  DOHLE_CO_ASSIGN(const auto reply, co_await run.admin.call(std::move(request), {.min_version = 1}));
+  if (reply->error_code != 0) co_return client::failure(reply->error_code);
+  std::set<std::string> names;
+  for (const auto& resource : reply->config_resources) {
+    if (run.options.names.copies_group(resource.resource_name.get())) names.insert(resource.resource_name.str());
+  }
+  co_return names;
+}
+
 Task<Result<>> read_group_settings(BackupRun& run) {
-  for (auto& batch : in_batches(map_keys(run.manifest.groups))) {
+  DOHLE_CO_ASSIGN(auto names, optional_part(co_await list_configured_groups(run),
+                                            "the settings of groups without offsets", run.manifest.summary));
+  for (const auto& [name, group] : run.manifest.groups) names.insert(name);
+  for (auto& batch : in_batches(to_vector(names))) {
     auto answer = co_await mirror::describe_settings(run.admin, mirror::ConfigResource::kGroup, std::move(batch));
     DOHLE_CO_ASSIGN(const auto described,
                     optional_part(std::move(answer), "the settings of groups", run.manifest.summary));
@@ -106,13 +122,15 @@ Task<Result<>> read_groups(BackupRun& run) {
   const auto read = [&](const std::string& name) {
     return read_group(run, name, listed.groups.at(name).is_share_group);
   };
-  co_return co_await for_each_group(map_keys(listed.groups), read);
+  co_return co_await for_each_concurrently(map_keys(listed.groups), read);
 }
 
 Task<Result<>> read_access(BackupRun& run) {
   Manifest& manifest = run.manifest;
   Summary& summary = manifest.summary;
-  if (const auto excluded = excluded_topics(run); !excluded.empty()) {
+  const std::vector<std::string> excluded = excluded_topics(run);
+  manifest.unselected_topics = {excluded.begin(), excluded.end()};
+  if (!excluded.empty()) {
     add_sentence(summary.lacks,
                  fmt::format("{} topics that were not selected: {}", excluded.size(), fmt::join(excluded, ", ")));
   }
@@ -126,8 +144,7 @@ Task<Result<>> read_access(BackupRun& run) {
     add_sentence(summary.lacks,
                  fmt::format("the passwords of {} SCRAM users: {}", names.size(), fmt::join(names, ", ")));
   add_sentence(summary.lacks,
-               "the settings of brokers and of groups without offsets, delegation tokens, and the secrets that Connect "
-               "reads from files");
+               "the settings of brokers, delegation tokens, and the secrets that Connect reads from files");
   DOHLE_CO_TRY(co_await read_group_settings(run));
   co_return co_await find_blind_spots(run);
 }

@@ -12,8 +12,7 @@ namespace dohle::backup {
 // Replaces the manifest's groups by those that have offsets in its topics. Adds to the summary's doubts.
 [[nodiscard]] runtime::Task<Result<>> read_groups(BackupRun& run);
 
-// Adds the ACLs, the quotas and the settings of the manifest's groups, and says what the restore point lacks or cannot
-// see.
+// Adds the ACLs, the quotas and the settings of groups, and says what the restore point lacks or cannot see.
 [[nodiscard]] runtime::Task<Result<>> read_access(BackupRun& run);
 
 }  // namespace dohle::backup

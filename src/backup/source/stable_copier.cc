@@ -9,14 +9,23 @@
 #include <base/ascii.h>
 #include <base/collections.h>
 #include <mirror/log_bounds.h>
+#include <protocol/mirror_produce.h>
 
 #include "cluster/in_batches.h"
 #include "cluster/kafka_result.h"
 #include "source/log_position.h"
+#include "stored/chunk_batches.h"
+#include "stored/reclaim.h"
 
 namespace dohle::backup {
+namespace {
 
 using runtime::Task;
+
+// What arrives during the last pass is stored twice: as this restore point's tail, and by the next run.
+constexpr std::int64_t kShortPassMs = 500;
+
+}  // namespace
 
 Log StableCopier::new_log() { return {.id = static_cast<std::int64_t>(run_.cluster.shard().random().next() >> 1U)}; }
 
@@ -93,27 +102,40 @@ Task<std::set<TopicPartition>> StableCopier::find_diverged(LogRanges& ranges) {
   co_return diverged;
 }
 
+// A log without a copy cannot show a gap or a truncation, but the previous point can.
+void StableCopier::compare_new_log(const LogRange& range) {
+  const PropertyMap& settings = run_.manifest.topics.at(range.partition.topic).settings;
+  // A restored or mirrored topic never had the offsets before its start.
+  const bool is_copy =
+      settings.contains(protocol::kMirrorSourceConfig) || settings.contains(protocol::kMirrorPromotedFromConfig);
+  if (const Log* before = run_.previous_log_of(range.partition)) {
+    if (range.to < before->stable) run_.manifest.topics.at(range.partition.topic).rewound_ms = run_.wall_ms();
+  } else if (is_copy || !run_.previous || run_.previous->summary.selection != run_.options.selection ||
+             run_.options.is_full) {
+    return;
+  }
+  if (range.from > 0) run_.skip_deleted(range.partition, range.from);
+}
+
 // `range` spans the source's log, and then what is to be copied.
 void StableCopier::continue_log(LogRange& range, Log& log, bool has_diverged) {
   const auto& [topic, index] = range.partition;
   Summary& summary = run_.manifest.summary;
+  if (log.caught_up_ms == 0) compare_new_log(range);
   const Continuation how = continuation_of(
-      log, {range.from, range.to, has_diverged, run_.is_compacted(topic), !copied_again_.contains(range.partition)});
-  // Streams deletes the records of a repartition topic as soon as it has processed them.
-  if (how == Continuation::kAfterGap && !topic.ends_with("-repartition")) {
-    summary.missed_offsets += range.from - log.stable;
-    add_sentence(summary.gaps, fmt::format("The source deleted offsets {} to {} of {}-{} before they were copied",
-                                           log.stable, range.from - 1, topic, index));
-  }
+      log, {range.from, range.to, has_diverged, outdated_.contains(log.id), !copied_again_.contains(range.partition)});
+  if (how == Continuation::kAfterGap) run_.skip_deleted(range.partition, range.from);
   if (how == Continuation::kTruncated) {
+    run_.manifest.topics.at(topic).rewound_ms = run_.wall_ms();
     add_sentence(summary.gaps,
                  fmt::format("The source truncated {}-{} below offset {}, so it was copied again; earlier "
                              "restore points have the lost records",
                              topic, index, log.stable));
   }
   if (how == Continuation::kCompacted) copied_again_.insert(range.partition);
-  if (how != Continuation::kContinues) log = new_log();
+  if (how == Continuation::kTruncated || how == Continuation::kCompacted) log = new_log();
   if (log.caught_up_ms == 0) log.caught_up_ms = listed_wall_ms_;
+  if (log.compacted_since_ms == 0 && run_.is_compacted(topic)) log.compacted_since_ms = listed_wall_ms_;
   log.start = std::max(log.start, range.from);
   range.from = log.end = log.stable = std::max(log.stable, log.start);
 }
@@ -152,10 +174,14 @@ Task<Result<>> StableCopier::store(const TopicPartition& partition, FetchedPiece
   if (!piece.batches.empty()) log.leader_epoch = piece.leader_epoch;
   log.bytes += std::ssize(piece.batches);
   run_.manifest.summary.copied_bytes += std::ssize(piece.batches);
-  std::string lifetime = is_compacted ? "compact"
-                                      : fmt::format("{} {}", run_.setting_of(partition.topic, "retention.ms"),
-                                                    run_.setting_of(partition.topic, "retention.bytes"));
+  const std::string_view policy = run_.setting_of(partition.topic, "cleanup.policy");
+  std::string lifetime(is_repartition_topic(partition.topic) ? "repartition" : policy);
+  if (policy != "compact") {
+    lifetime += fmt::format(" {} {}", run_.setting_of(partition.topic, "retention.ms"),
+                            run_.setting_of(partition.topic, "retention.bytes"));
+  }
   Chunk chunk{.log = log.id, .from = piece.from, .to = piece.to, .hidden = std::move(piece.aborted)};
+  chunk.records = count_records(chunk, piece.batches);
   return run_.writer.add(std::move(lifetime), std::move(chunk), piece.batches);
 }
 
@@ -165,22 +191,20 @@ Task<Result<>> StableCopier::copy_pass(LogRanges& ranges) {
     const TopicPartition& partition = ranges[piece.range].partition;
     return store(partition, std::move(piece));
   };
-  const Result<> read =
-      co_await read_ranges(run_.cluster, ranges, run_.meter, {.limit_ms = run_.options.checkpoint_ms, .visit = visit});
+  const auto skip = [&](std::size_t range, std::int64_t start) { run_.skip_deleted(ranges[range].partition, start); };
+  const Result<> read = co_await read_ranges(run_.cluster, ranges, run_.meter,
+                                             {.limit_ms = run_.options.checkpoint_ms, .visit = visit, .skip = skip});
   DOHLE_CO_ASSIGN(Index packs, co_await run_.writer.finish_packs());
   DOHLE_CO_TRY(read);
   for (const LogRange& range : ranges) {
     Log* const log = run_.log_of(range.partition);
     if (log == nullptr || range.error || range.from < range.to) continue;
     log->caught_up_ms = listed_wall_ms_;
-    if (log->first_copy_bytes < 0) log->first_copy_bytes = log->bytes;
   }
   co_return co_await run_.writer.checkpoint(run_.manifest, std::move(packs));
 }
 
 Task<Result<LogRanges>> StableCopier::catch_up() {
-  // What arrives during the last pass is stored twice: as this restore point's tail, and by the next run.
-  constexpr std::int64_t kShortPassMs = 500;
   constexpr int kMaxLongPasses = 3;
   const auto has_temporary_error = [](const LogRange& range) { return range.error && is_temporary(*range.error); };
   const auto must_begin_again = [this](const LogRange& range) {
@@ -204,6 +228,51 @@ Task<Result<LogRanges>> StableCopier::catch_up() {
     const std::chrono::milliseconds pause(std::clamp<std::int64_t>(now_ms - *failing_since_ms_, 100, 2'000));
     if (!co_await runtime::sleep_for(pause, &run_.cluster.stop())) co_return fail(Errc::kCancelled, "Stopped");
   }
+}
+
+Task<void> StableCopier::find_outdated(const LogRanges& ranges, std::int64_t purge_before_ms) {
+  std::optional<std::map<TopicPartition, std::int64_t>> sizes;
+  for (const LogRange& range : ranges) {
+    const Log* log = run_.log_of(range.partition);
+    if (range.error || log == nullptr || log->compacted_since_ms == 0) continue;
+    if (!sizes) sizes = co_await mirror::describe_partition_sizes(run_.admin);
+    const std::int64_t* size = find_or_null(*sizes, range.partition);
+    if (is_outdated_copy(*log, size == nullptr ? std::nullopt : std::optional(*size), purge_before_ms))
+      outdated_.insert(log->id);
+  }
+}
+
+Task<Result<LogRanges>> StableCopier::catch_up_and_reclaim() {
+  // Reading many indexes in every run would take time in proportion to the old data.
+  constexpr std::size_t kFewIndexes = 8;
+  constexpr std::int64_t kReclaimIntervalMs = 3'600'000;
+  Manifest& manifest = run_.manifest;
+  const std::int64_t now_ms = run_.wall_ms();
+  const std::int64_t due_ms = std::max(manifest.purged_ms + run_.options.purge_ms, now_ms - run_.options.purge_ms);
+  const bool purges = now_ms >= due_ms;
+  DOHLE_CO_ASSIGN(LogRanges ranges, co_await catch_up());
+  const bool is_due =
+      purges || manifest.indexes.size() <= kFewIndexes || now_ms - manifest.reclaimed_ms >= kReclaimIntervalMs;
+  if (!is_due || has_reclaimed_) co_return ranges;
+  const std::int64_t start_ms = run_.cluster.now().ms();
+  co_await find_outdated(ranges, purges ? due_ms : 0);
+  if (!outdated_.empty()) {
+    DOHLE_CO_ASSIGN(ranges, co_await catch_up());
+  }
+  DOHLE_CO_ASSIGN(const auto incomplete, co_await reclaim_space(run_.archive, run_.writer, manifest, purges));
+  has_reclaimed_ = true;
+  manifest.reclaimed_ms = now_ms;
+  if (purges) manifest.purged_ms = now_ms;
+  for (auto& [name, topic] : manifest.topics) {
+    for (Log& log : topic.logs) {
+      // A killed run may have begun this purge.
+      if (purges && log.compacted_since_ms >= due_ms)
+        manifest.purged_ms = std::min(manifest.purged_ms, log.compacted_since_ms);
+      if (incomplete.contains(log.id)) log = new_log();
+    }
+  }
+  if (incomplete.empty() && run_.cluster.now().ms() - start_ms < kShortPassMs) co_return ranges;
+  co_return co_await catch_up();
 }
 
 Task<Result<>> StableCopier::copy_to_end(LogRanges ranges) {

@@ -19,6 +19,8 @@ class StableCopier {
   // Copies in passes, each with a checkpoint, until one is short. Returns an empty range at the end of each copy, and
   // at the last stable offsets of __consumer_offsets. Those with an error could not be read for a long time.
   [[nodiscard]] runtime::Task<Result<LogRanges>> catch_up();
+  // Like catch_up(). Once, it also removes from the manifest what the source has deleted or compacted away.
+  [[nodiscard]] runtime::Task<Result<LogRanges>> catch_up_and_reclaim();
   // Continues these ranges until the source has nothing new.
   [[nodiscard]] runtime::Task<Result<>> copy_to_end(LogRanges ranges);
 
@@ -27,6 +29,8 @@ class StableCopier {
   void follow_metadata();
   [[nodiscard]] runtime::Task<Result<>> describe_topics();
   [[nodiscard]] runtime::Task<std::set<TopicPartition>> find_diverged(LogRanges& ranges);
+  [[nodiscard]] runtime::Task<void> find_outdated(const LogRanges& ranges, std::int64_t purge_before_ms);
+  void compare_new_log(const LogRange& range);
   void continue_log(LogRange& range, Log& log, bool has_diverged);
   [[nodiscard]] runtime::Task<Result<>> copy_pass(LogRanges& ranges);
   [[nodiscard]] runtime::Task<Result<>> store(const TopicPartition& partition, FetchedPiece piece);
@@ -38,6 +42,8 @@ class StableCopier {
   std::int64_t listed_wall_ms_ = 0;  // before the last stable offsets of this pass were listed
   std::optional<std::int64_t> failing_since_ms_;
   std::set<TopicPartition> copied_again_;
+  std::set<std::int64_t> outdated_;  // log ids
+  bool has_reclaimed_ = false;
 };
 
 }  // namespace dohle::backup

@@ -23,34 +23,102 @@ namespace {
 using runtime::Task;
 using TransactionListing = client::Answer<client::Reply<protocol::ListTransactionsResponse>>;
 
+// What a CutFinder needs of a transactional batch.
+struct TransactionalBatch {
+  std::size_t range = 0;
+  std::int64_t producer = 0;
+  std::int16_t epoch = 0;
+  std::int64_t first = 0;
+  std::int64_t last = 0;
+  std::optional<records::ControlType> marker = {};
+};
+
 class WindowTaker {
  public:
-  WindowTaker(BackupRun& run, LogRanges ranges) : run_(run), ranges_(std::move(ranges)) {
+  WindowTaker(BackupRun& run, LogRanges ranges, WindowHints& hints)
+      : run_(run), ranges_(std::move(ranges)), hints_(hints) {
     for (std::size_t index = 0; index < ranges_.size(); ++index) indexes_[ranges_[index].partition] = index;
   }
 
-  Task<Result<Window>> take(std::set<std::string>& watched) {
-    DOHLE_CO_TRY(co_await await_commits());
-    DOHLE_CO_TRY(co_await observe(watched));
-    // After the last round, so that --at never restores a record that was written after its time.
-    run_.manifest.summary.time_ms = run_.wall_ms();
-    co_await check_metadata();
-    for (std::size_t index = 0; index < ranges_.size(); ++index) ranges_[index].to = rounds_.ends.back()[index];
-    CutFinder finder(std::move(rounds_));
-    run_.meter.begin("Copying", count_offsets(ranges_));
-    const auto visit = [&](FetchedPiece piece) { return store(finder, std::move(piece)); };
-    const Result<> read = co_await read_ranges(run_.cluster, ranges_, run_.meter,
-                                               {.isolation = client::IsolationLevel::kReadUncommitted, .visit = visit});
+  Task<Result<Window>> take() {
+    Result<> taken = co_await observe_and_follow();
+    if (taken) taken = co_await read_rest();
     DOHLE_CO_ASSIGN(window_.tail, co_await run_.writer.finish_packs());
-    DOHLE_CO_TRY(read);
-    DOHLE_CO_TRY(check_ranges(ranges_, "read"));
-    const Cut cut = finder.finish();
-    for (const std::size_t index : cut.ambiguous_partitions) watched.insert(ranges_[index].partition.topic);
+    DOHLE_CO_TRY(taken);
+    const Cut cut = finder_->finish();
+    for (const std::size_t index : cut.ambiguous_partitions) hints_.watched.insert(ranges_[index].partition.topic);
     apply(cut);
     co_return std::move(window_);
   }
 
  private:
+  // Reads `ranges`, which are `ranges_` or copies of some of them.
+  Task<Result<>> read(client::Cluster& cluster, LogRanges& ranges, RangeReading reading) {
+    reading.isolation = client::IsolationLevel::kReadUncommitted;
+    reading.visit = [this, &ranges](FetchedPiece piece) {
+      piece.range = indexes_.at(ranges[piece.range].partition);
+      return store(std::move(piece));
+    };
+    return read_ranges(cluster, ranges, run_.meter, std::move(reading));
+  }
+
+  // Records that are deleted right after their processing would be gone after the rounds. So they are read as they
+  // arrive, over connections of their own, on which a waiting fetch does not delay the rounds.
+  Task<Result<>> observe_and_follow() {
+    LogRanges followed;
+    for (const LogRange& range : ranges_) {
+      if (is_repartition_topic(range.partition.topic) || hints_.purged.contains(range.partition.topic))
+        followed.push_back(range);
+    }
+    if (followed.empty()) co_return co_await observe();
+    client::Cluster follower(run_.cluster.shard(), run_.cluster.config());
+    const Result<> observed = co_await observe_beside(follower, followed);
+    co_await follower.close();
+    // After an error, read_rest() continues.
+    for (const LogRange& range : followed) ranges_[indexes_.at(range.partition)].from = range.from;
+    co_return observed;
+  }
+
+  Task<Result<>> observe_beside(client::Cluster& follower, LogRanges& followed) {
+    DOHLE_CO_TRY(
+        result_of(co_await client::Admin(follower).refresh_metadata(std::vector<std::string>{}), "reach the source"));
+    const auto ends =
+        co_await list_offsets(follower, followed, client::kLatestTimestamp, client::IsolationLevel::kReadUncommitted);
+    for (std::size_t index = 0; index < followed.size(); ++index) followed[index].to = ends[index];
+    // What is deleted before the rounds is not part of the point, and the commit that allowed its deletion is.
+    const auto skip = [&](std::size_t range, std::int64_t start) {
+      run_.skip_deleted(followed[range].partition, start);
+    };
+    DOHLE_CO_TRY(co_await read(follower, followed, {.skip = skip}));
+    runtime::StopSource stop;
+    std::vector<Task<Result<>>> following;
+    following.push_back(read(follower, followed, {.follows_until = &stop}));
+    auto results = runtime::start_all(std::move(following));
+    const Result<> observed = co_await observe();
+    stop.stop();
+    for (const Result<>& result : co_await results) DOHLE_CO_TRY(result);
+    co_return observed;
+  }
+
+  Task<Result<>> read_rest() {
+    co_await check_metadata();
+    for (std::size_t index = 0; index < ranges_.size(); ++index) ranges_[index].to = rounds_.ends.back()[index];
+    finder_.emplace(std::move(rounds_));
+    for (const TransactionalBatch& batch : std::exchange(early_batches_, {})) add_transactional(batch);
+    run_.meter.begin("Copying", count_offsets(ranges_));
+    const auto skip = [this](std::size_t range, std::int64_t start) {
+      const TopicPartition& partition = ranges_[range].partition;
+      add_sentence(window_.doubts,
+                   fmt::format("The newest records of {} were deleted before they were read", partition.topic));
+      if (run_.log_of(partition) == nullptr) return;
+      run_.skip_deleted(partition, start);
+      hints_.purged.insert(partition.topic);
+      window_.was_overtaken = true;
+    };
+    DOHLE_CO_TRY(co_await read(run_.cluster, ranges_, {.skip = skip}));
+    co_return check_ranges(ranges_, "read");
+  }
+
   // Records which producers are idle before the next round, and returns those that are committing.
   Task<Result<std::set<std::int64_t>>> list_transactions() {
     std::vector<Task<TransactionListing>> requests;
@@ -86,9 +154,11 @@ class WindowTaker {
     co_return Result<>{};
   }
 
-  Task<Result<>> observe(const std::set<std::string>& watched) {
+  Task<Result<>> observe() {
     constexpr std::size_t kUsualRounds = 12;
     constexpr std::size_t kRoundsPerPause = 4;
+    DOHLE_CO_TRY(co_await await_commits());
+    const std::set<std::string>& watched = hints_.watched;
     const std::size_t count = rounds_.idle.empty() ? kMinRounds : watched.empty() ? kUsualRounds : kMaxRounds;
     std::vector<bool> selected;
     for (const LogRange& range : ranges_) selected.push_back(watched.contains(range.partition.topic));
@@ -102,6 +172,8 @@ class WindowTaker {
       rounds_.ends.push_back(std::move(ends));
       DOHLE_CO_TRY(check_ranges(ranges_, "list the end of"));
     }
+    // After the last round, so that --at never restores a record that was written after its time.
+    run_.manifest.summary.time_ms = run_.wall_ms();
     co_return Result<>{};
   }
 
@@ -140,8 +212,7 @@ class WindowTaker {
     }
   }
 
-  Result<> add_offset_commit(CutFinder& finder, std::size_t range, const records::BatchView& batch,
-                             const records::RecordView& record) const {
+  Result<> add_offset_commit(std::size_t range, const records::BatchView& batch, const records::RecordView& record) {
     const Bytes key_bytes = record.key.value_or(Bytes{});
     if (protocol::coordinator_record_type(key_bytes).value_or(-1) != protocol::OffsetCommitKey::kType) return {};
     DOHLE_ASSIGN(const auto any_key, protocol::decode_group_key(key_bytes));
@@ -154,32 +225,37 @@ class WindowTaker {
       const auto& committed = std::get<protocol::OffsetCommitValue>(value);
       commit.value = {committed.offset, -1, committed.metadata.str()};
     }
-    finder.add_commit(range, batch.is_transactional() ? std::optional(batch.producer_id().value()) : std::nullopt,
-                      std::move(commit));
+    finder_->add_commit(range, batch.is_transactional() ? std::optional(batch.producer_id().value()) : std::nullopt,
+                        std::move(commit));
     return {};
   }
 
-  Result<> add_batch(CutFinder& finder, std::size_t range, const records::BatchView& batch) const {
-    const std::int64_t producer = batch.producer_id().value();
+  void add_transactional(const TransactionalBatch& batch) {
+    if (!finder_) return early_batches_.push_back(batch);
+    if (batch.first >= ranges_[batch.range].to) return;
+    if (!batch.marker) return finder_->add_records(batch.range, batch.producer, batch.epoch, batch.first, batch.last);
+    finder_->add_marker(batch.range, batch.producer, batch.epoch, batch.first,
+                        batch.marker == records::ControlType::kCommit);
+  }
+
+  Result<> add_batch(std::size_t range, const records::BatchView& batch) {
+    TransactionalBatch header{range, batch.producer_id().value(), batch.producer_epoch(), batch.base_offset().value(),
+                              batch.last_offset().value()};
     if (batch.is_control()) {
       return records::for_each(batch, [&](const records::RecordView& record) -> Result<> {
         using enum records::ControlType;
-        DOHLE_ASSIGN(const auto type, records::decode_control_key(record.key.value_or(Bytes{})));
-        if (type == kCommit || type == kAbort)
-          finder.add_marker(range, producer, batch.producer_epoch(), record.offset.value(), type == kCommit);
+        DOHLE_ASSIGN(header.marker, records::decode_control_key(record.key.value_or(Bytes{})));
+        if (header.marker == kCommit || header.marker == kAbort) add_transactional(header);
         return {};
       });
     }
-    if (batch.is_transactional()) {
-      finder.add_records(range, producer, batch.producer_epoch(), batch.base_offset().value(),
-                         batch.last_offset().value());
-    }
+    if (batch.is_transactional()) add_transactional(header);
     if (ranges_[range].partition.topic != kConsumerOffsetsTopic) return {};
     return records::for_each(
-        batch, [&](const records::RecordView& record) { return add_offset_commit(finder, range, batch, record); });
+        batch, [&](const records::RecordView& record) { return add_offset_commit(range, batch, record); });
   }
 
-  Task<Result<>> store(CutFinder& finder, FetchedPiece piece) {
+  Task<Result<>> store(FetchedPiece piece) {
     const TopicPartition& partition = ranges_[piece.range].partition;
     // The cleaner may have removed a record for one that is not included.
     if (piece.has_gap && run_.is_compacted(partition.topic))
@@ -187,7 +263,7 @@ class WindowTaker {
                    fmt::format("{} was compacted before its newest records were read", partition.topic));
     records::BatchCursor cursor(piece.batches);
     while (const auto batch = cursor.next().value_or(std::nullopt)) {
-      const Result<> added = add_batch(finder, piece.range, *batch);
+      const Result<> added = add_batch(piece.range, *batch);
       if (added) continue;
       add_sentence(window_.doubts, fmt::format("A record of {}-{} cannot be read: {}", partition.topic,
                                                partition.partition, added.error().message));
@@ -225,16 +301,19 @@ class WindowTaker {
 
   BackupRun& run_;
   LogRanges ranges_;
+  WindowHints& hints_;
   std::map<TopicPartition, std::size_t> indexes_;  // of `ranges_`
   Rounds rounds_;
+  std::optional<CutFinder> finder_;                // after the rounds
+  std::vector<TransactionalBatch> early_batches_;  // read before that
   Window window_;
 };
 
 }  // namespace
 
-Task<Result<Window>> take_window(BackupRun& run, LogRanges ranges, std::set<std::string>& watched) {
-  WindowTaker taker(run, std::move(ranges));
-  co_return co_await taker.take(watched);
+Task<Result<Window>> take_window(BackupRun& run, LogRanges ranges, WindowHints& hints) {
+  WindowTaker taker(run, std::move(ranges), hints);
+  co_return co_await taker.take();
 }
 
 }  // namespace dohle::backup

@@ -1,5 +1,6 @@
 #include <backup/stored/archive.h>
 
+#include <algorithm>
 #include <chrono>
 #include <type_traits>
 
@@ -37,15 +38,11 @@ std::optional<std::string> take_run(std::string_view& text) {
   return std::string(std::exchange(text, text.substr(kRunBytes)).substr(0, kRunBytes));
 }
 
-Result<std::string> check_chunks(const Pack& pack, std::string bytes) {
-  for (const Chunk& chunk : pack.chunks) {
-    const auto at = static_cast<std::size_t>(chunk.position - pack.chunks.front().position);
-    const auto size = static_cast<std::size_t>(chunk.size);
-    if (at + size > bytes.size()) return fail(Errc::kCorrupt, "it is truncated");
-    if (crc32c(as_bytes(bytes).subspan(at, size)) != chunk.crc32c)
-      return fail(Errc::kCorrupt, fmt::format("the checksum of the bytes from {} on does not match", chunk.position));
-  }
-  return bytes;
+// Fewer bytes if the pack is truncated.
+Bytes stored_bytes(const LoadedPack& loaded, const Chunk& chunk) {
+  const std::string_view bytes = *loaded.bytes;
+  const auto at = static_cast<std::size_t>(chunk.position - loaded.pack.chunks.front().position);
+  return as_bytes(bytes.substr(std::min(at, bytes.size()), static_cast<std::size_t>(chunk.size)));
 }
 
 }  // namespace
@@ -100,11 +97,21 @@ Task<Result<>> Archive::write_once(std::string key, std::string_view bytes, bool
   co_return fail(Errc::kIo, fmt::format("The store confirmed {}, but does not have these bytes", name_of(key)));
 }
 
-Task<Result<>> Archive::write_pack(std::string key, std::string bytes) {
-  co_return co_await with_retries([&] { return write_once(key, bytes, false); });
+Task<Result<Pack>> Archive::write_pack(Pack pack, std::string batches) {
+  const auto encode = [&] { return codec_.encode_pack(pack, std::move(batches)); };
+  Result<std::string> bytes;
+  if (encoders_.empty() || codec_.is_identity()) {
+    bytes = encode();
+  } else {
+    bytes = co_await runtime::run_on(*encoders_[encoded_packs_++ % encoders_.size()], encode);
+  }
+  if (!bytes) co_return fail(bytes.error());
+  if (!bytes->empty()) DOHLE_CO_TRY(co_await with_retries([&] { return write_once(pack.key, *bytes, false); }));
+  co_return pack;
 }
 
-Task<Result<>> Archive::write(std::string key, std::string bytes) {
+Task<Result<>> Archive::write(std::string key, std::string frames) {
+  DOHLE_CO_ASSIGN(const std::string bytes, codec_.encrypt_frames(key, std::move(frames)));
   if (bytes.size() > kMaxEncodedBytes) {
     co_return fail(Errc::kUnsupported, fmt::format("{} would exceed {} MiB; divide the topics among several backups",
                                                    name_of(key), kMaxEncodedBytes >> 20U));
@@ -122,58 +129,88 @@ Task<Result<bool>> Archive::exists(std::string key) {
   co_return found.has_value();
 }
 
-template <typename T>
-Task<Result<T>> Archive::read_once(std::string key, objects::ByteRange range,
-                                   std::function<Result<T>(std::string)> decode) {
+Error Archive::error_in(std::string_view key, const Error& cause) const {
+  return {cause.code, fmt::format("The object {} {}: {}", name_of(key),
+                                  cause.code == Errc::kCorrupt ? "is damaged" : "cannot be read", cause.message)};
+}
+
+Task<Result<std::string>> Archive::get_once(std::string key, objects::ByteRange range) {
   auto bytes = co_await store_.get(prefix_ + key, range);
-  if (!bytes && bytes.error().code == Errc::kNotFound)
-    co_return fail(Errc::kNotFound, fmt::format("The object {} is missing", name_of(key)));
-  if (!bytes && bytes.error().code != Errc::kOffsetOutOfRange) co_return fail(bytes.error());
-  auto value = decode(bytes ? std::move(*bytes) : std::string());
-  if (value) co_return value;
-  const Error& error = value.error();
-  co_return fail(error.code,
-                 fmt::format("The object {} {}: {}", name_of(key),
-                             error.code == Errc::kCorrupt ? "is damaged" : "cannot be read", error.message));
+  if (bytes) co_return bytes;
+  if (bytes.error().code == Errc::kOffsetOutOfRange) co_return std::string();
+  if (bytes.error().code == Errc::kNotFound)
+    bytes.error().message = fmt::format("The object {} is missing", name_of(key));
+  // Damage in transit says nothing about the object.
+  if (bytes.error().code == Errc::kCorrupt) bytes.error().code = Errc::kClosed;
+  co_return bytes;
+}
+
+template <typename T>
+Task<Result<T>> Archive::read_once(std::string key, Result<T> (*decode)(std::string_view)) {
+  constexpr bool kIsSummary = std::is_same_v<T, Summary>;
+  auto bytes = co_await get_once(key, {0, kIsSummary ? kMaxSummaryBytes : kMaxEncodedBytes + 1});
+  if (!bytes) co_return fail(bytes.error());
+  bytes = codec_.decrypt_frames(key, *bytes, kIsSummary ? 1 : SIZE_MAX);
+  Result<T> value = bytes ? decode(*bytes) : fail(bytes.error());
+  if (!value) co_return fail(error_in(key, value.error()));
+  co_return value;
 }
 
 Task<Result<Summary>> Archive::read_summary(std::string key) {
-  co_return co_await with_retries([&] { return read_once<Summary>(key, {0, kMaxSummaryBytes}, decode_summary); });
+  co_return co_await with_retries([&] { return read_once(key, decode_summary); });
 }
 
 Task<Result<Manifest>> Archive::read_manifest(std::string key) {
-  co_return co_await with_retries([&] { return read_once<Manifest>(key, {0, kMaxEncodedBytes + 1}, decode_manifest); });
+  co_return co_await with_retries([&] { return read_once(key, decode_manifest); });
 }
 
 Task<Result<Index>> Archive::read_index(std::string key) {
-  co_return co_await with_retries([&] { return read_once<Index>(key, {0, kMaxEncodedBytes + 1}, decode_index); });
+  co_return co_await with_retries([&] { return read_once(key, decode_index); });
 }
 
-Task<Result<std::string>> Archive::read_chunks(const Pack& pack) {
-  const auto from = static_cast<std::uint64_t>(pack.chunks.front().position);
-  const auto to = static_cast<std::uint64_t>(pack.chunks.back().position + pack.chunks.back().size);
-  if (from == to) co_return std::string();
-  const auto check = [&pack](std::string bytes) { return check_chunks(pack, std::move(bytes)); };
-  co_return co_await with_retries([&] { return read_once<std::string>(pack.key, {from, to - from}, check); });
+Task<Result<>> Archive::load_once(LoadedPack& loaded) {
+  const std::vector<Chunk>& chunks = loaded.pack.chunks;
+  const auto from = static_cast<std::uint64_t>(chunks.front().position);
+  const auto to = static_cast<std::uint64_t>(chunks.back().position + chunks.back().size);
+  if (from < to) loaded.bytes = co_await get_once(loaded.pack.key, {from, to - from});
+  if (!loaded.bytes) co_return fail(loaded.bytes.error());
+  for (const Chunk& chunk : chunks) {
+    if (crc32c(stored_bytes(loaded, chunk)) != chunk.crc32c) co_return fail(Errc::kCorrupt);
+  }
+  co_return Result<>{};
 }
 
-Task<Result<std::vector<std::string>>> Archive::list(std::string_view folder) {
-  std::vector<std::string> keys;
+Task<Result<LoadedPack>> Archive::read_chunks(Pack pack) {
+  LoadedPack loaded{std::move(pack), {}};
+  const Result<> read = co_await with_retries([&] { return load_once(loaded); });
+  if (!read && !is_damage(read.error())) co_return fail(read.error());
+  co_return loaded;
+}
+
+Result<Bytes> Archive::batches_of(const LoadedPack& loaded, const Chunk& chunk, std::string& buffer) const {
+  if (!loaded.bytes) return fail(loaded.bytes.error());
+  const auto batches = codec_.decode_chunk(loaded.pack.key, chunk, stored_bytes(loaded, chunk), buffer);
+  return batches ? batches : fail(error_in(loaded.pack.key, batches.error()));
+}
+
+Task<Result<std::vector<objects::ObjectInfo>>> Archive::list(std::string_view folder) {
+  std::vector<objects::ObjectInfo> listed;
   objects::ListRequest request{.prefix = prefix_ + std::string(folder)};
   do {
     DOHLE_CO_ASSIGN(objects::ListPage page, co_await with_retries([&] { return store_.list(request); }));
     for (const objects::ObjectInfo& object : page.objects) {
-      if (object.key.starts_with(prefix_)) keys.push_back(object.key.substr(prefix_.size()));
+      if (object.key.starts_with(prefix_)) listed.push_back({object.key.substr(prefix_.size()), object.size});
     }
     request.page_token = std::move(page.next_page_token);
   } while (!request.page_token.empty());
-  co_return keys;
+  co_return listed;
 }
 
 Task<Result<std::vector<ManifestName>>> Archive::list_manifests() {
-  DOHLE_CO_ASSIGN(const auto keys, co_await list(kManifestFolder));
+  DOHLE_CO_ASSIGN(const auto listed, co_await list(kManifestFolder));
   std::vector<ManifestName> names;
-  for (const std::string& key : keys) {
+  for (const objects::ObjectInfo& object : listed) {
+    const std::string& key = object.key;
     auto name = parse_manifest_key(key);
     // A prune would remove its objects.
     if (!name && key.ends_with(".point"))

@@ -2,91 +2,179 @@
 
 #include <algorithm>
 #include <deque>
+#include <string>
 #include <utility>
-#include <vector>
 
+#include <base/collections.h>
 #include <fmt/format.h>
 #include <runtime/start_all.h>
+
+#include "stored/chunk_batches.h"
 
 namespace dohle::backup {
 namespace {
 
 using runtime::Task;
-using PackDownloads = std::deque<runtime::Future<std::vector<Result<LoadedPack>>>>;
 
-constexpr std::size_t kMaxPackDownloads = 3;
-
-Task<Result<LoadedPack>> load_pack(Archive& archive, Pack pack) {
-  DOHLE_CO_ASSIGN(std::string bytes, co_await archive.read_chunks(pack));
-  co_return LoadedPack{std::move(pack), std::move(bytes)};
-}
-
-// Keeps the chunks that continue a wanted range, and removes their offsets from it.
-void select_chunks(Pack& pack, WantedOffsets& wanted) {
-  for (Chunk& chunk : std::exchange(pack.chunks, {})) {
-    const auto range = wanted.find(chunk.log);
-    if (range == wanted.end() || range->second.start < chunk.from || range->second.start >= chunk.to) continue;
-    range->second.start = chunk.to;
-    if (chunk.to >= range->second.end) wanted.erase(range);
-    pack.chunks.push_back(std::move(chunk));
-  }
-}
-
-Task<Result<>> visit_downloads(PackDownloads& downloads, std::size_t keep, Meter& meter, const PackVisitor& visit) {
-  while (downloads.size() > keep) {
-    auto oldest = std::move(downloads.front());
-    downloads.pop_front();
-    auto results = co_await oldest;
-    DOHLE_CO_ASSIGN(const LoadedPack loaded, std::move(results.front()));
-    if (visit) DOHLE_CO_TRY(co_await visit(loaded));
-    std::int64_t offsets = 0;
-    for (const Chunk& chunk : loaded.pack.chunks) offsets += chunk.to - chunk.from;
-    co_await meter.add(std::ssize(loaded.bytes), offsets);
-  }
-  co_return Result<>{};
-}
-
-Task<Result<>> download_packs(Archive& archive, const Manifest& manifest, WantedOffsets& wanted, Meter& meter,
-                              const PackVisitor& visit, PackDownloads& downloads) {
-  for (const std::string& key : manifest.all_indexes()) {
-    if (wanted.empty()) break;
-    DOHLE_CO_ASSIGN(Index index, co_await archive.read_index(key));
-    for (Pack& pack : index) {
-      select_chunks(pack, wanted);
-      if (pack.chunks.empty()) continue;
-      std::vector<Task<Result<LoadedPack>>> download;
-      download.push_back(load_pack(archive, std::move(pack)));
-      downloads.push_back(runtime::start_all(std::move(download)));
-      DOHLE_CO_TRY(co_await visit_downloads(downloads, kMaxPackDownloads, meter, visit));
+// Follows the readable chunks of each log, and records the offsets that none of them has.
+class Coverage {
+ public:
+  Coverage(const Manifest& manifest, WantedOffsets wanted) : wanted_(std::move(wanted)) {
+    std::erase_if(wanted_, [](const auto& entry) { return entry.second.start >= entry.second.end; });
+    for (const auto& [name, topic] : manifest.topics) {
+      for (std::int32_t index = 0; const Log& log : topic.logs) partitions_[log.id] = {name, index++};
     }
   }
-  co_return co_await visit_downloads(downloads, 0, meter, visit);
-}
+
+  [[nodiscard]] const WantedOffsets& left() const { return wanted_; }
+  [[nodiscard]] bool wants(const Chunk& chunk) const {
+    const auto* range = find_or_null(wanted_, chunk.log);
+    return range != nullptr && range->start < chunk.to && chunk.from < range->end;
+  }
+  // Records the wanted offsets before `from` as lost, and those before `to` as done.
+  void advance(std::int64_t log, std::int64_t from, std::int64_t to, Damage& damage) {
+    mirror::LogBounds& range = wanted_.at(log);
+    if (range.start < from) damage.ranges.insert({partitions_.at(log), range.start, from});
+    range.start = to;
+    if (to >= range.end) wanted_.erase(log);
+  }
+
+ private:
+  WantedOffsets wanted_;
+  std::map<std::int64_t, TopicPartition> partitions_;
+};
+
+class PackReader {
+ public:
+  PackReader(Archive& archive, Coverage coverage, Meter& meter, ChunkReading reading)
+      : archive_(archive), coverage_(std::move(coverage)), meter_(meter), reading_(std::move(reading)) {}
+
+  Task<Result<>> run(const Manifest& manifest) {
+    std::int64_t offsets = 0;
+    for (const auto& [log, range] : coverage_.left()) offsets += range.end - range.start;
+    meter_.begin(reading_.phase, offsets);
+    const Result<> read = co_await download_packs(manifest);
+    for (auto& download : downloads_) co_await download;
+    DOHLE_CO_TRY(read);
+    for (const auto& [log, range] : WantedOffsets(coverage_.left()))
+      DOHLE_CO_TRY(visit_chunk({.log = log, .from = range.end, .to = range.end}, {}));
+    co_return Result<>{};
+  }
+
+ private:
+  Task<Result<>> download_packs(const Manifest& manifest) {
+    constexpr std::size_t kMaxPackDownloads = 3;
+    for (const std::string& key : manifest.all_indexes()) {
+      if (coverage_.left().empty()) break;
+      auto index = co_await archive_.read_index(key);
+      if (!index && !is_damage(index.error())) co_return fail(index.error());
+      // It matters only if it had wanted chunks.
+      if (!index) damage().causes.insert(index.error().message);
+      for (Pack& pack : std::move(index).value_or(Index{})) {
+        std::erase_if(pack.chunks, [this](const Chunk& chunk) { return !coverage_.wants(chunk); });
+        if (pack.chunks.empty()) continue;
+        std::vector<Task<Result<LoadedPack>>> download;
+        download.push_back(archive_.read_chunks(std::move(pack)));
+        downloads_.push_back(runtime::start_all(std::move(download)));
+        DOHLE_CO_TRY(co_await visit_downloads(kMaxPackDownloads));
+      }
+    }
+    co_return co_await visit_downloads(0);
+  }
+
+  Task<Result<>> visit_downloads(std::size_t keep) {
+    while (downloads_.size() > keep) {
+      auto oldest = std::move(downloads_.front());
+      downloads_.pop_front();
+      auto results = co_await oldest;
+      DOHLE_CO_ASSIGN(const LoadedPack loaded, std::move(results.front()));
+      DOHLE_CO_TRY(co_await visit_pack(loaded));
+    }
+    co_return Result<>{};
+  }
+
+  Task<Result<>> visit_pack(const LoadedPack& loaded) {
+    std::int64_t bytes = 0;
+    std::int64_t offsets = 0;
+    std::string buffer;
+    for (const Chunk& chunk : loaded.pack.chunks) {
+      if (!coverage_.wants(chunk)) continue;
+      const Result<Bytes> batches = archive_.batches_of(loaded, chunk, buffer);
+      if (batches) {
+        DOHLE_CO_TRY(visit_chunk(chunk, *batches));
+      } else if (reading_.damage != nullptr) {
+        damage().causes.insert(batches.error().message);
+      } else {
+        co_return fail(batches.error().code, batches.error().message + "; add --skip-damaged to restore the rest");
+      }
+      bytes += chunk.batch_bytes;
+      offsets += chunk.to - chunk.from;
+    }
+    if (reading_.after_pack) DOHLE_CO_TRY(co_await reading_.after_pack());
+    co_await meter_.add(bytes, offsets);
+    co_return Result<>{};
+  }
+
+  // First visits the lost offsets before the chunk.
+  Result<> visit_chunk(Chunk chunk, Bytes batches) {
+    const mirror::LogBounds range = coverage_.left().at(chunk.log);
+    coverage_.advance(chunk.log, chunk.from, chunk.to, damage());
+    if (!fatal_damage_.ranges.empty()) return fail(Errc::kCorrupt, damage_sentences(fatal_damage_).front());
+    if (!reading_.visit) return {};
+    if (range.start < chunk.from)
+      DOHLE_TRY(reading_.visit({.log = chunk.log, .from = range.start, .to = chunk.from}, {}));
+    if (chunk.from == chunk.to) return {};
+    batches = narrow_chunk(chunk, batches, range.start, range.end);
+    return reading_.visit(chunk, batches);
+  }
+
+  Damage& damage() { return reading_.damage != nullptr ? *reading_.damage : fatal_damage_; }
+
+  Archive& archive_;
+  Coverage coverage_;
+  Meter& meter_;
+  ChunkReading reading_;
+  Damage fatal_damage_;
+  std::deque<runtime::Future<std::vector<Result<LoadedPack>>>> downloads_;
+};
 
 }  // namespace
 
-Bytes LoadedPack::bytes_of(const Chunk& chunk) const {
-  return as_bytes(bytes).subspan(static_cast<std::size_t>(chunk.position - pack.chunks.front().position),
-                                 static_cast<std::size_t>(chunk.size));
+void want_topic(const Topic& topic, WantedOffsets& wanted) {
+  for (const Log& log : topic.logs) wanted[log.id] = {log.start, log.end};
 }
 
 Task<Result<>> read_packs(Archive& archive, const Manifest& manifest, WantedOffsets wanted, Meter& meter,
-                          std::string_view phase, PackVisitor visit) {
-  std::erase_if(wanted, [](const auto& entry) { return entry.second.start >= entry.second.end; });
-  std::int64_t offsets = 0;
-  for (const auto& [log, range] : wanted) offsets += range.end - range.start;
-  meter.begin(phase, offsets);
-  PackDownloads downloads;
-  const Result<> read = co_await download_packs(archive, manifest, wanted, meter, visit, downloads);
-  for (auto& download : downloads) co_await download;
-  DOHLE_CO_TRY(read);
-  for (const auto& [name, topic] : manifest.topics) {
-    const auto log = std::ranges::find_if(topic.logs, [&wanted](const Log& one) { return wanted.contains(one.id); });
-    if (log == topic.logs.end()) continue;
-    co_return fail(Errc::kCorrupt, fmt::format("No index of the restore point has offset {} of {}-{}",
-                                               wanted.at(log->id).start, name, log - topic.logs.begin()));
+                          ChunkReading reading) {
+  PackReader reader(archive, Coverage(manifest, std::move(wanted)), meter, std::move(reading));
+  co_return co_await reader.run(manifest);
+}
+
+Task<Result<Damage>> find_missing_chunks(Archive& archive, const Manifest& manifest, WantedOffsets wanted) {
+  Coverage coverage(manifest, std::move(wanted));
+  Damage damage;
+  DOHLE_CO_ASSIGN(const auto listed, co_await archive.list(kDataFolder));
+  std::map<std::string_view, std::uint64_t> sizes;
+  for (const objects::ObjectInfo& object : listed) sizes[object.key] = object.size;
+  for (const std::string& key : manifest.all_indexes()) {
+    auto index = co_await archive.read_index(key);
+    if (!index && !is_damage(index.error())) co_return fail(index.error());
+    if (!index) damage.causes.insert(index.error().message);
+    for (const Pack& pack : std::move(index).value_or(Index{})) {
+      const std::uint64_t size = find_or(sizes, pack.key);
+      for (const Chunk& chunk : pack.chunks) {
+        if (!coverage.wants(chunk)) continue;
+        if (std::cmp_less_equal(chunk.position + chunk.size, size)) {
+          coverage.advance(chunk.log, chunk.from, chunk.to, damage);
+        } else {
+          damage.causes.insert(fmt::format("The object {} is {}", archive.name_of(pack.key),
+                                           sizes.contains(pack.key) ? "truncated" : "missing"));
+        }
+      }
+    }
   }
-  co_return Result<>{};
+  for (const auto& [log, range] : WantedOffsets(coverage.left())) coverage.advance(log, range.end, range.end, damage);
+  co_return damage;
 }
 
 }  // namespace dohle::backup

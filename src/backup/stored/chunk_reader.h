@@ -4,28 +4,32 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <string>
 #include <string_view>
+#include <vector>
 
-#include <backup/stored/archive.h>
-#include <backup/stored/meter.h>
+#include <backup/stored/maintenance.h>
 #include <mirror/log_bounds.h>
 
 namespace dohle::backup {
 
-struct LoadedPack {
-  Pack pack;  // with the wanted chunks only
-  std::string bytes;
-
-  [[nodiscard]] Bytes bytes_of(const Chunk& chunk) const;
-};
-
 using WantedOffsets = std::map<std::int64_t, mirror::LogBounds>;  // by log id
-using PackVisitor = std::function<runtime::Task<Result<>>(const LoadedPack&)>;
+// Adds all offsets of the topic.
+void want_topic(const Topic& topic, WantedOffsets& wanted);
 
-// Visits the chunks that have wanted offsets, those of each log in order, after checking their checksums. Fails unless
-// they cover all wanted offsets. This is one `phase` of the meter. `visit` may be empty.
+struct ChunkReading {
+  std::string_view phase;  // of the meter
+  // Gets the chunks of each log in order, narrowed to the wanted offsets. May be empty.
+  std::function<Result<>(const Chunk& chunk, Bytes batches)> visit = {};
+  std::function<runtime::Task<Result<>>()> after_pack = {};  // may be empty
+  // Unless it is null, offsets in damaged or missing objects are added to it, and visited as chunks without batches.
+  Damage* damage = nullptr;
+};
+// Checks the checksums, and fails unless the chunks cover all wanted offsets.
 [[nodiscard]] runtime::Task<Result<>> read_packs(Archive& archive, const Manifest& manifest, WantedOffsets wanted,
-                                                 Meter& meter, std::string_view phase, PackVisitor visit = {});
+                                                 Meter& meter, ChunkReading reading);
+
+// Finds damaged indexes, and missing or truncated packs, without reading a pack.
+[[nodiscard]] runtime::Task<Result<Damage>> find_missing_chunks(Archive& archive, const Manifest& manifest,
+                                                                WantedOffsets wanted);
 
 }  // namespace dohle::backup

@@ -18,7 +18,9 @@
 namespace dohle::backup {
 namespace {
 
-constexpr std::int64_t kFormat = 1;
+constexpr std::int64_t kFormat = 2;
+constexpr std::size_t kMagicBytes = 8;
+constexpr std::string_view kEnvelopeMagic = "DOHLEENC";
 constexpr std::string_view kSummaryMagic = "DOHLESUM";
 constexpr std::string_view kManifestMagic = "DOHLEMAN";
 constexpr std::string_view kIndexMagic = "DOHLEIDX";
@@ -39,7 +41,7 @@ auto fields_of(Is<Topic> auto& x) { return std::tie(x.id, x.replicas, x.settings
 auto fields_of(Is<client::CommittedOffset> auto& x) { return std::tie(x.offset, x.metadata); }
 auto fields_of(Is<Group> auto& x) { return std::tie(x.is_share_group, x.settings, x.offsets); }
 auto fields_of(Is<Log> auto& x) {
-  return std::tie(x.id, x.start, x.stable, x.end, x.leader_epoch, x.caught_up_ms, x.bytes, x.first_copy_bytes,
+  return std::tie(x.id, x.start, x.stable, x.end, x.leader_epoch, x.caught_up_ms, x.bytes, x.compacted_since_ms,
                   x.may_lack_tombstones);
 }
 auto fields_of(Is<security::Acl> auto& x) {
@@ -53,6 +55,27 @@ auto fields_of(Is<Manifest> auto& x) {
   return std::tie(x.builtin_defaults, x.broker_defaults, x.topics, x.schemas_topic, x.indexes, x.tail, x.groups, x.acls,
                   x.quotas);
 }
+auto fields_of(Is<TopicLoss> auto& x) { return std::tie(x.topic, x.kind, x.last_point_ms); }
+auto fields_of(Is<Envelope> auto& x) { return std::tie(x.key_id, x.ciphertext); }
+
+// The fields that follow them since format 2.
+auto added_fields_of(auto& /*x*/) { return std::tie(); }
+auto added_fields_of(Is<Chunk> auto& x) { return std::tie(x.batch_bytes, x.is_compressed, x.records); }
+auto added_fields_of(Is<Topic> auto& x) { return std::tie(x.rewound_ms); }
+auto added_fields_of(Is<Summary> auto& x) { return std::tie(x.selection, x.lost_topics, x.losses, x.has_lost_most); }
+auto added_fields_of(Is<Manifest> auto& x) {
+  return std::tie(x.unselected_topics, x.earlier_losses, x.reclaimed_ms, x.purged_ms);
+}
+
+void migrate_format_1(auto& /*x*/) {}
+void migrate_format_1(Chunk& chunk) { chunk.batch_bytes = chunk.size; }
+// The field was the size of the first copy.
+void migrate_format_1(Log& log) { log.compacted_since_ms = 0; }
+
+struct BodyReader : Reader {
+  BodyReader(Bytes body, std::int64_t number) : Reader(body), format(number) {}
+  std::int64_t format;
+};
 
 template <typename T>
 void write_value(std::string& out, const T& value) {
@@ -75,13 +98,14 @@ void write_value(std::string& out, const T& value) {
     write_value(out, value.size());
     for (const auto& item : value) write_value(out, item);
   } else {
-    std::apply([&out](const auto&... fields) { (write_value(out, fields), ...); }, fields_of(value));
+    std::apply([&out](const auto&... fields) { (write_value(out, fields), ...); },
+               std::tuple_cat(fields_of(value), added_fields_of(value)));
   }
 }
 
 // Each item of a list takes at least eight bytes, so memory stays proportional to the input.
 template <typename T>
-T read_value(Reader& in) {
+T read_value(BodyReader& in) {
   T value{};
   if constexpr (std::is_floating_point_v<T>) {
     value = in.read_double();
@@ -103,7 +127,13 @@ T read_value(Reader& in) {
     for (auto left = in.read<std::uint64_t>(); left > 0 && in.ok(); --left)
       value.insert(value.end(), read_value<typename T::value_type>(in));
   } else {
-    std::apply([&in]<typename... F>(F&... fields) { ((fields = read_value<F>(in)), ...); }, fields_of(value));
+    const auto read_fields = [&]<typename... F>(F&... fields) { ((fields = read_value<F>(in)), ...); };
+    std::apply(read_fields, fields_of(value));
+    if (in.format == 1) {
+      migrate_format_1(value);
+    } else {
+      std::apply(read_fields, added_fields_of(value));
+    }
   }
   return value;
 }
@@ -122,34 +152,47 @@ std::string write_frame(std::string_view magic, const T& value) {
 // Removes the frame from `bytes`.
 template <typename T>
 Result<T> read_frame(std::string_view magic, std::string_view& bytes) {
-  Reader frame(as_bytes(bytes));
-  const bool has_magic = as_text(frame.read_bytes(magic.size())) == magic;
+  DOHLE_ASSIGN(const std::string_view framed, take_frame(bytes));
+  if (!framed.starts_with(magic)) return fail(Errc::kCorrupt, "it is another kind of object");
+  Reader frame(as_bytes(framed.substr(kMagicBytes)));
   const auto format = frame.read<std::int64_t>();
-  Reader body(frame.read_bytes(frame.read<std::uint64_t>()));
-  const std::uint32_t crc = crc32c(as_bytes(bytes).first(bytes.size() - frame.remaining()));
-  if (read_value<std::uint32_t>(frame) != crc || !frame.ok() || !has_magic)
-    return fail(Errc::kCorrupt, "it is truncated, or its checksum does not match");
-  if (format != kFormat)
-    return fail(Errc::kUnsupportedFormat, fmt::format("it has format {}, and this release reads {}", format, kFormat));
+  if (format < 1 || format > kFormat)
+    return fail(Errc::kUnsupportedFormat,
+                fmt::format("it has format {}, and this release reads 1 to {}", format, kFormat));
+  BodyReader body(frame.read_bytes(frame.read<std::uint64_t>()), format);
   T value = read_value<T>(body);
   if (!body.ok() || body.remaining() > 0) return fail(Errc::kCorrupt, "it is malformed");
-  bytes = as_text(frame.rest());
   return value;
 }
 
 bool is_ascending(std::initializer_list<std::int64_t> numbers) { return std::ranges::is_sorted(numbers); }
 
+bool are_in_range(std::initializer_list<std::int64_t> numbers) {
+  return std::min(numbers) >= 0 && std::max(numbers) <= kMaxStoredOffset;
+}
+
 bool is_valid_log(const Log& log) {
   return is_ascending({0, log.start, log.stable, log.end, kMaxStoredOffset}) &&
-         is_ascending({0, log.caught_up_ms, kMaxStoredOffset}) &&
-         is_ascending({-1, log.first_copy_bytes, log.bytes, kMaxStoredOffset}) && log.bytes >= 0;
+         are_in_range({log.caught_up_ms, log.bytes, log.compacted_since_ms});
+}
+
+bool is_valid_loss(const TopicLoss& loss) { return is_valid_topic_name(loss.topic) && loss.kind <= LossKind::kRewound; }
+
+Result<Summary> take_summary(std::string_view& bytes) {
+  DOHLE_ASSIGN(Summary summary, read_frame<Summary>(kSummaryMagic, bytes));
+  if (!are_in_range({summary.time_ms, summary.copied_bytes, summary.missed_offsets, summary.lost_topics}) ||
+      !std::ranges::all_of(summary.losses, is_valid_loss)) {
+    return fail(Errc::kCorrupt, "it has an invalid value");
+  }
+  return summary;
 }
 
 bool is_valid_pack(const Pack& pack) {
   std::int64_t end = 0;
   for (const Chunk& chunk : pack.chunks) {
     if (!is_ascending({0, chunk.from, chunk.to, kMaxStoredOffset}) || chunk.position != end ||
-        !is_ascending({0, chunk.size, kMaxPackBytes - end})) {
+        !is_ascending({0, chunk.size, kMaxPackBytes - end}) || !is_ascending({0, chunk.batch_bytes, kMaxPackBytes}) ||
+        !is_ascending({-1, chunk.records, chunk.to - chunk.from})) {
       return false;
     }
     end += chunk.size;
@@ -190,11 +233,10 @@ bool is_needed(const Pack& pack, const LogStarts& starts) {
 }
 
 void add_sentence(std::vector<std::string>& sentences, std::string_view sentence) {
-  constexpr std::size_t kMaxSentences = 20;
   constexpr std::size_t kMaxSentenceBytes = 800;
   std::string line = log::single_line(sentence).substr(0, kMaxSentenceBytes);
-  if (sentences.size() > kMaxSentences || std::ranges::count(sentences, line) > 0) return;
-  sentences.push_back(sentences.size() < kMaxSentences ? std::move(line) : "There are more of this kind");
+  if (sentences.size() > kMaxSummaryItems || std::ranges::count(sentences, line) > 0) return;
+  sentences.push_back(sentences.size() < kMaxSummaryItems ? std::move(line) : "There are more of this kind");
 }
 
 std::string encode_manifest(const Manifest& manifest) {
@@ -203,18 +245,14 @@ std::string encode_manifest(const Manifest& manifest) {
 
 std::string encode_index(const Index& index) { return write_frame(kIndexMagic, index); }
 
-Result<Summary> decode_summary(std::string_view start_of_manifest) {
-  return read_frame<Summary>(kSummaryMagic, start_of_manifest);
-}
+Result<Summary> decode_summary(std::string_view start_of_manifest) { return take_summary(start_of_manifest); }
 
 Result<Manifest> decode_manifest(std::string_view bytes) {
-  DOHLE_ASSIGN(Summary summary, read_frame<Summary>(kSummaryMagic, bytes));
+  DOHLE_ASSIGN(Summary summary, take_summary(bytes));
   DOHLE_ASSIGN(Manifest manifest, read_frame<Manifest>(kManifestMagic, bytes));
   manifest.summary = std::move(summary);
-  bool is_valid = bytes.empty();
-  for (const std::int64_t number :
-       {manifest.summary.time_ms, manifest.summary.copied_bytes, manifest.summary.missed_offsets})
-    is_valid = is_valid && is_ascending({0, number, kMaxStoredOffset});
+  bool is_valid = bytes.empty() && are_in_range({manifest.reclaimed_ms, manifest.purged_ms}) &&
+                  std::ranges::all_of(manifest.earlier_losses, is_valid_loss);
   std::set<std::int64_t> ids;
   for (const auto& [name, topic] : manifest.topics) {
     is_valid = is_valid && is_valid_topic_name(name) && !topic.logs.empty();
@@ -229,6 +267,24 @@ Result<Index> decode_index(std::string_view bytes) {
   if (!bytes.empty() || !std::ranges::all_of(index, is_valid_pack))
     return fail(Errc::kCorrupt, "it has an invalid value");
   return index;
+}
+
+std::string encode_envelope(const Envelope& envelope) { return write_frame(kEnvelopeMagic, envelope); }
+
+bool is_envelope(std::string_view frame) { return frame.starts_with(kEnvelopeMagic); }
+
+Result<Envelope> decode_envelope(std::string_view frame) { return read_frame<Envelope>(kEnvelopeMagic, frame); }
+
+Result<std::string_view> take_frame(std::string_view& bytes) {
+  Reader frame(as_bytes(bytes));
+  static_cast<void>(frame.read_bytes(kMagicBytes + sizeof(kFormat)));
+  static_cast<void>(frame.read_bytes(frame.read<std::uint64_t>()));
+  const std::uint32_t crc = crc32c(as_bytes(bytes).first(bytes.size() - frame.remaining()));
+  if (frame.read<std::uint64_t>() != crc || !frame.ok())
+    return fail(Errc::kCorrupt, "it is truncated, or its checksum does not match");
+  const std::string_view taken = bytes.substr(0, bytes.size() - frame.remaining());
+  bytes.remove_prefix(taken.size());
+  return taken;
 }
 
 }  // namespace dohle::backup

@@ -21,6 +21,10 @@ Manifest sample_manifest() {
   manifest.groups["그룹"].offsets[{"t", 0}] = {2, -1, std::string("\xff\0", 2)};
   manifest.acls.insert({security::AclResource::kTopic, "t", security::AclPattern::kLiteral, "User:a", "*"});
   manifest.quotas[{{{"user", std::nullopt}, {"client-id", "x"}}, "request_percentage"}] = 0.5;
+  manifest.summary.selection = "s";
+  manifest.summary.losses = {{"gone", LossKind::kReplaced, 4}};
+  manifest.unselected_topics = {"u"};
+  manifest.purged_ms = 6;
   return manifest;
 }
 
@@ -30,18 +34,21 @@ std::string stored_numbers(std::initializer_list<std::int64_t> numbers) {
   return std::string(as_text(bytes));
 }
 
-// Written from the table in docs/BACKUP.md.
+// Written from the table in docs/FILE-FORMATS.md.
 std::string stored_index(std::int64_t format) {
-  const std::string body = stored_numbers({1, 1}) + "k" + stored_numbers({1, 7, 10, 20, 0, 61, 99, 1, 4, 12});
+  const std::string body = stored_numbers({1, 1}) + "k" + stored_numbers({1, 7, 10, 20, 0, 61, 99, 1, 4, 12}) +
+                           (format == 1 ? "" : stored_numbers({80, 1, 9}));
   const std::string frame = "DOHLEIDX" + stored_numbers({format, std::ssize(body)}) + body;
   return frame + stored_numbers({crc32c(as_bytes(frame))});
 }
 
 TEST(BackupFormat, IsTheDocumentedOne) {
-  EXPECT_EQ(encode_index({{"k", {{7, 10, 20, 0, 61, 99, {{4, 12}}}}}}), stored_index(1));
-  EXPECT_EQ(decode_index(stored_index(2)).error().code, Errc::kUnsupportedFormat);
+  EXPECT_EQ(encode_index({{"k", {{7, 10, 20, 0, 61, 99, {{4, 12}}, 80, true, 9}}}}), stored_index(2));
+  EXPECT_EQ(encode_index(decode_index(stored_index(1)).value()),
+            encode_index({{"k", {{7, 10, 20, 0, 61, 99, {{4, 12}}, 61, false, -1}}}}));
+  EXPECT_EQ(decode_index(stored_index(3)).error().code, Errc::kUnsupportedFormat);
   // A change of this checksum needs a new format number.
-  EXPECT_EQ(crc32c(as_bytes(encode_manifest(sample_manifest()))), 4'092'446'054U);
+  EXPECT_EQ(crc32c(as_bytes(encode_manifest(sample_manifest()))), 3'290'281'134U);
 }
 
 TEST(BackupFormat, KeepsEverythingInAManifest) {
@@ -50,7 +57,7 @@ TEST(BackupFormat, KeepsEverythingInAManifest) {
   EXPECT_EQ(encode_manifest(read), bytes);
   EXPECT_EQ(read.quotas, sample_manifest().quotas);
   EXPECT_EQ(read.settings_of(read.topics.at("t")).values, (PropertyMap{{"retention.ms", "9"}, {"segment.ms", "5"}}));
-  EXPECT_FALSE(decode_summary(bytes.substr(0, 200)).value().is_consistent());
+  EXPECT_FALSE(decode_summary(bytes.substr(0, 300)).value().is_consistent());
 }
 
 TEST(BackupFormat, DetectsEveryChangedByteAndTruncation) {
@@ -68,7 +75,11 @@ TEST(BackupFormat, TheLongestSummaryFitsItsLimit) {
   for (auto* sentences : {&manifest.summary.doubts, &manifest.summary.gaps, &manifest.summary.lacks}) {
     for (int i = 0; i < 100; ++i) add_sentence(*sentences, std::to_string(i) + std::string(5'000, '\n'));
   }
-  EXPECT_TRUE(decode_summary(encode_manifest(manifest).substr(0, kMaxSummaryBytes)));
+  manifest.summary.selection.resize(1'024);
+  manifest.summary.losses.resize(kMaxSummaryItems, {std::string(249, 't')});
+  const Codec codec = Codec::encrypting(false, std::string(32, 'k')).value();
+  const std::string start = codec.encrypt_frames("k", encode_manifest(manifest)).value().substr(0, kMaxSummaryBytes);
+  EXPECT_TRUE(decode_summary(codec.decrypt_frames("k", start, 1).value()));
 }
 
 TEST(BackupFormat, RecognizesOnlyItsOwnKeys) {
@@ -84,13 +95,13 @@ TEST(BackupFormat, RecognizesOnlyItsOwnKeys) {
 
 TEST(LogPosition, BeginsAgainWhenTheCopyNoLongerFollowsTheSource) {
   using enum Continuation;
-  const Log log{.start = 0, .stable = 10, .caught_up_ms = 1, .bytes = 1 << 30, .first_copy_bytes = 1 << 20};
+  const Log log{.start = 0, .stable = 10, .caught_up_ms = 1};
   EXPECT_EQ(continuation_of(log, {10, 20}), kContinues);
   EXPECT_EQ(continuation_of(log, {11, 20}), kAfterGap);
   EXPECT_EQ(continuation_of(log, {0, 9}), kTruncated);
   EXPECT_EQ(continuation_of(log, {.stable_end = 20, .has_diverged = true}), kTruncated);
-  EXPECT_EQ(continuation_of(log, {.stable_end = 20, .is_compacted = true}), kCompacted);
-  EXPECT_EQ(continuation_of(log, {.stable_end = 20, .is_compacted = true, .may_be_copied_again = false}), kContinues);
+  EXPECT_EQ(continuation_of(log, {.stable_end = 20, .is_outdated = true}), kCompacted);
+  EXPECT_EQ(continuation_of(log, {.stable_end = 20, .is_outdated = true, .may_be_copied_again = false}), kContinues);
   EXPECT_EQ(continuation_of({}, {11, 20}), kContinues);
 }
 

@@ -6,7 +6,9 @@
 #include <string>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <runtime/start_all.h>
 
 #include "stored/chunk_reader.h"
@@ -15,6 +17,8 @@ namespace dohle::backup {
 namespace {
 
 using runtime::Task;
+
+constexpr std::size_t kConcurrentRequests = 16;
 
 // What the manifests of an archive need.
 struct References {
@@ -47,33 +51,67 @@ Task<Result<References>> find_references(Archive& archive) {
   co_return found;
 }
 
-Task<Result<>> remove_objects(Archive& archive, const std::set<std::string>& keys) {
-  constexpr std::size_t kMaxRemovals = 16;
+// Returns how many were removed. A locked manifest still counts in find_references(), so it stays restorable.
+Task<Result<std::int64_t>> remove_objects(Archive& archive, const std::set<std::string>& keys, Pruned& pruned) {
+  std::int64_t locked = 0;
   std::vector<Task<Result<>>> removals;
   for (std::size_t left = keys.size(); const std::string& key : keys) {
     removals.push_back(archive.remove(key));
-    if (--left % kMaxRemovals != 0) continue;
-    for (const Result<>& removed : co_await runtime::start_all(std::exchange(removals, {}))) DOHLE_CO_TRY(removed);
+    if (--left % kConcurrentRequests != 0) continue;
+    for (const Result<>& removed : co_await runtime::start_all(std::exchange(removals, {}))) {
+      if (removed) continue;
+      if (removed.error().code != Errc::kPermissionDenied) co_return fail(removed.error());
+      ++locked;
+      pruned.denial = removed.error().message;
+    }
+  }
+  pruned.locked += locked;
+  co_return std::ssize(keys) - locked;
+}
+
+// A run with a narrower selection must not cause the removal of the only copy of the other topics.
+Task<Result<>> keep_last_copies(Archive& archive, std::vector<ManifestName> last_points, std::int64_t accepted_ms,
+                                std::set<std::string>& kept, Pruned& pruned) {
+  std::optional<std::set<std::string>> uncovered;
+  for (const ManifestName& name : last_points) {
+    if (last_points.size() == 1 || (uncovered && (uncovered->empty() || name.time_ms < accepted_ms))) break;
+    const auto manifest = co_await archive.read_manifest(name.key);
+    if (!manifest && is_damage(manifest.error())) continue;
+    if (!manifest) co_return fail(manifest.error());
+    if (!uncovered) uncovered = manifest->unselected_topics;
+    for (const auto& [topic, stored] : manifest->topics) {
+      if (uncovered->erase(topic) > 0 && kept.insert(name.key).second) pruned.last_copies[name.time_ms] = topic;
+    }
   }
   co_return Result<>{};
 }
 
-Task<Result<std::int64_t>> remove_old_manifests(Archive& archive, std::int64_t now_ms, std::int64_t keep_ms) {
+Task<Result<Pruned>> remove_old_manifests(Archive& archive, std::int64_t now_ms, Retention retention) {
   constexpr std::int64_t kDeadRunMs = std::int64_t{24} * 3600 * 1000;
-  DOHLE_CO_ASSIGN(const auto names, co_await archive.list_manifests());
-  DOHLE_CO_ASSIGN(const auto consistent_ms, co_await newest_consistent_ms(archive));
-  std::int64_t newest_ms = 0;
-  for (const ManifestName& name : names) newest_ms = name.is_point ? name.time_ms : newest_ms;
-  std::set<std::string> old;
-  std::int64_t points = 0;
-  for (const ManifestName& name : names) {
-    if (now_ms - name.time_ms <= (name.is_point ? keep_ms : kDeadRunMs)) continue;
-    if (name.is_point && (name.time_ms == newest_ms || name.time_ms == consistent_ms)) continue;
-    old.insert(name.key);
-    points += name.is_point ? 1 : 0;
+  DOHLE_CO_ASSIGN(const auto points, co_await list_summaries(archive));
+  // After the points, because a loss is recorded before the point that has it.
+  DOHLE_CO_ASSIGN(const LossState losses, co_await read_loss_state(archive));
+  Pruned pruned{.suspended_by = losses.unaccepted};
+  if (pruned.suspended_by) co_return pruned;
+  std::set<std::string> kept = retained_points(points, retention, now_ms);
+  DOHLE_CO_TRY(co_await keep_last_copies(archive, last_of_each_series(points), losses.accepted_ms, kept, pruned));
+  std::set<std::string> old_points;
+  for (const ListedPoint& point : points) {
+    if (!kept.contains(point.name.key)) old_points.insert(point.name.key);
   }
-  DOHLE_CO_TRY(co_await remove_objects(archive, old));
-  co_return points;
+  DOHLE_CO_ASSIGN(const auto names, co_await archive.list_manifests());
+  std::set<std::string> dead_runs;
+  for (const ManifestName& name : names) {
+    if (!name.is_point && now_ms - name.time_ms > kDeadRunMs) dead_runs.insert(name.key);
+  }
+  DOHLE_CO_ASSIGN(pruned.points, co_await remove_objects(archive, old_points, pruned));
+  DOHLE_CO_TRY(co_await remove_objects(archive, dead_runs, pruned));
+  co_return pruned;
+}
+
+Task<ListedPoint> read_listed_point(Archive& archive, ManifestName name) {
+  auto summary = co_await archive.read_summary(name.key);
+  co_return ListedPoint{std::move(name), std::move(summary)};
 }
 
 }  // namespace
@@ -96,34 +134,70 @@ Task<Result<RestorePoint>> load_point(Archive& archive, std::int64_t at_ms) {
   co_return RestorePoint{*(later - 1), std::move(manifest)};
 }
 
-Task<Result<std::optional<std::int64_t>>> newest_consistent_ms(Archive& archive) {
-  DOHLE_CO_ASSIGN(auto names, co_await list_points(archive));
+Task<Result<std::vector<ListedPoint>>> list_summaries(Archive& archive) {
+  DOHLE_CO_ASSIGN(const auto names, co_await list_points(archive));
+  std::vector<ListedPoint> points;
+  std::vector<Task<ListedPoint>> reads;
+  for (std::size_t left = names.size(); const ManifestName& name : names) {
+    reads.push_back(read_listed_point(archive, name));
+    if (--left % kConcurrentRequests != 0) continue;
+    for (ListedPoint& point : co_await runtime::start_all(std::exchange(reads, {}))) {
+      if (!point.summary && !is_damage(point.summary.error())) co_return fail(point.summary.error());
+      if (point.summary || point.summary.error().code == Errc::kCorrupt) points.push_back(std::move(point));
+    }
+  }
+  co_return points;
+}
+
+Task<Result<std::optional<ManifestName>>> find_newest(Archive& archive, std::vector<ManifestName> names,
+                                                      std::function<bool(const Summary&)> matches) {
   for (; !names.empty(); names.pop_back()) {
     const auto summary = co_await archive.read_summary(names.back().key);
-    if (summary && summary->is_consistent()) co_return names.back().time_ms;
-    if (!summary && summary.error().code != Errc::kNotFound && summary.error().code != Errc::kCorrupt)
-      co_return fail(summary.error());
+    if (summary && matches(*summary)) co_return names.back();
+    if (!summary && !is_damage(summary.error())) co_return fail(summary.error());
   }
   co_return std::nullopt;
 }
 
-Task<Result<>> verify_point(Archive& archive, const Manifest& manifest, Meter& meter) {
-  WantedOffsets wanted;
-  for (const auto& [name, topic] : manifest.topics) {
-    for (const Log& log : topic.logs) wanted[log.id] = {log.start, log.end};
-  }
-  return read_packs(archive, manifest, std::move(wanted), meter, "Verifying");
+Task<Result<std::optional<std::int64_t>>> newest_good_ms(Archive& archive, std::string selection) {
+  DOHLE_CO_ASSIGN(auto names, co_await list_points(archive));
+  DOHLE_CO_ASSIGN(const LossState losses, co_await read_loss_state(archive));
+  const auto is_good = [&](const Summary& summary) {
+    return summary.is_consistent() && summary.selection == selection && !losses.affects(summary.time_ms);
+  };
+  DOHLE_CO_ASSIGN(const auto found, co_await find_newest(archive, std::move(names), is_good));
+  co_return found ? std::optional(found->time_ms) : std::nullopt;
 }
 
-Task<Result<Pruned>> prune(Archive& archive, std::int64_t now_ms, std::int64_t keep_ms) {
+std::vector<std::string> damage_sentences(const Damage& damage) {
+  if (damage.ranges.empty()) return {};
+  std::vector<std::string> sentences = to_vector(damage.causes);
+  for (const auto& [partition, from, to] : damage.ranges)
+    sentences.push_back(
+        fmt::format("Offsets {} to {} of {}-{} are lost", from, to - 1, partition.topic, partition.partition));
+  return sentences;
+}
+
+Task<Result<>> verify_point(Archive& archive, const Manifest& manifest, Meter& meter) {
+  WantedOffsets wanted;
+  for (const auto& [name, topic] : manifest.topics) want_topic(topic, wanted);
+  Damage damage;
+  DOHLE_CO_TRY(
+      co_await read_packs(archive, manifest, std::move(wanted), meter, {.phase = "Verifying", .damage = &damage}));
+  if (damage.ranges.empty()) co_return Result<>{};
+  co_return fail(Errc::kCorrupt, fmt::format("{}", fmt::join(damage_sentences(damage), "\n")));
+}
+
+Task<Result<Pruned>> prune(Archive& archive, std::int64_t now_ms, Retention retention) {
   // Before the manifests, so that the run of each of these objects has one.
-  DOHLE_CO_ASSIGN(const auto objects, co_await archive.list(kDataFolder));
-  DOHLE_CO_ASSIGN(const std::int64_t points, co_await remove_old_manifests(archive, now_ms, keep_ms));
+  DOHLE_CO_ASSIGN(const auto listed, co_await archive.list(kDataFolder));
+  DOHLE_CO_ASSIGN(Pruned pruned, co_await remove_old_manifests(archive, now_ms, retention));
+  if (pruned.suspended_by) co_return pruned;
   DOHLE_CO_ASSIGN(const References references, co_await find_references(archive));
   std::set<std::string> unneeded;
-  for (const std::string& key : objects) {
-    const auto run = run_of_data_key(key);
-    if (run && !references.unfinished_runs.contains(*run)) unneeded.insert(key);
+  for (const objects::ObjectInfo& object : listed) {
+    const auto run = run_of_data_key(object.key);
+    if (run && !references.unfinished_runs.contains(*run)) unneeded.insert(object.key);
   }
   for (const auto& [key, is_of_point] : references.indexes) {
     unneeded.erase(key);
@@ -135,8 +209,8 @@ Task<Result<Pruned>> prune(Archive& archive, std::int64_t now_ms, std::int64_t k
       if (is_needed(pack, references.starts)) unneeded.erase(pack.key);
     }
   }
-  DOHLE_CO_TRY(co_await remove_objects(archive, unneeded));
-  co_return Pruned{points, std::ssize(unneeded)};
+  DOHLE_CO_ASSIGN(pruned.objects, co_await remove_objects(archive, unneeded, pruned));
+  co_return pruned;
 }
 
 }  // namespace dohle::backup

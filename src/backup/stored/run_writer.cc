@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
-#include <base/crc32c.h>
 #include <base/log_text.h>
 #include <fmt/format.h>
 #include <runtime/start_all.h>
@@ -16,13 +16,14 @@ using runtime::Task;
 
 constexpr std::size_t kPackBytes = std::size_t{8} << 20U;
 constexpr std::size_t kMaxPackUploads = 3;
-// A smaller index is written again with the new packs, so that frequent runs do not make the manifest grow.
-constexpr std::size_t kFullIndexChunks = 4'096;
 
 // Without what belongs to one restore point only.
-Manifest continued_manifest(Manifest base, bool is_point) {
-  Manifest next{.topics = std::move(base.topics), .indexes = std::move(base.indexes)};
-  if (!is_point) next.summary = std::move(base.summary);
+Manifest continued_manifest(Manifest base, bool keeps_summary) {
+  Manifest next{.topics = std::move(base.topics),
+                .indexes = std::move(base.indexes),
+                .reclaimed_ms = base.reclaimed_ms,
+                .purged_ms = base.purged_ms};
+  if (keeps_summary) next.summary = std::move(base.summary);
   for (auto& [name, topic] : next.topics) {
     for (Log& log : topic.logs) log.end = log.stable;
   }
@@ -30,6 +31,34 @@ Manifest continued_manifest(Manifest base, bool is_point) {
 }
 
 }  // namespace
+
+bool is_full_index(const Index& index) {
+  constexpr std::size_t kFullIndexChunks = 4'096;
+  std::size_t chunks = 0;
+  for (const Pack& pack : index) chunks += pack.chunks.size();
+  return chunks >= kFullIndexChunks;
+}
+
+Task<Result<std::optional<RestorePoint>>> load_predecessor(Archive& archive, std::vector<ManifestName> names,
+                                                           std::string selection, std::vector<std::string>& damage) {
+  std::optional<RestorePoint> newest;
+  for (; !names.empty(); names.pop_back()) {
+    if (newest) {
+      const auto summary = co_await archive.read_summary(names.back().key);
+      if (summary && summary->selection != selection) continue;
+    }
+    auto manifest = co_await archive.read_manifest(names.back().key);
+    if (!manifest && manifest.error().code != Errc::kCorrupt) co_return fail(manifest.error());
+    if (!manifest) {
+      add_sentence(damage, manifest.error().message);
+    } else if (manifest->summary.selection == selection) {
+      co_return RestorePoint{names.back(), std::move(*manifest)};
+    } else if (!newest) {
+      newest = RestorePoint{names.back(), std::move(*manifest)};
+    }
+  }
+  co_return newest;
+}
 
 RunWriter::RunWriter(Archive& archive, runtime::Shard& shard)
     : archive_(archive), shard_(shard), run_(fmt::format("{:016x}", shard.random().next())) {}
@@ -51,28 +80,34 @@ Task<Result<bool>> RunWriter::write_successor(std::string key, const Manifest& m
 }
 
 // Nothing if that manifest was removed meanwhile.
-Task<Result<std::optional<Manifest>>> RunWriter::pin_newest(const std::string& cluster_id, bool is_full) {
+Task<Result<std::optional<Manifest>>> RunWriter::pin_newest(const std::string& cluster_id, const std::string& selection,
+                                                            bool is_full) {
   DOHLE_CO_ASSIGN(auto names, co_await archive_.list_manifests());
+  // A store that locks its objects still has the progress of finished runs.
+  std::set<std::string> finished;
+  for (const ManifestName& name : names) {
+    if (name.is_point) finished.insert(name.run);
+  }
+  std::erase_if(names, [&finished](const ManifestName& name) { return !name.is_point && finished.contains(name.run); });
+  std::vector<std::string> damage;
+  auto loaded = co_await load_predecessor(archive_, std::move(names), selection, damage);
+  if (!loaded && loaded.error().code == Errc::kNotFound) co_return std::nullopt;
+  DOHLE_CO_ASSIGN(auto base, std::move(loaded));
   Manifest manifest;
   std::string base_key;
-  std::vector<std::string> damage;
-  for (; !is_full && !names.empty() && base_key.empty(); names.pop_back()) {
-    auto base = co_await archive_.read_manifest(names.back().key);
-    if (!base && base.error().code == Errc::kNotFound) co_return std::nullopt;
-    if (!base && base.error().code == Errc::kCorrupt) {
-      damage.push_back(base.error().message);
-      continue;
-    }
-    if (!base) co_return fail(base.error());
-    if (base->summary.cluster_id != cluster_id) {
+  if (base && !is_full) {
+    const Summary& summary = base->manifest.summary;
+    if (summary.cluster_id != cluster_id) {
       co_return fail(
           Errc::kInvalidConfig,
           fmt::format("{} has backups of the cluster {}, and the source is {}; use another location, or --full",
-                      archive_.name_of(), log::single_line(base->summary.cluster_id), cluster_id));
+                      archive_.name_of(), log::single_line(summary.cluster_id), cluster_id));
     }
-    manifest = continued_manifest(std::move(*base), names.back().is_point);
-    base_key = names.back().key;
+    const bool is_same_work = !base->name.is_point && summary.selection == selection;
+    manifest = continued_manifest(std::move(base->manifest), is_same_work);
+    base_key = base->name.key;
   }
+  manifest.summary.selection = selection;
   for (const std::string& sentence : damage) add_sentence(manifest.summary.gaps, sentence);
   manifest.summary.cluster_id = cluster_id;
   progress_key_ = next_progress_key();
@@ -81,10 +116,10 @@ Task<Result<std::optional<Manifest>>> RunWriter::pin_newest(const std::string& c
   co_return manifest;
 }
 
-Task<Result<Manifest>> RunWriter::begin(std::string cluster_id, bool is_full) {
+Task<Result<Manifest>> RunWriter::begin(std::string cluster_id, std::string selection, bool is_full) {
   constexpr int kMaxAttempts = 10;
   for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
-    DOHLE_CO_ASSIGN(auto manifest, co_await pin_newest(cluster_id, is_full));
+    DOHLE_CO_ASSIGN(auto manifest, co_await pin_newest(cluster_id, selection, is_full));
     if (manifest) co_return std::move(*manifest);
   }
   co_return fail(Errc::kLocked, fmt::format("The newest manifest in {} keeps being removed", archive_.name_of()));
@@ -94,9 +129,7 @@ Task<Result<>> RunWriter::add(std::string lifetime, Chunk chunk, Bytes batches) 
   // Otherwise the reader of each broker would fill a pack of its own while the store is behind.
   const auto turn = co_await adding_.lock();
   OpenPack& pack = open_packs_[lifetime];
-  chunk.position = std::ssize(pack.bytes);
-  chunk.size = std::ssize(batches);
-  chunk.crc32c = crc32c(batches);
+  chunk.batch_bytes = std::ssize(batches);
   pack.chunks.push_back(std::move(chunk));
   if (pack.bytes.size() + batches.size() > kPackBytes / 8) pack.bytes.reserve(kPackBytes + (kPackBytes / 2));
   pack.bytes += as_text(batches);
@@ -110,20 +143,21 @@ Task<void> RunWriter::upload_largest() {
       std::ranges::max_element(open_packs_, {}, [](const auto& entry) { return entry.second.bytes.size(); });
   OpenPack pack = std::move(open_packs_.extract(largest).mapped());
   open_bytes_ -= pack.bytes.size();
-  const std::string key = data_key(run_, ++sequence_, "pack");
-  packs_.push_back({key, std::move(pack.chunks)});
-  if (pack.bytes.empty()) co_return;
   co_await await_uploads(kMaxPackUploads - 1);
   if (!uploaded_) co_return;
-  std::vector<Task<Result<>>> upload;
-  upload.push_back(archive_.write_pack(key, std::move(pack.bytes)));
+  std::vector<Task<Result<Pack>>> upload;
+  upload.push_back(write_pack(std::move(pack.chunks), std::move(pack.bytes)));
   uploads_.push_back(runtime::start_all(std::move(upload)));
 }
 
 Task<void> RunWriter::await_uploads(std::size_t keep) {
   for (; uploads_.size() > keep; uploads_.pop_front()) {
     auto results = co_await uploads_.front();
-    if (uploaded_) uploaded_ = std::move(results.front());
+    if (results.front()) {
+      packs_.push_back(std::move(*results.front()));
+    } else if (uploaded_) {
+      uploaded_ = fail(results.front().error());
+    }
   }
 }
 
@@ -145,49 +179,42 @@ Task<Result<>> RunWriter::replace_progress(std::string key, const Manifest& mani
   co_return Result<>{};
 }
 
-Task<Result<>> RunWriter::checkpoint(Manifest& manifest, Index packs) {
-  if (packs.empty()) co_return Result<>{};
-  if (!last_index_ && !manifest.indexes.empty()) {
-    DOHLE_CO_ASSIGN(last_index_, co_await archive_.read_index(manifest.indexes.back()));
-  }
-  Index index = std::move(last_index_).value_or(Index{});
-  std::size_t chunks = 0;
-  for (const Pack& pack : index) chunks += pack.chunks.size();
-  if (manifest.indexes.empty() || chunks >= kFullIndexChunks) {
-    index.clear();
-    manifest.indexes.emplace_back();
-    ++added_indexes_;
-  }
-  LogStarts starts;
-  add_log_starts(manifest, starts);
-  std::erase_if(index, [&starts](const Pack& pack) { return !is_needed(pack, starts); });
-  std::ranges::move(packs, std::back_inserter(index));
-  manifest.indexes.back() = data_key(run_, ++sequence_, "index");
-  DOHLE_CO_TRY(co_await archive_.write(manifest.indexes.back(), encode_index(index)));
-  last_index_ = std::move(index);
-  co_return co_await replace_progress(next_progress_key(), manifest);
+Task<Result<>> RunWriter::save_progress(const Manifest& manifest) {
+  return replace_progress(next_progress_key(), manifest);
 }
 
-// Reading all would take time in proportion to the old data. A sample keeps the unneeded ones below a quarter.
-Task<Result<>> RunWriter::drop_unneeded_indexes(Manifest& manifest) {
-  constexpr std::size_t kSamplesPerAddedIndex = 4;
-  LogStarts starts;
-  add_log_starts(manifest, starts);
+Task<Result<Pack>> RunWriter::write_pack(std::vector<Chunk> chunks, std::string batches) {
+  return archive_.write_pack({data_key(run_, ++sequence_, "pack"), std::move(chunks)}, std::move(batches));
+}
+
+Task<Result<std::string>> RunWriter::write_index(const Index& index) {
+  std::string key = data_key(run_, ++sequence_, "index");
+  DOHLE_CO_TRY(co_await archive_.write(key, encode_index(index)));
+  co_return key;
+}
+
+Task<Result<>> RunWriter::checkpoint(Manifest& manifest, Index packs) {
+  if (packs.empty()) co_return Result<>{};
   std::vector<std::string>& keys = manifest.indexes;
-  for (std::size_t left = kSamplesPerAddedIndex * added_indexes_; left > 0 && keys.size() > 1; --left) {
-    const auto key = keys.begin() + static_cast<std::ptrdiff_t>(shard_.random().below(keys.size() - 1));
-    DOHLE_CO_ASSIGN(const Index index, co_await archive_.read_index(*key));
-    if (std::ranges::none_of(index, [&starts](const Pack& pack) { return is_needed(pack, starts); })) keys.erase(key);
+  Result<Index> last = std::exchange(last_index_, {});
+  if (!keys.empty() && keys.back() != last_index_key_) last = co_await archive_.read_index(keys.back());
+  // reclaim_space() handles damage.
+  if (!last && !is_damage(last.error())) co_return fail(last.error());
+  if (!keys.empty() && last && !is_full_index(*last)) {
+    last_index_ = std::move(*last);
+    keys.pop_back();
   }
-  co_return Result<>{};
+  std::ranges::move(packs, std::back_inserter(last_index_));
+  DOHLE_CO_ASSIGN(last_index_key_, co_await write_index(last_index_));
+  keys.push_back(last_index_key_);
+  co_return co_await save_progress(manifest);
 }
 
 Task<Result<>> RunWriter::publish(Manifest& manifest, Index tail) {
-  DOHLE_CO_TRY(co_await drop_unneeded_indexes(manifest));
   if (!tail.empty()) {
-    manifest.tail = data_key(run_, ++sequence_, "index");
-    DOHLE_CO_TRY(co_await archive_.write(manifest.tail, encode_index(tail)));
+    DOHLE_CO_ASSIGN(manifest.tail, co_await write_index(tail));
   }
+  if (manifest.summary.has_lost_most) DOHLE_CO_TRY(co_await record_major_loss(archive_, manifest.summary));
   co_return co_await replace_progress(manifest_key(manifest.summary.time_ms, run_, std::nullopt), manifest);
 }
 

@@ -12,19 +12,30 @@
 #include <string>
 #include <vector>
 
-#include <backup/stored/archive.h>
+#include <backup/stored/maintenance.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
 
 namespace dohle::backup {
+
+// A smaller index is written again with the packs that follow it, so that frequent runs do not make the manifest grow.
+[[nodiscard]] bool is_full_index(const Index& index);
+
+// The last of `names` with this selection, or else the last that can be read. Damaged manifests are skipped, and
+// reported in `damage`. Fails with kNotFound if the manifest is removed meanwhile.
+[[nodiscard]] runtime::Task<Result<std::optional<RestorePoint>>> load_predecessor(Archive& archive,
+                                                                                  std::vector<ManifestName> names,
+                                                                                  std::string selection,
+                                                                                  std::vector<std::string>& damage);
 
 class RunWriter {
  public:
   // Both outlive this object.
   RunWriter(Archive& archive, runtime::Shard& shard);
 
-  // The newest manifest of the archive, to be continued; an empty one if there is none, or with `is_full`.
-  [[nodiscard]] runtime::Task<Result<Manifest>> begin(std::string cluster_id, bool is_full);
+  // The manifest to be continued: the newest with this selection, or else with any. An empty one if there is none, or
+  // with `is_full`. Writes nothing if the archive's key does not fit.
+  [[nodiscard]] runtime::Task<Result<Manifest>> begin(std::string cluster_id, std::string selection, bool is_full);
 
   // Appends the chunk to a pack that has only chunks of the same `lifetime`, so that its chunks expire together. Waits
   // while the store is behind. `batches` outlives the call.
@@ -34,6 +45,11 @@ class RunWriter {
 
   // Adds the packs to the manifest's indexes, and stores it as the run's progress.
   [[nodiscard]] runtime::Task<Result<>> checkpoint(Manifest& manifest, Index packs);
+  // Stores the manifest as the run's progress.
+  [[nodiscard]] runtime::Task<Result<>> save_progress(const Manifest& manifest);
+  // These write an object under a new key of this run, and change no manifest.
+  [[nodiscard]] runtime::Task<Result<Pack>> write_pack(std::vector<Chunk> chunks, std::string batches);
+  [[nodiscard]] runtime::Task<Result<std::string>> write_index(const Index& index);
   // Stores the manifest as a restore point, with `tail` as its tail.
   [[nodiscard]] runtime::Task<Result<>> publish(Manifest& manifest, Index tail);
 
@@ -43,10 +59,10 @@ class RunWriter {
     std::vector<Chunk> chunks;
   };
 
-  [[nodiscard]] runtime::Task<Result<std::optional<Manifest>>> pin_newest(const std::string& cluster_id, bool is_full);
+  [[nodiscard]] runtime::Task<Result<std::optional<Manifest>>> pin_newest(const std::string& cluster_id,
+                                                                          const std::string& selection, bool is_full);
   [[nodiscard]] runtime::Task<void> upload_largest();
   [[nodiscard]] runtime::Task<void> await_uploads(std::size_t keep);
-  [[nodiscard]] runtime::Task<Result<>> drop_unneeded_indexes(Manifest& manifest);
   [[nodiscard]] runtime::Task<Result<bool>> write_successor(std::string key, const Manifest& manifest,
                                                             std::string predecessor);
   [[nodiscard]] runtime::Task<Result<>> replace_progress(std::string key, const Manifest& manifest);
@@ -61,12 +77,13 @@ class RunWriter {
   std::map<std::string, OpenPack> open_packs_;  // by lifetime
   std::size_t open_bytes_ = 0;
   runtime::Mutex adding_;
-  std::deque<runtime::Future<std::vector<Result<>>>> uploads_;
+  std::deque<runtime::Future<std::vector<Result<Pack>>>> uploads_;
   Result<> uploaded_;  // the first error
   Index packs_;
 
-  std::optional<Index> last_index_;  // of the manifest, once it has been read
-  std::size_t added_indexes_ = 0;
+  // The index that the last checkpoint wrote.
+  std::string last_index_key_;
+  Index last_index_;
 };
 
 }  // namespace dohle::backup

@@ -58,8 +58,13 @@ client::FetchedBatches starting_at(client::FetchedBatches fetched, std::int64_t 
 class RecordWriter {
  public:
   RecordWriter(client::Cluster& target, Archive& archive, Meter& meter, const Manifest& manifest,
-               const RestorePlan& plan)
-      : cluster_(target), archive_(archive), meter_(meter), manifest_(manifest), names_(map_keys(plan)) {
+               const RestorePlan& plan, Damage* damage)
+      : cluster_(target),
+        archive_(archive),
+        meter_(meter),
+        manifest_(manifest),
+        damage_(damage),
+        names_(map_keys(plan)) {
     for (const auto& [name, topic] : plan) {
       for (std::int32_t index = 0; const Log& log : topic.stored->logs) {
         by_log_[log.id] = partitions_.size();
@@ -139,8 +144,7 @@ class RecordWriter {
     return {};
   }
 
-  Task<Result<>> write_pack(mirror::BatchForwarder& forwarder, const LoadedPack& loaded) {
-    for (const Chunk& chunk : loaded.pack.chunks) DOHLE_CO_TRY(write_chunk(forwarder, chunk, loaded.bytes_of(chunk)));
+  Task<Result<>> send_pack(mirror::BatchForwarder& forwarder) {
     DOHLE_CO_TRY(co_await await_backlog(forwarder, false));
     co_return dropped_.has_value() || dropped_.error().code == kClusterChanged ? Result<>{} : dropped_;
   }
@@ -173,9 +177,12 @@ class RecordWriter {
       if (dropped_) dropped_ = fail(kClusterChanged, what + "its end has moved");
     };
     mirror::BatchForwarder forwarder(cluster_, {.max_request_size = std::size_t{4} << 20U}, {stored, dropped});
-    const auto visit = [&](const LoadedPack& loaded) { return write_pack(forwarder, loaded); };
-    Result<> written =
-        co_await read_packs(archive_, manifest_, start_partitions(forwarder, ranges), meter_, "Writing", visit);
+    const ChunkReading reading{
+        .phase = "Writing",
+        .visit = [&](const Chunk& chunk, Bytes batches) { return write_chunk(forwarder, chunk, batches); },
+        .after_pack = [&] { return send_pack(forwarder); },
+        .damage = damage_};
+    Result<> written = co_await read_packs(archive_, manifest_, start_partitions(forwarder, ranges), meter_, reading);
     if (written) written = co_await await_backlog(forwarder, true);
     co_await forwarder.close();
     co_return written ? dropped_ : written;
@@ -212,6 +219,7 @@ class RecordWriter {
   Archive& archive_;
   Meter& meter_;
   const Manifest& manifest_;
+  Damage* damage_;
   std::vector<std::string> names_;
   std::vector<Partition> partitions_;           // ascending
   std::map<std::int64_t, std::size_t> by_log_;  // into `partitions_`
@@ -222,8 +230,8 @@ class RecordWriter {
 }  // namespace
 
 Task<Result<>> write_records(client::Cluster& target, Archive& archive, Meter& meter, const Manifest& manifest,
-                             const RestorePlan& plan) {
-  RecordWriter writer(target, archive, meter, manifest, plan);
+                             const RestorePlan& plan, Damage* damage) {
+  RecordWriter writer(target, archive, meter, manifest, plan, damage);
   co_return co_await writer.run();
 }
 

@@ -7,14 +7,14 @@
 
 #include <base/collections.h>
 #include <base/log_text.h>
+#include <fmt/ranges.h>
 #include <mirror/offset_map.h>
 #include <mirror/preserving/topic_links.h>
-#include <protocol/mirror_produce.h>
 
 #include "cluster/in_batches.h"
 #include "cluster/kafka_result.h"
 #include "target/record_writer.h"
-#include "target/restore_plan.h"
+#include "target/restore_checks.h"
 
 namespace dohle::backup {
 namespace {
@@ -34,31 +34,25 @@ Task<client::Answer<>> write_group_offsets(client::Admin& admin, std::string nam
   co_return client::Answer<>{};
 }
 
-// Whether the target rejects a topic whose only setting is the link, as Apache Kafka does.
-Task<bool> rejects_link(client::Admin& admin, std::string name, std::string link) {
-  mirror::NewTopic probe{.name = std::move(name), .replicas = 1};
-  probe.settings[std::string(protocol::kMirrorSourceConfig)] = std::move(link);
-  const auto validated = co_await mirror::create_topic(admin, std::move(probe), true);
-  co_return !validated && validated.error().code == ErrorCode::kInvalidConfig;
-}
-
 class Restorer {
  public:
   Restorer(client::Cluster& target, const RestorePoint& point, RestoreOptions options)
       : cluster_(target), point_(point), options_(std::move(options)) {}
 
   Task<Result<Restored>> run(Archive& archive, Meter& meter) {
-    DOHLE_CO_TRY(result_of(co_await admin_.refresh_metadata(), "reach the target"));
-    const auto brokers = static_cast<std::int32_t>(cluster_.metadata().nodes.size());
-    DOHLE_CO_ASSIGN(plan_, plan_restore(point_, options_, brokers));
-    DOHLE_CO_TRY(co_await check_existing_topics());
+    DOHLE_CO_ASSIGN(CheckedRestore checked, co_await check_restore(cluster_, archive, point_, options_));
+    if (const auto& refusals = checked.preview.refusals; !refusals.empty())
+      co_return fail(Errc::kInvalidRequest, fmt::format("{}\nThe target was not changed.", fmt::join(refusals, "\n")));
+    plan_ = std::move(checked.plan);
+    restored_.earlier_topics = checked.earlier_topics;
+    Damage* const damage = options_.skips_damage ? &restored_.damage : nullptr;
     meter.begin("Creating topics", 0);
     DOHLE_CO_TRY(co_await create_topics());
     const auto batches = in_batches(map_keys(plan_));
     for (const auto& names : batches) {
       DOHLE_CO_TRY(result_of(co_await retry([&] { return prepare_topics(names); }), "prepare the topics"));
     }
-    if (!plan_.empty()) DOHLE_CO_TRY(co_await write_records(cluster_, archive, meter, point_.manifest, plan_));
+    if (!plan_.empty()) DOHLE_CO_TRY(co_await write_records(cluster_, archive, meter, point_.manifest, plan_, damage));
     meter.begin("Finishing", 0);
     DOHLE_CO_TRY(co_await restore_groups());
     for (const auto& names : batches) {
@@ -76,57 +70,15 @@ class Restorer {
     return cluster_.retry(cluster_.config().default_api_timeout_ms, std::move(attempt));
   }
 
-  // Removes the topics that need no work from the plan.
-  Task<Result<>> check_existing_topics() {
-    std::vector<std::string> existing = map_keys(plan_);
-    std::erase_if(existing, [this](const std::string& name) { return cluster_.metadata().topic(name) == nullptr; });
-    for (auto& names : in_batches(existing)) {
-      DOHLE_CO_ASSIGN(const auto links, result_of(co_await mirror::describe_links(admin_, std::move(names)),
-                                                  "read the settings of existing topics"));
-      for (const auto& [name, link] : links) {
-        const PlannedTopic& topic = plan_.at(name);
-        if (link.mirror_source == topic.link) continue;
-        if (link.promoted_from == topic.link && link.mirror_source.empty()) {
-          ++restored_.earlier_topics;
-        } else if (!topic.is_optional) {
-          co_return fail(Errc::kAlreadyExists, conflict_text(name, link));
-        } else if (cluster_.metadata().topic(name)->id != topic.stored->id) {
-          options_.warn(
-              fmt::format("The target has another {0}, so schema ids in the records may not resolve. To give "
-                          "a second registry the schemas, restore {0} with --rename",
-                          name));
-        }
-        plan_.erase(name);
-      }
-    }
-    co_return Result<>{};
-  }
-
-  static std::string conflict_text(const std::string& name, const mirror::LinkedTopic& link) {
-    if (!link.mirror_source.starts_with("backup/"))
-      return fmt::format("The target already has the topic {}; leave it out with --topics, or use --rename", name);
-    return fmt::format(
-        "{} is being restored from another restore point ({}); choose that with --at, or delete the topic", name,
-        log::single_line(link.mirror_source));
-  }
-
   Task<Result<>> create_topics() {
-    std::int64_t reduced = 0;
     for (const auto& [name, topic] : plan_) {
-      if (topic.replicas < topic.stored->replicas && !options_.replicas) ++reduced;
       if (cluster_.metadata().topic(name) != nullptr) continue;
-      const mirror::NewTopic wanted{name, static_cast<std::int32_t>(topic.stored->logs.size()), topic.replicas,
-                                    settings_to_create(point_.manifest, topic, options_)};
-      const auto created = co_await mirror::create_topic(admin_, wanted);
+      const auto created =
+          co_await mirror::create_topic(admin_, topic_to_create(point_.manifest, name, topic, options_));
       // It may be this client's own, after a lost response. prepare_topics() finds that out.
       if (created || created.error().code == ErrorCode::kTopicAlreadyExists) continue;
-      if (created.error().code == ErrorCode::kInvalidConfig && co_await rejects_link(admin_, name, topic.link))
-        co_return fail(Errc::kUnsupported, "The target cannot keep offsets: it is not Dohle");
       co_return fail(error_of(created.error(), "create the topic " + name));
     }
-    if (reduced > 0)
-      options_.warn(
-          fmt::format("{} topics get fewer replicas than they had, because the target lacks brokers", reduced));
     co_return Result<>{};
   }
 
@@ -174,14 +126,13 @@ class Restorer {
   }
 
   Task<Result<>> restore_group(std::string name, const Group& group) {
+    if (group.offsets.empty()) co_return Result<>{};
     const auto written = co_await retry([&] { return write_group_offsets(admin_, name, group); });
     if (written) co_return Result<>{};
     const ErrorCode code = written.error().code;
     if (code != ErrorCode::kUnknownMemberId && code != ErrorCode::kNonEmptyGroup)
       co_return fail(error_of(written.error(), "restore the offsets of the group " + log::single_line(name)));
-    co_return fail(Errc::kLocked,
-                   fmt::format("The group {} has members; stop them or leave it out with --groups, and run this again",
-                               log::single_line(name)));
+    co_return fail(Errc::kLocked, active_group_text(name));
   }
 
   Task<Result<>> restore_groups() {
@@ -195,7 +146,7 @@ class Restorer {
       }
     }
     restored_.groups = std::ssize(groups);
-    DOHLE_CO_TRY(co_await for_each_group(
+    DOHLE_CO_TRY(co_await for_each_concurrently(
         map_keys(groups), [&](const std::string& name) { return restore_group(name, groups.at(name)); }));
     std::vector<std::string> configured = map_keys(groups);
     std::erase_if(configured, [&groups](const std::string& name) { return groups.at(name).settings.empty(); });
@@ -231,10 +182,9 @@ class Restorer {
       acls.insert(std::move(acl));
     }
     const auto created = co_await mirror::create_acls(admin_, std::move(acls));
-    if (created || created.error().code != ErrorCode::kSecurityDisabled)
-      co_return result_of(created, "restore the ACLs");
-    options_.warn("The target has no authorizer: the ACLs were not restored, and everyone has access to everything");
-    co_return Result<>{};
+    // check_restore() has warned about it.
+    if (!created && created.error().code == ErrorCode::kSecurityDisabled) co_return Result<>{};
+    co_return result_of(created, "restore the ACLs");
   }
 
   client::Cluster& cluster_;
@@ -247,6 +197,12 @@ class Restorer {
 };
 
 }  // namespace
+
+Task<Result<RestorePreview>> preview_restore(client::Cluster& target, Archive& archive, const RestorePoint& point,
+                                             RestoreOptions options) {
+  DOHLE_CO_ASSIGN(CheckedRestore checked, co_await check_restore(target, archive, point, options));
+  co_return std::move(checked.preview);
+}
 
 Task<Result<Restored>> restore(client::Cluster& target, Archive& archive, Meter& meter, const RestorePoint& point,
                                RestoreOptions options) {

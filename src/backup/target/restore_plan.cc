@@ -45,7 +45,7 @@ mirror::SettingChanges changes_to_reach(const mirror::EffectiveSettings& wanted,
 Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions& options, std::int32_t brokers) {
   const Manifest& manifest = point.manifest;
   const auto is_selected = [&options](const std::string& name) {
-    return !options.selects_topic || options.selects_topic(name);
+    return (!options.selects_topic || options.selects_topic(name)) && !options.excludes_topic(name);
   };
   for (const auto& [name, new_name] : options.new_names) {
     if (!manifest.topics.contains(name) || !is_selected(name))
@@ -54,7 +54,7 @@ Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions
   }
   RestorePlan plan;
   for (const auto& [name, stored] : manifest.topics) {
-    if (!is_selected(name) && name != manifest.schemas_topic) continue;
+    if (options.excludes_topic(name) || (!is_selected(name) && name != manifest.schemas_topic)) continue;
     const std::string& new_name = options.new_names.contains(name) ? options.new_names.at(name) : name;
     const PlannedTopic topic{name, &stored,
                              fmt::format("backup/{}/{}/{}", time_text(point.name.time_ms), point.name.run, name),
@@ -69,13 +69,14 @@ Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions
   return plan;
 }
 
-PropertyMap settings_to_create(const Manifest& manifest, const PlannedTopic& topic, const RestoreOptions& options) {
+mirror::NewTopic topic_to_create(const Manifest& manifest, std::string name, const PlannedTopic& topic,
+                                 const RestoreOptions& options) {
   PropertyMap settings;
   for (const auto& [key, value] : changes_to_reach(wanted_settings(manifest, topic, options), {})) {
     if (value) settings[key] = *value;
   }
   settings[std::string(protocol::kMirrorSourceConfig)] = topic.link;
-  return settings;
+  return {std::move(name), static_cast<std::int32_t>(topic.stored->logs.size()), topic.replicas, std::move(settings)};
 }
 
 SettingSteps plan_settings(const Manifest& manifest, const PlannedTopic& topic, const RestoreOptions& options,
@@ -115,7 +116,8 @@ std::map<std::string, Group> plan_groups(const Manifest& manifest, const Restore
       const auto topic = new_names.find(partition.topic);
       if (topic != new_names.end()) group.offsets[{topic->second, partition.partition}] = offset;
     }
-    if (!group.offsets.empty() && options.selects_group(name)) groups[name] = std::move(group);
+    const bool is_wanted = !group.offsets.empty() || (!options.selects_topic && !group.settings.empty());
+    if (is_wanted && options.selects_group(name)) groups[name] = std::move(group);
   }
   return groups;
 }

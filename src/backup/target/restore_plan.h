@@ -22,9 +22,9 @@ using RestorePlan = std::map<std::string, PlannedTopic>;  // by the name on the 
 [[nodiscard]] Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions& options,
                                                std::int32_t brokers);
 
-// Those that the original had of its own, and the link.
-[[nodiscard]] PropertyMap settings_to_create(const Manifest& manifest, const PlannedTopic& topic,
-                                             const RestoreOptions& options);
+// With the settings that the original had of its own, and the link.
+[[nodiscard]] mirror::NewTopic topic_to_create(const Manifest& manifest, std::string name, const PlannedTopic& topic,
+                                               const RestoreOptions& options);
 
 struct SettingSteps {
   mirror::SettingChanges before_writing;  // the original's effective values, but without retention and compaction
@@ -36,7 +36,8 @@ struct SettingSteps {
                                          const RestoreOptions& options, const mirror::EffectiveSettings& present,
                                          std::int64_t now_ms);
 
-// With the offsets in the plan's topics only, under their new names.
+// With the offsets in the plan's topics only, under their new names. A whole restore also has the groups with only
+// settings.
 [[nodiscard]] std::map<std::string, Group> plan_groups(const Manifest& manifest, const RestorePlan& plan,
                                                        const RestoreOptions& options);
 

@@ -132,7 +132,8 @@ class AzureClient final : public RestClient {
       return error(Errc::kAuthenticationFailed, "the server does not accept the credentials");
     if (code == "ServerBusy") return error(Errc::kWouldBlock, "the server throttles requests");
     if (code == "Md5Mismatch") return error(Errc::kCorrupt, "the bytes were damaged in transit");
-    if (response.status == 412 && code != "ConditionNotMet")
+    if ((response.status == 412 && code != "ConditionNotMet") || code == "BlobImmutableDueToPolicy" ||
+        code == "BlobImmutableDueToLegalHold")
       return error(Errc::kPermissionDenied, "the blob is locked");
     return error_for_status(response.status, name, code);
   }

@@ -60,6 +60,8 @@ def mirror(name: str, codec: str) -> list[Row]:
 def backup(name: str, title: str) -> list[Row]:
     return [*(Row(f'{name}: {step}', 'backup', f'{title}: {step}, MiB/s', 'MiB/s', is_higher_better=True) for step in ('backup', 'restore')),
             *(Row(f'{name}: peak memory of the {step}', 'backup', f'{title}: {step}, peak MiB', 'MiB') for step in ('backup', 'restore')),
+            Row(f'{name}: backup with zstd and a key', 'backup', f'{title}: backup with zstd and a key, MiB/s', 'MiB/s', is_higher_better=True, is_optional=True),
+            Row(f'{name}: its peak memory', 'backup', f'{title}: backup with zstd and a key, peak MiB', 'MiB', is_optional=True),
             Row(f'{name}: a backup with nothing new', 'backup', f'{title}: a backup with nothing new, s', 's')]
 
 

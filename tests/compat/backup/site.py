@@ -111,7 +111,8 @@ class Bank:
         self._stopping = threading.Event()
         # Without the lag, the cleaner overtakes a backup on a loaded machine, which is a doubt.
         site.create('balances', 3, cleanup_policy='compact', segment_ms=300, min_cleanable_dirty_ratio=0.01, min_compaction_lag_ms=3000)
-        site.create('journal', self.TELLERS)
+        # A backup reads a topic with such a name in another way than the others.
+        site.create('journal-repartition', self.TELLERS)
         site.create('orders', self.TELLERS)
         for teller in range(self.TELLERS):
             site.write('orders', ['x'] * 20_000, partition=teller)
@@ -143,7 +144,7 @@ class Bank:
             for account, change in zip(draw.sample(range(self.ACCOUNTS), 2), (amount, -amount), strict=True):
                 changed[account] += change
                 producer.produce('balances', str(changed[account]), f'{teller}.{account}', partition=account % 3)
-            producer.produce('journal', str(count), partition=teller)
+            producer.produce('journal-repartition', str(count), partition=teller)
             producer.send_offsets_to_transaction([TopicPartition('orders', teller, count + 1)], group, WAIT_S)
             if draw.random() < 0.2:
                 producer.flush(WAIT_S)
@@ -157,8 +158,8 @@ class Bank:
         """Of a restore whose topics have this prefix."""
         balances = {key: int(value) for _, _, key, value, _ in target.read(f'{prefix}balances', 'read_uncommitted')}
         assert balances and sum(balances.values()) == 0
-        journal = target.read(f'{prefix}journal', 'read_uncommitted')
-        assert set(journal) <= set(self.site.read('journal'))
+        journal = target.read(f'{prefix}journal-repartition', 'read_uncommitted')
+        assert set(journal) <= set(self.site.read('journal-repartition'))
         offsets = target.offsets('tellers')
         for teller in range(self.TELLERS):
             assert [int(record[3]) for record in journal if record[0] == teller] == list(range(offsets.get((f'{prefix}orders', teller), 0)))
@@ -167,7 +168,7 @@ class Bank:
     def restore_and_check_all(self, backup, target):
         sizes = []
         for number, point in enumerate(backup.points()):
-            backup.restore(target, '--at', point, '--topics', 'balances,journal,orders',
-                           *(f'--rename={topic}={number}.{topic}' for topic in ('balances', 'journal', 'orders')))
+            backup.restore(target, '--at', point, '--topics', 'balances,journal-repartition,orders',
+                           *(f'--rename={topic}={number}.{topic}' for topic in ('balances', 'journal-repartition', 'orders')))
             sizes.append(self.check(target, f'{number}.'))
         return sizes

@@ -43,9 +43,10 @@ def test_a_restore_has_the_offsets_settings_and_groups_and_is_writable(source, t
     source.cluster.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', '배송', '--add-config', 'consumer.session.timeout.ms=50000')
     source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'ann', '--add-config', 'producer_byte_rate=12345')
     source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'bob', '--add-config', 'SCRAM-SHA-256=[password=secret]')
+    source.cluster.run('configs', '--alter', '--group', 'idle', '--add-config', 'consumer.session.timeout.ms=51000')
     printed = backup.take(source)
-    assert 'It lacks the passwords of 1 SCRAM users: bob' in printed and 'groups without offsets' in printed
-    assert 'Restored and verified 3 topics and 1 groups' in backup.restore(target)
+    assert 'It lacks the passwords of 1 SCRAM users: bob' in printed and 'groups without offsets' not in printed
+    assert 'Restored and verified 3 topics and 2 groups' in backup.restore(target)
 
     for topic in ('orders', 'emptied', '_schemas'):
         assert target.read(topic) == source.read(topic)
@@ -53,6 +54,7 @@ def test_a_restore_has_the_offsets_settings_and_groups_and_is_writable(source, t
     assert target.offsets('배송') == {('orders', 0): 42}
     assert '12345' in target.cluster.run('configs', '--describe', '--entity-type', 'users', '--entity-name', 'ann')
     assert '50000' in target.cluster.run('configs', '--describe', '--entity-type', 'groups', '--entity-name', '배송')
+    assert '51000' in target.cluster.run('configs', '--describe', '--group', 'idle')
     target.write('emptied', ['new'])
     assert [record[1] for record in target.read('emptied')] == [5]
     assert '3 topics were restored before' in backup.restore(target)
@@ -157,7 +159,8 @@ def test_a_truncated_source_is_copied_again(source, target, backup, sandbox, rew
     shutil.move(saved, log)
     node.start()
     source.write('t', numbered(100, 100 + rewritten))
-    assert 'Gap: The source truncated t-0 below offset 10' in backup.take(source)
+    printed = backup.take(source)
+    assert 'Gap: The source truncated t-0 below offset 10' in printed and 'Loss: The topic t was rewound' in printed
     backup.restore(target)
     backup.restore(target, '--at', backup.points()[0], '--rename', 't=before')
     assert target.values('t') == numbered(0, 5) + numbered(100, 100 + rewritten)
@@ -207,7 +210,7 @@ def test_a_deleted_topic_comes_back_beside_its_successor(source, backup):
     source.delete('t')
     source.create('t')
     source.write('t', numbered(100, 120))
-    backup.take(source)
+    assert 'Loss: The topic t was replaced' in backup.take(source, code=3)
     first, second = backup.points()
 
     assert 'already has the topic t;' in backup.restore(source, '--topics', 't', '--at', first, code=1)
@@ -215,7 +218,7 @@ def test_a_deleted_topic_comes_back_beside_its_successor(source, backup):
         member.subscribe(['t'])
         eventually(lambda: member.poll(0.1) or member.assignment())
         assert 'The group g has members' in backup.restore(source, '--topics', 't', '--at', first, '--rename', 't=old', code=1)
-    assert 'another restore point' in backup.restore(source, '--topics', 't', '--rename', 't=old', code=1)
+    assert 'old' not in source.topics()
     assert 'Warning' not in backup.restore(source, '--topics', 't', '--at', first, '--rename', 't=old')
     backup.restore(source, '--topics', 't', '--at', second, '--rename', 't=new')
     assert source.values('old') == numbered(0, 10)
@@ -250,7 +253,10 @@ def test_a_restore_fails_if_the_point_lacks_one_of_the_named_topics(source, targ
     backup.take(source)
     source.delete('payments')
     backup.take(source)
-    assert "no topic that matches 'payments'" in backup.restore(target, '--topics', 'orders,payments', code=1)
+    backup.take(source)
+    printed, first = backup.restore(target, '--topics', 'orders,payments', code=1), backup.points()[0]
+    assert f'Earlier loss: The topic payments vanished; the last point with its records is {first}' in printed
+    assert f"no topic that matches 'payments'; choose the last one that has with --at {first}" in printed
     assert not target.topics()
     backup.restore(target, '--topics', 'orders,pay.*', '--at', backup.points()[0])
     assert sorted(target.topics()) == ['orders', 'payments']
@@ -314,8 +320,7 @@ def test_a_damaged_or_missing_object_is_named(source, target, backup, kind):
     assert f'{file} is damaged' in backup.run('--verify', code=1)
     file.unlink()
     assert f'{file} is missing' in backup.restore(target, code=1)
-    with pytest.raises(AssertionError):
-        target.write('t', ['rejected'])
+    assert not target.topics()
     backup.take(source, '--full')
     backup.restore(target, '--rename', 't=again')
     assert target.read('again') == source.read('t')
@@ -329,7 +334,11 @@ def test_a_restore_continues_after_a_kill(source, target, backup):
     slow.wait_until(lambda: 'Writing: ' in slow.log)
     slow.kill()
     assert 0 < len(target.read('t')) < 20_000
-    backup.restore(target)
+    with pytest.raises(AssertionError):
+        target.write('t', ['rejected'])
+    backup.take(source)
+    assert 'another restore point' in backup.restore(target, code=1)
+    backup.restore(target, '--at', backup.points()[0])
     assert target.read('t') == source.read('t')
 
 
@@ -386,6 +395,6 @@ def test_a_partition_without_a_leader_is_a_doubt(target, backup, shards):
 
 @pytest.mark.parametrize(('arguments', 'message'), [
     (['--prune'], 'keep'), (['--prune', '--keep', '7'], 'unit'), (['--verify', '--at', 'yesterday'], 'zone'), (['--list', '--every', '1m'], "can't be used"),
-    (['--list'], 'does not exist')])
+    (['--list'], 'does not exist'), (['--prune', '--keep-daily', '0'], 'at least 1'), (['--list', '--key-file', 'none'], 'Failed to read --key-file')])
 def test_wrong_arguments_are_explained(backup, arguments, message):
     assert message in backup.run(*arguments, code=1)

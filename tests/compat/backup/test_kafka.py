@@ -23,7 +23,7 @@ def test_transfers_on_apache_kafka_are_whole_in_every_point(target, backup):
                 backup.take(source)
         sizes = bank.restore_and_check_all(backup, target)
         assert len(sizes) == 4 and sizes == sorted(set(sizes))
-        assert 'it is not Dohle' in backup.restore(source, '--topics', 'journal', '--rename', 'journal=copy', code=1)
+        assert 'it is not Dohle' in backup.restore(source, '--topics', 'journal-repartition', '--rename', 'journal-repartition=copy', code=1)
 
 
 @pytest.mark.builds('dohle_streams_library')

@@ -116,7 +116,7 @@ class BackupClient final : public ClientProgram {
   }
 
   Task<Result<>> back_up(Process& process) {
-    backup::BackupOptions options{.checkpoint_ms = 200};
+    backup::BackupOptions options{.checkpoint_ms = 200, .purge_ms = 5'000};
     for (const TopicShape& topic : topics()) options.names.topic_patterns.push_back(topic.name);
     options.names.copies_topic = [](std::string_view topic) { return !topic.starts_with("restored"); };
     options.names.copies_group = [](std::string_view /*group*/) { return true; };
@@ -130,7 +130,7 @@ class BackupClient final : public ClientProgram {
   }
 
   Task<Result<>> prune(Process& process) {
-    DOHLE_CO_TRY(co_await backup::prune(process.archive, shard_->clock().wall_ms(), 8'000));
+    DOHLE_CO_TRY(co_await backup::prune(process.archive, shard_->clock().wall_ms(), {.keep_ms = 8'000}));
     co_return Result<>{};
   }
 

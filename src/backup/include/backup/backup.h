@@ -17,6 +17,11 @@ struct BackupOptions {
   std::string schemas_topic = "_schemas";
   bool is_full = false;  // uses nothing that the archive has
   std::int64_t checkpoint_ms = 10'000;
+  // Names what `names` selects, in at most 1 KiB; empty for everything. A run continues the last one with its
+  // selection.
+  std::string selection = {};
+  // A restore point refers to no batch that the source has deleted or compacted away longer ago than this.
+  std::int64_t purge_ms = std::int64_t{7} * 86'400'000;
 };
 
 // After a failure or a kill, the next call continues from the last checkpoint. A partition that stays unreadable for

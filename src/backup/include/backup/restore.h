@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <backup/stored/maintenance.h>
 #include <client/cluster.h>
@@ -16,10 +17,12 @@ namespace dohle::backup {
 struct RestoreOptions {
   // If it is set, the ACLs and quotas are not restored, and the schemas only if the target lacks their topic.
   std::function<bool(std::string_view)> selects_topic = {};
+  std::function<bool(std::string_view)> excludes_topic = [](std::string_view /*name*/) { return false; };
   std::function<bool(std::string_view)> selects_group = [](std::string_view /*name*/) { return true; };
   std::map<std::string, std::string> new_names = {};  // by a topic's name in the restore point
   std::optional<std::int32_t> replicas = {};
   PropertyMap settings = {};  // for every topic
+  bool skips_damage = false;  // offsets in damaged or missing objects become gaps
   // Gets a sentence for each thing that differs from the source, and that the user has to know.
   std::function<void(const std::string&)> warn = [](const std::string& /*sentence*/) {};
 };
@@ -28,7 +31,18 @@ struct Restored {
   std::int64_t topics = 0;
   std::int64_t groups = 0;
   std::int64_t earlier_topics = 0;  // an earlier call had finished them
+  Damage damage = {};               // that was skipped
 };
+
+// Sentences about what a restore would do.
+struct RestorePreview {
+  std::vector<std::string> created;
+  std::vector<std::string> left_out;
+  std::vector<std::string> refusals;  // with any, a restore changes nothing
+};
+// Makes the checks with which restore() begins, and changes nothing. Of the packs it checks only the sizes.
+[[nodiscard]] runtime::Task<Result<RestorePreview>> preview_restore(client::Cluster& target, Archive& archive,
+                                                                    const RestorePoint& point, RestoreOptions options);
 
 // Changes no topic that it has not created. Its topics are read-only until their records have been read back and their
 // groups are in place. After a failure or a kill, another call with the same restore point continues.

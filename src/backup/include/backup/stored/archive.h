@@ -5,15 +5,17 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include <backup/stored/codec.h>
 #include <backup/stored/format.h>
 #include <objects/object_store.h>
+#include <runtime/io_thread.h>
 
 namespace dohle::backup {
 
@@ -37,17 +39,32 @@ struct ManifestName {
 // In ISO 8601, in UTC.
 [[nodiscard]] std::string time_text(std::int64_t time_ms);
 
+// Whether a read has failed because the object is missing or damaged.
+[[nodiscard]] inline bool is_damage(const Error& error) {
+  return error.code == Errc::kNotFound || error.code == Errc::kCorrupt;
+}
+
+// Some chunks of a pack, as they are stored.
+struct LoadedPack {
+  Pack pack;
+  Result<std::string> bytes;  // from the first of the chunks on; an error if the pack is missing
+};
+
 class Archive {
  public:
-  // `prefix` is empty or ends with a slash. The store outlives this object.
-  Archive(objects::ObjectStore& store, std::string prefix) : store_(store), prefix_(std::move(prefix)) {}
+  // `prefix` is empty or ends with a slash. The store outlives this object. Packs are compressed and encrypted on the
+  // `encoders`, or on the shard if there are none.
+  Archive(objects::ObjectStore& store, std::string prefix, Codec codec = {},
+          std::vector<std::unique_ptr<runtime::IoThread>> encoders = {})
+      : store_(store), prefix_(std::move(prefix)), codec_(std::move(codec)), encoders_(std::move(encoders)) {}
 
   // The URL of an object, or of the archive.
   [[nodiscard]] std::string name_of(std::string_view key = {}) const;
 
-  // Both confirm the write: a pack by its size, anything else by reading it.
-  [[nodiscard]] runtime::Task<Result<>> write_pack(std::string key, std::string bytes);
-  [[nodiscard]] runtime::Task<Result<>> write(std::string key, std::string bytes);
+  // Encodes the pack (Codec::encode_pack), and returns it as stored. Confirms the write by its size.
+  [[nodiscard]] runtime::Task<Result<Pack>> write_pack(Pack pack, std::string batches);
+  // Confirms the write by reading it.
+  [[nodiscard]] runtime::Task<Result<>> write(std::string key, std::string frames);
   [[nodiscard]] runtime::Task<Result<>> remove(std::string key);
   [[nodiscard]] runtime::Task<Result<bool>> exists(std::string key);
 
@@ -55,22 +72,29 @@ class Archive {
   [[nodiscard]] runtime::Task<Result<Summary>> read_summary(std::string key);
   [[nodiscard]] runtime::Task<Result<Manifest>> read_manifest(std::string key);
   [[nodiscard]] runtime::Task<Result<Index>> read_index(std::string key);
-  // The bytes from the first of the chunks to the end of the last. There is at least one, and `pack` outlives the call.
-  [[nodiscard]] runtime::Task<Result<std::string>> read_chunks(const Pack& pack);
+  // There is at least one chunk. Damage is not an error here, but in batches_of() for the chunks that it affects.
+  [[nodiscard]] runtime::Task<Result<LoadedPack>> read_chunks(Pack pack);
+  // Valid as long as `loaded` and `buffer` are.
+  [[nodiscard]] Result<Bytes> batches_of(const LoadedPack& loaded, const Chunk& chunk, std::string& buffer) const;
 
   // Ascending.
-  [[nodiscard]] runtime::Task<Result<std::vector<std::string>>> list(std::string_view folder);
+  [[nodiscard]] runtime::Task<Result<std::vector<objects::ObjectInfo>>> list(std::string_view folder);
   // Oldest first.
   [[nodiscard]] runtime::Task<Result<std::vector<ManifestName>>> list_manifests();
 
  private:
+  [[nodiscard]] Error error_in(std::string_view key, const Error& cause) const;
+  runtime::Task<Result<std::string>> get_once(std::string key, objects::ByteRange range);
+  runtime::Task<Result<>> load_once(LoadedPack& loaded);
   template <typename T>
-  runtime::Task<Result<T>> read_once(std::string key, objects::ByteRange range,
-                                     std::function<Result<T>(std::string)> decode);
+  runtime::Task<Result<T>> read_once(std::string key, Result<T> (*decode)(std::string_view));
   runtime::Task<Result<>> write_once(std::string key, std::string_view bytes, bool reads_back);
 
   objects::ObjectStore& store_;
   std::string prefix_;
+  Codec codec_;
+  std::vector<std::unique_ptr<runtime::IoThread>> encoders_;
+  std::size_t encoded_packs_ = 0;
 };
 
 }  // namespace dohle::backup

@@ -1,4 +1,5 @@
-// The stored objects of a backup, and their encoding: format 1 of docs/BACKUP.md. No I/O.
+// The stored objects of a backup, and their encoding: docs/FILE-FORMATS.md. Writes format 2, and also reads
+// format 1. No I/O.
 #pragma once
 
 #include <cstddef>
@@ -27,10 +28,14 @@ struct Chunk {
   std::int64_t log = 0;
   std::int64_t from = 0;
   std::int64_t to = 0;
-  std::int64_t position = 0;  // in the pack
+  // Of the stored bytes in the pack.
+  std::int64_t position = 0;
   std::int64_t size = 0;
   std::uint32_t crc32c = 0;
   std::vector<client::AbortedTransaction> hidden = {};  // aborted, or committed after the restore point
+  std::int64_t batch_bytes = 0;                         // before compression and encryption
+  bool is_compressed = false;
+  std::int64_t records = -1;  // that a restore writes; -1 if they were not counted
 };
 
 // An object that is the concatenation of its chunks.
@@ -48,8 +53,8 @@ struct Log {
   std::int64_t end = 0;            // the chunks from `stable` on are in `tail`
   std::int32_t leader_epoch = -1;  // of the last batch below `stable`
   std::int64_t caught_up_ms = 0;   // when `stable` last was the source's last stable offset; 0 before the first copy
-  std::int64_t bytes = 0;          // stored under this id
-  std::int64_t first_copy_bytes = -1;  // `bytes` when it first caught up
+  std::int64_t bytes = 0;          // of the batches in `indexes`, including deleted ones until reclaim_space() has run
+  std::int64_t compacted_since_ms = 0;  // since when compaction may have removed records that the copy has; or 0
   bool may_lack_tombstones = false;
 };
 
@@ -58,6 +63,7 @@ struct Topic {
   std::int32_t replicas = 1;
   PropertyMap settings = {};  // its own
   std::vector<Log> logs = {};
+  std::int64_t rewound_ms = 0;  // when a run last found a partition truncated below its copy
 };
 
 struct Group {
@@ -65,6 +71,17 @@ struct Group {
   PropertyMap settings = {};
   client::Offsets offsets = {};  // stored without leader epochs: those of the source mean nothing on a target
 };
+
+enum class LossKind : std::uint8_t { kVanished, kReplaced, kRewound };
+
+// A topic of which the source lacks records that an earlier restore point has.
+struct TopicLoss {
+  std::string topic;
+  LossKind kind = LossKind::kVanished;
+  std::int64_t last_point_ms = 0;  // the last restore point with those records
+};
+
+inline constexpr std::size_t kMaxSummaryItems = 20;
 
 struct Summary {
   std::int64_t time_ms = 0;
@@ -77,6 +94,11 @@ struct Summary {
   std::vector<std::string> doubts = {};  // why it may not be consistent
   std::vector<std::string> gaps = {};    // what the source has lost since the previous restore point
   std::vector<std::string> lacks = {};
+  // The options that select topics and groups; empty for all. The points with one selection are a series.
+  std::string selection = {};
+  std::int64_t lost_topics = 0;        // since the previous restore point
+  std::vector<TopicLoss> losses = {};  // the largest of these, up to kMaxSummaryItems
+  bool has_lost_most = false;          // more than half of the previous point's bytes
 
   [[nodiscard]] bool is_consistent() const { return doubts.empty(); }
 };
@@ -94,6 +116,10 @@ struct Manifest {
   std::map<std::string, Group> groups = {};
   std::set<security::Acl> acls = {};
   mirror::Quotas quotas = {};
+  std::set<std::string> unselected_topics = {};  // of the source
+  std::vector<TopicLoss> earlier_losses = {};    // of earlier summaries, newest first, while their last points exist
+  std::int64_t reclaimed_ms = 0;                 // when reclaim_space() last read the indexes
+  std::int64_t purged_ms = 0;                    // when it last left no deleted batch in any pack
 
   [[nodiscard]] mirror::EffectiveSettings settings_of(const Topic& topic) const;
   // `indexes`, then `tail`.
@@ -105,7 +131,7 @@ using LogStarts = std::map<std::int64_t, std::int64_t>;
 void add_log_starts(const Manifest& manifest, LogStarts& starts);
 [[nodiscard]] bool is_needed(const Pack& pack, const LogStarts& starts);
 
-// Keeps a summary small: shortens the sentence, and leaves out a repetition and all after the first twenty.
+// Keeps a summary small: shortens the sentence, and leaves out a repetition and all after kMaxSummaryItems.
 void add_sentence(std::vector<std::string>& sentences, std::string_view sentence);
 
 [[nodiscard]] std::string encode_manifest(const Manifest& manifest);
@@ -114,5 +140,16 @@ void add_sentence(std::vector<std::string>& sentences, std::string_view sentence
 [[nodiscard]] Result<Summary> decode_summary(std::string_view start_of_manifest);
 [[nodiscard]] Result<Manifest> decode_manifest(std::string_view bytes);
 [[nodiscard]] Result<Index> decode_index(std::string_view bytes);
+
+// An encrypted frame of a manifest or an index.
+struct Envelope {
+  std::string key_id;
+  std::string ciphertext;
+};
+[[nodiscard]] std::string encode_envelope(const Envelope& envelope);
+[[nodiscard]] bool is_envelope(std::string_view frame);
+[[nodiscard]] Result<Envelope> decode_envelope(std::string_view frame);
+// Removes the first frame from `bytes`, and returns it. kCorrupt unless its checksum matches.
+[[nodiscard]] Result<std::string_view> take_frame(std::string_view& bytes);
 
 }  // namespace dohle::backup

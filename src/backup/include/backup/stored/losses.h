@@ -1,0 +1,31 @@
+// Compares a restore point with the previous one, and records a loss of most of the data until an operator accepts it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include <backup/stored/archive.h>
+
+namespace dohle::backup {
+
+// Sets the losses in the summary of `next`. `previous` has only the topics that the run of `next` selects. No I/O.
+void compare_points(const Manifest& previous, Manifest& next);
+
+struct MajorLoss {
+  std::int64_t found_ms = 0;       // the time of the first restore point after it
+  std::int64_t last_point_ms = 0;  // of the last one before it
+};
+struct LossState {
+  std::optional<MajorLoss> unaccepted;  // the earliest. It suspends pruning
+  std::int64_t accepted_ms = 0;         // the losses up to this time were accepted
+
+  [[nodiscard]] bool affects(std::int64_t point_ms) const { return unaccepted && point_ms >= unaccepted->found_ms; }
+};
+
+[[nodiscard]] runtime::Task<Result<LossState>> read_loss_state(Archive& archive);
+// Before the restore point with this summary is written.
+[[nodiscard]] runtime::Task<Result<>> record_major_loss(Archive& archive, const Summary& summary);
+// Accepts what the archive's restore points have lost or left out so far, and no later loss.
+[[nodiscard]] runtime::Task<Result<>> accept_losses(Archive& archive);
+
+}  // namespace dohle::backup

@@ -1,0 +1,72 @@
+#include <backup/stored/retention.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <utility>
+
+#include <absl/time/time.h>
+#include <base/collections.h>
+
+namespace dohle::backup {
+namespace {
+
+constexpr std::int64_t kDayMs = 86'400'000;
+
+using PeriodOf = std::int64_t (*)(std::int64_t time_ms);
+
+std::int64_t day_number(std::int64_t time_ms) { return time_ms / kDayMs; }
+// Day 0 was a Thursday.
+std::int64_t week_number(std::int64_t time_ms) { return (day_number(time_ms) + 3) / 7; }
+std::int64_t month_number(std::int64_t time_ms) {
+  const absl::CivilMonth month = absl::ToCivilMonth(absl::FromUnixMillis(time_ms), absl::UTCTimeZone());
+  return (month.year() * 12) + month.month();
+}
+
+std::vector<ManifestName> last_of_each_period(const std::vector<ListedPoint>& points, PeriodOf period_of) {
+  std::map<std::pair<std::string, std::int64_t>, const ListedPoint*> chosen;
+  for (const ListedPoint& point : points) {
+    if (!point.summary) continue;
+    const ListedPoint*& last = chosen[{point.summary->selection, period_of(point.name.time_ms)}];
+    if (last == nullptr || point.is_consistent() || !last->is_consistent()) last = &point;
+  }
+  return to_vector(chosen, [](const auto& entry) { return entry.second->name; });
+}
+
+}  // namespace
+
+std::set<std::string> retained_points(const std::vector<ListedPoint>& points, const Retention& retention,
+                                      std::int64_t now_ms) {
+  std::set<std::string> kept;
+  std::int64_t loss_keep_ms = retention.keep_ms;
+  for (const auto& [count, period_of] :
+       {std::pair(retention.days, &day_number), {retention.weeks, &week_number}, {retention.months, &month_number}}) {
+    if (count == 0) continue;
+    loss_keep_ms = std::max(loss_keep_ms, 7 * kDayMs);
+    for (const ManifestName& name : last_of_each_period(points, period_of)) {
+      if (period_of(now_ms) - period_of(name.time_ms) < count) kept.insert(name.key);
+    }
+  }
+  std::set<std::int64_t> before_losses;
+  bool has_consistent = false;
+  for (auto point = points.rbegin(); point != points.rend(); ++point) {
+    const std::int64_t age_ms = now_ms - point->name.time_ms;
+    const bool is_newest = point == points.rbegin() || (point->is_consistent() && !has_consistent);
+    has_consistent = has_consistent || point->is_consistent();
+    const bool has_recent_loss = point->summary && !point->summary->losses.empty() && age_ms <= loss_keep_ms;
+    if (has_recent_loss) before_losses.insert(point->summary->losses.front().last_point_ms);
+    // The point that reports a loss stays too, because the next prune learns about the loss from it.
+    if (is_newest || age_ms <= retention.keep_ms || has_recent_loss || before_losses.contains(point->name.time_ms))
+      kept.insert(point->name.key);
+  }
+  return kept;
+}
+
+std::vector<ManifestName> last_of_each_series(const std::vector<ListedPoint>& points) {
+  std::vector<ManifestName> names =
+      last_of_each_period(points, [](std::int64_t /*time_ms*/) { return std::int64_t{0}; });
+  std::ranges::sort(names, std::greater(), &ManifestName::key);
+  return names;
+}
+
+}  // namespace dohle::backup
