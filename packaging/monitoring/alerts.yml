@@ -300,6 +300,18 @@ groups:
         annotations:
           summary: "The backup {{ $labels.instance }} has no recent consistent restore point"
           description: Its output has the failure or the doubts. A first run also raises this until it has finished.
+      - alert: DohleBackupSourceLostData
+        expr: dohle_backup_pruning_suspended == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The source of the backup {{ $labels.instance }} has lost most of its data"
+          description: dohle backup --list names the last point before the loss. Nothing is pruned until dohle backup --accept-loss.
+      - alert: DohleBackupTopicLost
+        expr: increase(dohle_backup_lost_topics_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A topic of the backup {{ $labels.instance }} vanished, was replaced or was rewound"
+          description: dohle backup --list names it, and the last point with its records. Unless it was intended, restore it before that point is pruned.
       - alert: DohleBackupMissedRecords
         expr: increase(dohle_backup_missed_offsets_total[1h]) > 0
         labels: {severity: warning}

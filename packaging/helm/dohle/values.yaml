@@ -33,7 +33,7 @@ broker:
   resources:
     requests: {cpu: "1", memory: 2Gi}
     limits: {memory: 2Gi}
-  # controller, connect, registry, rest and console take these too.
+  # controller, connect, registry, rest, console and backup take these too.
   nodeSelector: {}
   tolerations: []
   affinity: {}
@@ -86,7 +86,7 @@ tls:
 
 sasl:
   # Requires SCRAM-SHA-512 on all listeners; fixed whether it is set. A Secret whose keys are user names and whose values are their passwords.
-  # It must have the user `node`, and `connect`, `registry` and `rest` if those are enabled.
+  # It must have the user `node`, and `connect`, `registry`, `rest` and `backup` if those are enabled.
   secretName: ""
 
 authorization:
@@ -161,6 +161,21 @@ console:
   config: {}
   resources:
     requests: {cpu: 100m, memory: 128Mi}
+
+# A pod that backs the cluster up continuously: docs/BACKUP.md.
+backup:
+  enabled: false
+  url: "" # s3://, gs:// or azure://, or a directory on a volume of extraVolumeMounts
+  secretName: "" # a Secret of environment variables for the store, such as AWS_ACCESS_KEY_ID and AWS_REGION
+  keySecretName: "" # a Secret whose entry `key` encrypts the backup; keep a copy outside this cluster
+  every: 15m
+  keep: 2d # "" and 0 turn a rule off; without any rule, nothing is pruned
+  keepDaily: 7
+  keepWeekly: 4
+  keepMonthly: 0
+  extraArgs: [] # such as --exclude-topics=scratch.*
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
 
 # For the Prometheus Operator.
 metrics:

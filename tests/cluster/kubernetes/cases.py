@@ -335,6 +335,14 @@ class Static:
         expect("REST proxy's Kafka credentials", render('--set=rest.enabled=true,sasl.secretName=users', succeeds=False))
         assert render('--set=rest=null') == render()
 
+    def backup(self):
+        """the backup's pod gets its location, retention and key, and needs a location that outlives it"""
+        text = render('--set=sasl.secretName=users,backup.enabled=true,backup.url=s3://vault/a,backup.secretName=store,backup.keySecretName=key')
+        plane.run('kubectl', 'create', '--dry-run=server', '--validate=strict', '--filename=-', stdin=text)
+        expect('jaas_of backup.*--to=s3://vault/a.*--keep-daily=7.*--key-file=', text)
+        assert '--keep-monthly' not in text and render('--set=backup=null') == render()
+        expect('must be on a volume', render('--set=backup.enabled=true,backup.url=/backups', succeeds=False))
+
     def bad_values(self):
         """mistakes in the values are rejected with their cause"""
         for settings, message in (('brokers.replicas=5', 'brokers'), ('broker.replica=5', 'replica'), ('controller.replicas=2', 'replicas'),

@@ -101,6 +101,20 @@ tests:
           - {labels: '{alertname="DohleRemoteDeletionsFailing", topic="old"}', value: 1}
       - {eval_time: 90m, expr: ALERTS, exp_samples: []}
 
+  - name: the source of a backup loses its topics, which is accepted after 90 minutes
+    interval: 1m
+    input_series:
+      - {series: 'dohle_backup_lost_topics_total{job="dohle-backup", instance="a"}', values: 0x10 3x110}
+      - {series: 'dohle_backup_pruning_suspended{job="dohle-backup", instance="a"}', values: 0x10 1x90 0x20}
+    promql_expr_test:
+      - {eval_time: 5m, expr: ALERTS, exp_samples: []}
+      - eval_time: 20m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="DohleBackupSourceLostData"}', value: 1}
+          - {labels: '{alertname="DohleBackupTopicLost"}', value: 1}
+      - {eval_time: 115m, expr: ALERTS, exp_samples: []}
+
   - name: a backup every five minutes fails for half an hour, and then finds a gap
     interval: 1m
     input_series:

@@ -32,7 +32,7 @@ CASES = [(fault, alert) for fault, alerts in ALERTS.items() for alert in alerts]
 # These get recorded series in outages.yml.
 RECORDED = ['DohleSlowProduceRequests', 'DohleListenerClosed', 'DohleStuckMoves', 'DohleConnectTaskStalled', 'DohleConnectTaskHealthUnknown',
             'DohleRemoteUploadsFailing', 'DohleRemoteReadsFailing', 'DohleRemoteUploadLagGrowing', 'DohleRemoteDeletionsFailing',
-            'DohleBackupTooOld', 'DohleBackupMissedRecords', 'DohleRenewalOverdue']
+            'DohleBackupTooOld', 'DohleBackupMissedRecords', 'DohleBackupSourceLostData', 'DohleBackupTopicLost', 'DohleRenewalOverdue']
 
 
 @pytest.fixture(scope='module')

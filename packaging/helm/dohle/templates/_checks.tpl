@@ -44,7 +44,7 @@ mode={{ .Values.mode }} controllers={{ .Values.controller.replicas }} clusterId=
 
 {{/* Kubernetes accepts such a StatefulSet or Deployment, and then creates no pod. Argument: the values. */}}
 {{- define "dohle.checkResources" -}}
-{{- range $component, $values := pick . "broker" "controller" "connect" "registry" "rest" "console" "provisioning" }}
+{{- range $component, $values := pick . "broker" "controller" "connect" "registry" "rest" "console" "backup" "provisioning" }}
   {{- $resources := $values.resources | default dict }}
   {{- $isUsed := ternary (eq $.mode "separate") (dig "enabled" true $values) (eq $component "controller") }}
   {{- range $name, $limit := ternary $resources.limits nil $isUsed }}

@@ -1,6 +1,6 @@
 {{- if .Values.metrics.podMonitor }}
 {{- /* Each PodMonitor is one job: brokers and controllers share theirs, as the dashboards and alert rules expect. */}}
-{{- range $job, $components := dict "nodes" (list "broker" "controller") "connect" (list "connect") "registry" (list "registry") "rest" (list "rest") }}
+{{- range $job, $components := dict "nodes" (list "broker" "controller") "connect" (list "connect") "registry" (list "registry") "rest" (list "rest") "backup" (list "backup") }}
 {{- if or (eq $job "nodes") (get $.Values $job | default dict).enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
