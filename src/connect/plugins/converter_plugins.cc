@@ -255,6 +255,17 @@ Result<std::unique_ptr<Converter>> make_converter_for(const std::string& key, st
   return out;
 }
 
+PropertyMap with_default_registry(PropertyMap config, const PropertyMap& worker) {
+  const std::string_view url = setting_text(worker, "default.schema.registry.url");
+  if (url.empty()) return config;
+  for (const std::string key : {"key.converter", "value.converter"}) {
+    const Known* known = find_class(kConverters, setting_text(config, key));
+    if (known == nullptr || !known->class_name.starts_with("io.confluent.")) continue;
+    config.emplace(key + ".schema.registry.url", url);
+  }
+  return config;
+}
+
 std::optional<ConfigKeys> converter_keys(std::string_view class_name) {
   if (const Known* known = find_class(kConverters, class_name)) return known->keys();
   return is_simple_header_converter(class_name) ? std::optional(plain_converter_keys()) : std::nullopt;

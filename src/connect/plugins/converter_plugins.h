@@ -17,6 +17,8 @@ inline constexpr std::string_view kSimpleHeaderConverter = "org.apache.kafka.con
 // and the message of an error.
 [[nodiscard]] Result<std::unique_ptr<Converter>> make_converter_for(const std::string& key, std::string_view class_name,
                                                                     const PropertyMap& config);
+// Gives each Schema Registry converter in `config` that has no URL the worker's default.schema.registry.url, if any.
+[[nodiscard]] PropertyMap with_default_registry(PropertyMap config, const PropertyMap& worker);
 // Nothing if the converter is not built in.
 [[nodiscard]] std::optional<ConfigKeys> converter_keys(std::string_view class_name);
 

@@ -91,7 +91,7 @@ ConfigErrors validate(const Plugin& plugin, const PropertyMap& config, const Pro
                       const ConfigLookup& look_up) {
   const ResolvedConfig resolved(config, look_up);
   if (!resolved.errors().empty()) return resolved.errors();
-  ConfigErrors out = check_settings(plugin, resolved.values());
+  ConfigErrors out = check_settings(plugin, with_default_registry(resolved.values(), worker));
   const Config settings(all_keys(plugin), resolved.values());
   check_overrides(resolved.values(), worker, out);
   if (out.empty() && plugin.permit != nullptr) out = plugin.permit(worker, settings);

@@ -193,7 +193,7 @@ Result<NamedConverter> TaskRun::converter(const std::string& key) const {
   const PropertyMap& owner = settings_.text(key).empty() ? services_.worker : resolved_.values();
   if (!owner.contains(key) && key != "header.converter") return fail(Errc::kInvalidConfig, key + " is missing");
   const std::string class_name = owner.contains(key) ? owner.at(key) : std::string(kSimpleHeaderConverter);
-  DOHLE_ASSIGN(auto made, make_converter_for(key, class_name, owner));
+  DOHLE_ASSIGN(auto made, make_converter_for(key, class_name, with_default_registry(owner, services_.worker)));
   return NamedConverter{class_name, std::move(made)};
 }
 

@@ -23,14 +23,15 @@ namespace {
 // A built-in converter or transform of a Java task; the other end of host/BuiltInStage.java.
 class BuiltInStage {
  public:
-  Result<> open(const Value& args) {
-    const PropertyMap settings = settings_from_json(json_member(args, "settings"));
+  Result<> open(const Value& args, const std::string& default_registry) {
+    PropertyMap settings = settings_from_json(json_member(args, "settings"));
     const TransformPlugin* plugin = find_class(transform_plugins(), args.text_at("class"));
     if ((plugin == nullptr) != (args.text_at("type") == "converter")) {
       return fail(Errc::kInvalidConfig, fmt::format("{} is not a {}", args.text_at("class"), args.text_at("type")));
     }
     if (plugin == nullptr) {
       const bool is_key = json_member(args, "is_key") == Value(true);
+      if (!default_registry.empty()) settings.emplace("schema.registry.url", default_registry);
       DOHLE_ASSIGN(converter_, make_converter(args.text_at("class"), settings, is_key));
       return {};
     }
@@ -74,11 +75,13 @@ class BuiltInStage {
 // Those of one JVM. Thread-safe.
 class BuiltInStages {
  public:
+  explicit BuiltInStages(std::string default_registry) : default_registry_(std::move(default_registry)) {}
+
   Result<Value> handle(std::string_view method, const Value& args) {
     std::shared_ptr<BuiltInStage> stage;
     if (method == "open") {
       stage = std::make_shared<BuiltInStage>();
-      DOHLE_TRY(stage->open(args));
+      DOHLE_TRY(stage->open(args, default_registry_));
     }
     {
       const auto hold = monitor_.enter();
@@ -93,6 +96,7 @@ class BuiltInStages {
 
  private:
   runtime::Monitor monitor_;
+  std::string default_registry_;
   std::map<std::int64_t, std::shared_ptr<BuiltInStage>> stages_;
   std::int64_t last_handle_ = 0;
 };
@@ -149,8 +153,9 @@ std::vector<std::string> java_config_providers(const PropertyMap& worker) {
 
 Result<> JavaSupport::open(runtime::Shards& shards, runtime::FileSystem& files, runtime::Clock& clock,
                            WorkerOptions& options) {
-  const auto make_handler = [this]() -> JvmHandler {
-    return [this, stages = std::make_shared<BuiltInStages>()](std::string_view method, const Value& args) {
+  const std::string registry = find_or(options.settings, "default.schema.registry.url");
+  const auto make_handler = [this, registry]() -> JvmHandler {
+    return [this, stages = std::make_shared<BuiltInStages>(registry)](std::string_view method, const Value& args) {
       if (method.ends_with("_offsets") || method == "list_partitions")
         return serve_java_offsets(*herder_, method, args);
       return catching(Errc::kMalformed, [&] { return stages->handle(method, args); });

@@ -24,6 +24,7 @@
 #include "config/worker_settings.h"
 #include "data/json_members.h"
 #include "java/java_host.h"
+#include "plugins/converter_plugins.h"
 #include "plugins/validation.h"
 #include "rest/rest_face.h"
 #include "runtime/herder.h"
@@ -87,6 +88,10 @@ class Worker {
     for (const auto& [file, config] : options_.connectors) {
       if (const auto added = add(config); !added) return fail(added.error().code, file + ": " + added.error().message);
     }
+    for (const std::string& name : options_.removed_connectors) {
+      const bool exists = herder_.look([&](const Herder::View& view) { return view.configs.find(name) != nullptr; });
+      if (exists) DOHLE_TRY(configs_->write(ConfigState::removal_records(name)));
+    }
     // Last, or it would start tasks that belong to other workers, or with the settings of the previous run.
     herder_.start(*configs_, *statuses_, *offsets_);
     return {};
@@ -146,7 +151,7 @@ class Worker {
       if (found) return configs_->write({ConfigState::config_record(name->second, config)});
       return fail(Errc::kInvalidConfig, "there is no connector " + class_name->second + ". " + found.error().message);
     }
-    const ResolvedConfig resolved(config, options_.look_up);
+    const ResolvedConfig resolved(with_default_registry(config, options_.settings), options_.look_up);
     const ConfigErrors errors =
         resolved.errors().empty() ? check_settings(*plugin, resolved.values()) : resolved.errors();
     if (!errors.empty()) return fail(Errc::kInvalidConfig, resolved.concealed(sentence(errors)));
@@ -224,7 +229,7 @@ Result<> check_worker(WorkerOptions& options) {
     log::warn("connect",
               "exactly.once.source.support has no effect on a standalone worker, which stores offsets in a file");
   }
-  for (const ConfigError& error : check_converters(options.settings)) {
+  for (const ConfigError& error : check_converters(with_default_registry(options.settings, options.settings))) {
     log::warn("connect", "Connectors without a converter of their own will fail: {}", error.why);
   }
   for (const std::string& key : worker_settings_without_effect(options.settings)) {

@@ -47,6 +47,8 @@ struct WorkerOptions {
   std::string replaced_error = {};
   // On shard 0, when a distributed worker has checked its settings and listens, before it waits for the brokers.
   std::function<void()> on_bound = {};
+  // The names of connectors that are deleted before any task runs, if they exist.
+  std::vector<std::string> removed_connectors = {};
 };
 
 // The names in config.providers whose classes come from plugin.path. serve_worker() resolves references to them.
