@@ -1,8 +1,9 @@
 # Two programs from the same objects: dohle-node has the node and the tools of a first round trip, and dohle has everything.
 file(GLOB_RECURSE tools CONFIGURE_DEPENDS tools/*.cc)
-file(GLOB commands CONFIGURE_DEPENDS dohle/*.cc)
+file(GLOB commands CONFIGURE_DEPENDS dohle/*.cc dohle/dev/*.cc)
 file(GLOB node_commands CONFIGURE_DEPENDS
      dohle/command.cc dohle/container_bitnami.cc dohle/container_settings.cc dohle/environment.cc dohle/server*.cc tools/cli/*.cc tools/console/*.cc tools/cluster/*api_versions*.cc
+     dohle/dev/data_directory.cc dohle/dev/launcher.cc dohle/dev/node_settings.cc dohle/dev/options.cc dohle/dev/plan.cc
      tools/storage/storage.cc tools/topics/topic*.cc tools/topics/get_offsets.cc)
 set(tool_tests ${tools})
 set(tool_fuzzers ${tools})
@@ -15,7 +16,7 @@ list(REMOVE_ITEM tools ${node_commands})
 list(REMOVE_ITEM commands ${node_commands})
 dohle_optimize_for_size(tools/cli/tool.cc tools/cluster/*.cc tools/configs/*.cc tools/doctor/*.cc tools/groups/*.cc tools/reassignment/*.cc tools/security/*.cc
                         tools/storage/*.cc tools/topics/*.cc tools/cli/options.cc tools/cli/subcommands.cc tools/cli/config_providers.cc tools/cli/json_file.cc
-                        tools/cli/name_matcher.cc tools/cli/partition_filter.cc tools/perf/verifiable_*.cc tools/perf/test_events.cc dohle/*.cc)
+                        tools/cli/name_matcher.cc tools/cli/partition_filter.cc tools/perf/verifiable_*.cc tools/perf/test_events.cc dohle/*.cc dohle/dev/*.cc)
 
 add_library(dohle_node_commands STATIC ${node_commands})
 target_include_directories(dohle_node_commands PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/tools)
@@ -58,12 +59,13 @@ if(DOHLE_TESTS)
   target_include_directories(tools_test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/tools)
   target_link_libraries(tools_test PRIVATE dohle_main_parts dohle_tools dohle_connect GTest::gtest GTest::gmock GTest::gtest_main)
   dohle_batch(tools_test TESTS)
-  add_dependencies(unit_tests tools_test)
+  dohle_add_to_unit_tests(tools_test)
   add_test(NAME tools COMMAND tools_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(tools PROPERTIES TIMEOUT ${DOHLE_UNIT_TIMEOUT_S} LABELS unit)
   foreach(fuzz ${tool_fuzzers})
     get_filename_component(stem ${fuzz} NAME_WE)
     dohle_fuzz_target(${stem} ${fuzz} dohle_tools)
   endforeach()
+  dohle_fuzz_target(dev_inputs_fuzz dohle/dev/dev_inputs_fuzz.cc dohle_node_commands)
   dohle_fuzz_target(container_settings_fuzz dohle/container_settings_fuzz.cc dohle_tools)
 endif()

@@ -94,6 +94,9 @@ Result<std::string> take_option_value(const Arguments& arguments, std::size_t& a
 
 int run_command_line(int argc, char** argv, std::span<const Command> platform_commands) {
   std::vector commands(kNodeCommands.begin(), kNodeCommands.end());
+  if (platform_commands.empty()) {
+    commands.push_back({kServers, "dev", "", "start a broker for development and tests", run_dev_without_services});
+  }
   commands.insert(commands.end(), platform_commands.begin(), platform_commands.end());
   security::export_kerberos_config(security::parse_system_properties(security::process_jvm_options()));
   const std::string_view path = argv[0];

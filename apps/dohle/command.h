@@ -29,6 +29,7 @@ int run_command_line(int argc, char** argv, std::span<const Command> platform_co
 // The servers, and what comes before one in a container; tools are declared in tools/tools.h.
 int run_server(const Arguments& arguments);
 int run_dev(const Arguments& arguments);
+int run_dev_without_services(const Arguments& arguments);
 int run_container(const Arguments& arguments);
 int run_console(const Arguments& arguments);
 int run_schema_registry(const Arguments& arguments);

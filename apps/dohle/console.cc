@@ -103,7 +103,8 @@ runtime::Task<int> serve_console(runtime::Shards& shards, ServiceOptions options
   if (address.host.empty() || address.host == "0.0.0.0" || address.host == "::") address.host = "localhost";
   const auto served = co_await console::serve(
       shards, std::move(*config), stopped,
-      [&address](std::uint16_t port) {
+      [&](std::uint16_t port) {
+        if (options.on_ready) return options.on_ready(port);
         address.port = port;
         std::printf("Console: %s\n", address.origin().c_str());
         std::fflush(stdout);

@@ -18,7 +18,7 @@ namespace {
 using enum CommandGroup;
 
 constexpr std::array kPlatformCommands{
-    Command{kServers, "dev", "", "start a temporary broker for development, without configuration", run_dev},
+    Command{kServers, "dev", "", "start a broker or the whole platform for development and tests", run_dev},
     Command{kServers, "console", "", "view and manage clusters in a browser", run_console},
     Command{kServers, "connect-standalone", "", "start a standalone Connect worker, with connectors from files",
             run_connect_standalone},

@@ -92,8 +92,8 @@ int run_server(const Arguments& arguments) {
   for (const auto& setting : config->changed_settings()) log::info("config", "{}", setting);
   const bool is_broker = config->is_broker();
   const auto id = config->is_set("zookeeper.connect") ? std::optional(config->node_id()) : std::nullopt;
-  return run_server_process({.config = std::move(*config),
-                             .on_ready = [is_broker, id](const broker::Node&) { say_started(is_broker, id); },
+  return run_server_process({.nodes = {std::move(*config)},
+                             .on_ready = [is_broker, id] { say_started(is_broker, id); },
                              .log_file = std::move(*log_file)});
 }
 

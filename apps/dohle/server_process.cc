@@ -1,12 +1,16 @@
 #include "dohle/server_process.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <optional>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <client/audit_topic.h>
 #include <runtime/live/allocator.h>
@@ -14,7 +18,10 @@
 #include <runtime/live/host_addresses.h>
 #include <runtime/expiry_warnings.h>
 #include <runtime/live/live_shards.h>
+#include <runtime/live/readable.h>
+#include <runtime/live/standard_input.h>
 #include <runtime/live/system.h>
+#include <runtime/start_all.h>
 #include <security/jaas.h>
 #include <storage/log_manager.h>
 
@@ -107,14 +114,22 @@ runtime::Task<void> run_beside(runtime::Task<int> program, Ending* ending, runti
   if (const int exit_code = co_await std::move(program); exit_code != 0) ending->with(exit_code);
 }
 
-runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, Ending* ending) {
+void stop_at_end_of_input(runtime::Executor& executor, Ending* ending) {
+  executor.start_timer(std::chrono::milliseconds(100), [&executor, ending] {
+    std::array<std::uint8_t, 16384> discarded{};
+    if (runtime::wait_until_readable(STDIN_FILENO, {}) && runtime::read_standard_input(discarded).value_or(0) == 0) {
+      ending->ask(executor);
+    } else {
+      stop_at_end_of_input(executor, ending);
+    }
+  });
+}
+
+broker::NodeOptions node_options(runtime::LiveShards& shards, const ServerProcess& process, std::uint64_t memory_bytes,
+                                 Ending* ending) {
   broker::NodeOptions options;
   options.advertise_peer_address = process.advertise_peer_address;
-  const auto limit = process.config.values().get_long("memory.limit");
-  options.memory_bytes = limit > 0 ? static_cast<std::uint64_t>(limit) : runtime::memory_bytes();
-  runtime::retain_free_memory(kRetainFreeMemory);
-  look_after(shards.at(0).executor(), options.memory_bytes, process.log_file.get());
-  runtime::start_expiry_warnings(shards.at(0));
+  options.memory_bytes = memory_bytes / process.nodes.size();
   options.jvm_options = security::process_jvm_options();
   options.resolve_variables = [](PropertyMap settings) { return resolve_variables(std::move(settings)); };
   options.open_audit_topic = client::open_audit_topic;
@@ -126,8 +141,7 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
     return runtime::ShardTraffic{.messages = counters.crossings, .wakeups = counters.wakes};
   };
   options.version = DOHLE_VERSION;
-  options.open_segments_per_shard = open_segments(shards.size());
-  runtime::reserve_descriptors();
+  options.open_segments_per_shard = open_segments(shards.size() * process.nodes.size());
   options.is_short_of_descriptors = runtime::is_short_of_descriptors;
   options.on_bound = report_bound;
   options.working_directory = runtime::real_path(".").value_or("");
@@ -144,25 +158,51 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
     if (!ending->serving) std::_Exit(kExitDirectoryFailed);
     ending->with(kExitDirectoryFailed);
   };
-  auto node = co_await broker::Node::start(shards, std::move(process.config), std::move(options));
-  if (!node && ending->asked.stopped()) {
+  return options;
+}
+
+// Null if the node does not start. The others may be waiting for it, so their starts are then given up too.
+runtime::Task<std::unique_ptr<broker::Node>> start_node(runtime::Shards& shards, broker::config::ServerConfig config,
+                                                        broker::NodeOptions options, Ending* ending) {
+  auto node = co_await broker::Node::start(shards, std::move(config), std::move(options));
+  if (node) co_return std::move(*node);
+  if (ending->asked.stopped()) {
     Ending::tell_given_up();
-    co_return ending->exit_code.value_or(0);
+  } else {
+    ending->with(report_failure(node.error()));
+    ending->asked.stop();
   }
-  if (!node) co_return report_failure(node.error());
-  ending->serving = true;
-  if (process.on_ready) process.on_ready(**node);
-  report_ready();
-  runtime::StopSource end_beside;
-  runtime::Gate beside;
-  for (const auto& program : process.beside) {
-    runtime::spawn(run_beside(program(shards, **node, end_beside), ending, beside.enter()));
+  co_return nullptr;
+}
+
+runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, Ending* ending) {
+  const auto limit = process.nodes.front().values().get_long("memory.limit");
+  const std::uint64_t memory_bytes = limit > 0 ? static_cast<std::uint64_t>(limit) : runtime::memory_bytes();
+  runtime::retain_free_memory(kRetainFreeMemory);
+  look_after(shards.at(0).executor(), memory_bytes, process.log_file.get());
+  runtime::start_expiry_warnings(shards.at(0));
+  runtime::reserve_descriptors();
+  const broker::NodeOptions options = node_options(shards, process, memory_bytes, ending);
+  const auto start = [&](auto& config) { return start_node(shards, std::move(config), options, ending); };
+  const auto nodes = co_await runtime::start_all(to_vector(process.nodes, start));
+  if (std::ranges::all_of(nodes, [](const auto& node) { return node != nullptr; })) {
+    ending->serving = true;
+    if (process.on_ready) process.on_ready();
+    report_ready();
+    if (process.stops_at_end_of_input) stop_at_end_of_input(shards.at(0).executor(), ending);
+    runtime::StopSource end_beside;
+    runtime::Gate beside;
+    if (process.beside) runtime::spawn(run_beside(process.beside(shards, nodes, end_beside), ending, beside.enter()));
+    co_await ending->ended.wait();
+    end_beside.stop();
+    co_await beside.wait_empty();
   }
-  co_await ending->ended.wait();
-  end_beside.stop();
-  co_await beside.wait_empty();
-  co_await (*node)->stop();
-  co_return *ending->exit_code;
+  // The controller would warn about each partition that loses its last leader.
+  if (nodes.size() > 1) log::set_level("metadata", log::Level::kError);
+  for (auto node = nodes.rbegin(); node != nodes.rend(); ++node) {
+    if (*node) co_await (*node)->stop();
+  }
+  co_return ending->exit_code.value_or(0);
 }
 
 }  // namespace
@@ -172,7 +212,7 @@ void enable_schema_validation(security::RecordValidatorFactory factory) { record
 int run_server_process(ServerProcess process) {
   Ending ending;
   runtime::LiveOptions options;
-  options.shards = shard_count(process.config);
+  options.shards = shard_count(process.nodes.front());
   runtime::Executor* home = nullptr;
   options.on_signal = [&ending, &home](int) { ending.ask(*home); };
   runtime::LiveShards shards(std::move(options));

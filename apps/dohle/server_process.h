@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -17,15 +18,17 @@
 
 namespace dohle::app {
 
+using RunningNodes = std::span<const std::unique_ptr<broker::Node>>;
+
 struct ServerProcess {
-  broker::config::ServerConfig config;
+  // At least one. They share the shards and the memory limit that the first one specifies, and stop in reverse order.
+  std::vector<broker::config::ServerConfig> nodes;
   bool advertise_peer_address = false;
-  std::function<void(const broker::Node&)> on_ready;  // once it serves; may be empty
-  // What runs in the same process, on shard 0, from when the node serves until `stopped` is: the node stops after it.
-  // Each returns its exit code, and ends the process when that is not 0.
-  using Program = std::function<runtime::Task<int>(runtime::Shards& shards, const broker::Node& node,
-                                                   runtime::StopSource& stopped)>;
-  std::vector<Program> beside = {};
+  bool stops_at_end_of_input = false;  // checked once the nodes serve, so that the stop is clean
+  std::function<void()> on_ready;  // once the nodes serve; may be empty
+  // Runs on shard 0 from when the nodes serve until `stopped`; the nodes stop after it. It returns its exit code, and
+  // ends the process if that is not 0. May be empty.
+  std::function<runtime::Task<int>(runtime::Shards& shards, RunningNodes nodes, runtime::StopSource& stopped)> beside;
   std::unique_ptr<runtime::OutputFile> log_file;  // looked after while the process runs; may be null
 };
 

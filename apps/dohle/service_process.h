@@ -20,7 +20,7 @@ struct ServiceOptions {
 // Each serves on shard 0 until `stopped`, and returns the exit code.
 runtime::Task<int> serve_schema_registry(runtime::Shards& shards, ServiceOptions options, runtime::StopSource& stopped);
 runtime::Task<int> serve_rest_proxy(runtime::Shards& shards, ServiceOptions options, runtime::StopSource& stopped);
-// Prints a line `Console: URL` instead of calling `on_ready`.
+// Prints a line `Console: URL` if `on_ready` is empty.
 runtime::Task<int> serve_console(runtime::Shards& shards, ServiceOptions options, runtime::StopSource& stopped);
 using Service = runtime::Task<int> (*)(runtime::Shards&, ServiceOptions, runtime::StopSource&);
 

@@ -48,24 +48,6 @@ SubcommandParser parser() {
            {"random-uuid", "Print a random UUID.", {}, {}}}};
 }
 
-metadata::StorageSettings settings_of(const ServerConfig& config) {
-  metadata::StorageSettings out;
-  out.node_id = config.node_id();
-  out.has_roles = config.is_broker() || config.is_controller();
-  out.is_controller = config.is_controller();
-  out.log_dirs = config.log_dirs();
-  out.metadata_log_dir = config.metadata_log_dir();
-  out.has_static_voters = !config.voters().empty();
-  if (!config.controller_listener_names().empty()) out.controller_listener = config.controller_listener_names().front();
-  const auto& controllers = config.advertised_controller_listeners();
-  if (!controllers.empty()) {
-    out.controller_host = controllers.front().host.value_or("");
-    out.controller_port = static_cast<std::uint16_t>(controllers.front().port);
-  }
-  out.unstable_features = config.values().get_bool("unstable.feature.versions.enable");
-  return out;
-}
-
 metadata::FormatOptions format_options(const ParsedOptions& options) {
   metadata::FormatOptions out;
   out.cluster_id = options.text("cluster-id", "");
@@ -88,11 +70,29 @@ Checked<int> execute(std::string_view command, const ParsedOptions& options) {
   if (command == "version-mapping") return tool.version_mapping(options.text("release-version"));
   if (command == "feature-dependencies") return tool.feature_dependencies(options.all("feature"));
   DOHLE_ASSIGN(const auto config, load_server_config(options.text("config", "")));
-  const metadata::StorageSettings settings = settings_of(config);
+  const metadata::StorageSettings settings = storage_settings(config);
   return command == "info" ? tool.info(settings) : tool.format(settings, format_options(options));
 }
 
 }  // namespace
+
+metadata::StorageSettings storage_settings(const ServerConfig& config) {
+  metadata::StorageSettings out;
+  out.node_id = config.node_id();
+  out.has_roles = config.is_broker() || config.is_controller();
+  out.is_controller = config.is_controller();
+  out.log_dirs = config.log_dirs();
+  out.metadata_log_dir = config.metadata_log_dir();
+  out.has_static_voters = !config.voters().empty();
+  if (!config.controller_listener_names().empty()) out.controller_listener = config.controller_listener_names().front();
+  const auto& controllers = config.advertised_controller_listeners();
+  if (!controllers.empty()) {
+    out.controller_host = controllers.front().host.value_or("");
+    out.controller_port = static_cast<std::uint16_t>(controllers.front().port);
+  }
+  out.unstable_features = config.values().get_bool("unstable.feature.versions.enable");
+  return out;
+}
 
 Checked<ServerConfig> load_server_config(const std::string& path) {
   DOHLE_ASSIGN(const auto text, load_text(path));

@@ -5,6 +5,7 @@
 #include <string>
 
 #include <broker/config/server_config.h>
+#include <metadata/storage_format.h>
 #include <runtime/file_system.h>
 
 #include "cli/tool.h"
@@ -13,6 +14,9 @@ namespace dohle::app {
 
 // Reads a node's properties file, and resolves its config providers.
 [[nodiscard]] Checked<broker::config::ServerConfig> load_server_config(const std::string& path);
+
+// The node's settings that matter for formatting its directories.
+[[nodiscard]] metadata::StorageSettings storage_settings(const broker::config::ServerConfig& config);
 
 // Locks a log directory, so that no broker starts on it. kLocked while one runs. Null if there is no lock file, or no
 // permission to lock it.

@@ -6,9 +6,13 @@
 
 #include <array>
 #include <cerrno>
+#include <map>
+#include <mutex>
+#include <optional>
 
 #include <base/check.h>
 #include <boost/smart_ptr/make_local_shared.hpp>
+#include <runtime/live/reserved_ports.h>
 
 #include "errno_error.h"
 #include "live_connection.h"
@@ -86,8 +90,21 @@ SocketAddress any_v6(std::uint16_t port) {
   return address;
 }
 
-Result<std::unique_ptr<Listener>> listen_on(EventLoop& loop, const SocketAddress& address, bool both_families,
-                                            int backlog, SocketBuffers buffers) {
+void set_buffers(int descriptor, SocketBuffers buffers) {
+  if (buffers.send_bytes >= 0) {
+    setsockopt(descriptor, SOL_SOCKET, SO_SNDBUF, &buffers.send_bytes, sizeof(buffers.send_bytes));
+  }
+  if (buffers.receive_bytes >= 0) {
+    setsockopt(descriptor, SOL_SOCKET, SO_RCVBUF, &buffers.receive_bytes, sizeof(buffers.receive_bytes));
+  }
+}
+
+struct BoundSocket {
+  int descriptor = -1;
+  std::uint16_t port = 0;
+};
+
+Result<BoundSocket> listen_on(const SocketAddress& address, bool both_families, int backlog, SocketBuffers buffers) {
   Descriptor socket(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const std::string name = address.endpoint().to_string();
   if (socket.get() < 0) return system_failure("listen on " + name, errno);
@@ -99,18 +116,42 @@ Result<std::unique_ptr<Listener>> listen_on(EventLoop& loop, const SocketAddress
   }
   // Accepted sockets inherit these; set before listen, so that the window's scale fits.
   set_options(socket.get());
-  if (buffers.send_bytes >= 0) {
-    setsockopt(socket.get(), SOL_SOCKET, SO_SNDBUF, &buffers.send_bytes, sizeof(buffers.send_bytes));
-  }
-  if (buffers.receive_bytes >= 0) {
-    setsockopt(socket.get(), SOL_SOCKET, SO_RCVBUF, &buffers.receive_bytes, sizeof(buffers.receive_bytes));
-  }
+  set_buffers(socket.get(), buffers);
   if (::bind(socket.get(), address.get(), address.length) != 0) return system_failure("listen on " + name, errno);
   // A backlog of 0 admits no connection, for callers that only test whether an address is free. Linux would queue one.
   if (backlog > 0 && ::listen(socket.get(), backlog) != 0) return system_failure("listen on " + name, errno);
   SocketAddress bound;
   getsockname(socket.get(), bound.get(), &bound.length);
-  return std::make_unique<LiveListener>(loop, socket.take(), bound.endpoint().port);
+  return BoundSocket{socket.take(), bound.endpoint().port};
+}
+
+Result<BoundSocket> listen_on(const Endpoint& endpoint, int backlog, SocketBuffers buffers) {
+  if (endpoint.host.empty()) {
+    auto both = listen_on(any_v6(endpoint.port), true, backlog, buffers);
+    if (both || both.error().code == Errc::kAddressInUse || both.error().code == Errc::kPermissionDenied) return both;
+    return listen_on({"0.0.0.0", endpoint.port}, backlog, buffers);  // a machine without IPv6
+  }
+  DOHLE_ASSIGN(const auto addresses, resolve(endpoint));
+  return listen_on(addresses.front(), false, backlog, buffers);
+}
+
+// The descriptors of reserve_port() that no listener has taken yet.
+std::mutex reserved_sockets_mutex;
+std::map<Endpoint, int> reserved_sockets;
+
+// Nothing if `endpoint` is not reserved.
+std::optional<Result<BoundSocket>> take_reserved(const Endpoint& endpoint, int backlog, SocketBuffers buffers) {
+  const std::scoped_lock lock(reserved_sockets_mutex);
+  const auto reserved = reserved_sockets.find(endpoint);
+  if (reserved == reserved_sockets.end()) return std::nullopt;
+  // A caller that only tests the address gets an unbound socket, so that the reservation stays.
+  Descriptor socket(backlog == 0 ? ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)
+                                 : reserved_sockets.extract(reserved).mapped());
+  if (socket.get() < 0 || (backlog > 0 && ::listen(socket.get(), backlog) != 0)) {
+    return system_failure("listen on " + endpoint.to_string(), errno);
+  }
+  set_buffers(socket.get(), buffers);
+  return BoundSocket{socket.take(), endpoint.port};
 }
 
 // Connects to one address. Ends after `left` with kTimedOut.
@@ -140,13 +181,16 @@ Task<Result<std::unique_ptr<Connection>>> connect_to(EventLoop* loop, SocketAddr
 
 Result<std::unique_ptr<Listener>> LiveNetwork::listen_with(const Endpoint& endpoint, int backlog,
                                                            SocketBuffers buffers) {
-  if (endpoint.host.empty()) {
-    auto both = listen_on(*loop_, any_v6(endpoint.port), true, backlog, buffers);
-    if (both || both.error().code == Errc::kAddressInUse || both.error().code == Errc::kPermissionDenied) return both;
-    return listen_with({"0.0.0.0", endpoint.port}, backlog, buffers);  // a machine without IPv6
-  }
-  DOHLE_ASSIGN(const auto addresses, resolve(endpoint));
-  return listen_on(*loop_, addresses.front(), false, backlog, buffers);
+  const auto reserved = take_reserved(endpoint, backlog, buffers);
+  DOHLE_ASSIGN(const BoundSocket socket, reserved ? *reserved : listen_on(endpoint, backlog, buffers));
+  return std::make_unique<LiveListener>(*loop_, socket.descriptor, socket.port);
+}
+
+Result<std::uint16_t> reserve_port(const Endpoint& endpoint) {
+  DOHLE_ASSIGN(const BoundSocket socket, listen_on(endpoint, SOMAXCONN, {}));
+  const std::scoped_lock lock(reserved_sockets_mutex);
+  reserved_sockets[{endpoint.host, socket.port}] = socket.descriptor;
+  return socket.port;
 }
 
 Result<std::unique_ptr<Connection>> LiveNetwork::attach(std::unique_ptr<AcceptedPeer> peer) {
