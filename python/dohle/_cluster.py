@@ -31,7 +31,7 @@ class Node(Service):
         super().__init__(cluster.sandbox, f'node-{node_id}', 'server', cluster.env)
         self.id = node_id
         self.roles = cluster._roles(node_id)
-        self.addresses = {name: f'{HOST}:{cluster.sandbox.reserve_port()}' for name in cluster._listeners(node_id)}
+        self.addresses = {name: f'{HOST}:{cluster.sandbox.reserve_port(cluster._port(node_id, name))}' for name in cluster._listeners(node_id)}
         """HOST:PORT by listener name."""
         self.log_dirs = [self.directory / f'data-{index}' for index in range(cluster.log_dirs if 'broker' in self.roles else 1)]
         self._cluster = cluster
@@ -66,6 +66,8 @@ class Cluster(Layout):
     """Indexed by node id."""
     registries: Sequence[Service] = ()
     workers: Sequence[Service] = ()
+    rest_proxies: Sequence[Service] = ()
+    consoles: Sequence[Service] = ()
     cluster_id: str
     credentials: Credentials
 
@@ -78,10 +80,12 @@ class Cluster(Layout):
             self.cluster_id = _random_id()
             self.credentials = Credentials(self.sandbox, self.users)
             self.nodes = [Node(self, node_id) for node_id in self._ids]
-            self.registries = self.workers = ()
+            self.registries = self.workers = self.rest_proxies = self.consoles = ()
+            self._registry_port = self.sandbox.reserve_port() if _is_enabled(self.registry) else 0  # The brokers need it first.
             self._format()
             self._start_nodes()
-            for option, start in ((self.registry, self.start_registry), (self.connect, self.start_connect)):
+            for option, start in ((self.registry, self.start_registry), (self.connect, self.start_connect),
+                                  (self.rest, self.start_rest_proxy), (self.console, self.start_console)):
                 if isinstance(option, Mapping):
                     start(option)
                 elif option:
@@ -163,7 +167,7 @@ class Cluster(Layout):
 
     def start_registry(self, settings: Settings | None = None, *, user: str = ADMIN, https: bool = False, logins: Mapping[str, str] | None = None) -> Service:
         """Adds a Schema Registry to `registries`, and waits until it is ready. `logins` has the passwords of its REST API, by user."""
-        registry = Service(self.sandbox, 'registry', 'schema-registry', self.env)
+        registry = Service(self.sandbox, 'registry', 'schema-registry', self.env, port=0 if self.registries else self._registry_port)
         if https:
             registry._serve_https(self.credentials, '')
         if logins:
@@ -187,6 +191,7 @@ class Cluster(Layout):
             worker.settings[f'{part}.converter'] = 'org.apache.kafka.connect.json.JsonConverter'
         for store, topic in {'config': 'connect-configs', 'offset': 'connect-offsets', 'status': 'connect-status'}.items():
             worker.settings |= {f'{store}.storage.topic': topic, f'{store}.storage.replication.factor': self._replicas}
+        worker.settings['default.schema.registry.url'] = self._shared_registry_url
         worker.settings.update(self.java_config(user), **_service_overrides(settings))
         self.workers = [*self.workers, worker]
         worker.start()
@@ -202,6 +207,7 @@ class Cluster(Layout):
         proxy.settings |= {f'client.{name}': value for name, value in self.java_config(user).items()}
         proxy.settings['schema.registry.url'] = self.registry_url if self.registries else ''
         proxy.settings.update(_service_overrides(settings), listeners=proxy.url)
+        self.rest_proxies = [*self.rest_proxies, proxy]
         proxy.start()
         return proxy
 
@@ -212,7 +218,13 @@ class Cluster(Layout):
             console._serve_https(self.credentials, 'listeners.https.')
         console.settings |= self.java_config()
         console.settings.pop('sasl.jaas.config', None)
+        console.settings['schema.registry.url'] = self._shared_registry_url
+        if _is_enabled(self.connect):
+            console.settings['connect.url'] = self.connect_url
+        if _is_enabled(self.console):
+            console.settings |= {f'metrics.url.{node.id}': node.url for node in self.nodes if 'broker' in node.roles}
         console.settings.update(_service_overrides(settings), listeners=console.url)
+        self.consoles = [*self.consoles, console]
         console.start()
         return console
 
@@ -227,6 +239,23 @@ class Cluster(Layout):
         if not self.workers:
             raise Error('No Connect worker has been started: pass connect=True, or call start_connect()')
         return self.workers[0].url
+
+    @property
+    def rest_url(self) -> str:
+        if not self.rest_proxies:
+            raise Error('No REST proxy has been started: pass rest=True, or call start_rest_proxy()')
+        return self.rest_proxies[0].url
+
+    @property
+    def console_url(self) -> str:
+        if not self.consoles:
+            raise Error('No console has been started: pass console=True, or call start_console()')
+        return self.consoles[0].url
+
+    @property
+    def _shared_registry_url(self) -> str | None:
+        """Of the registry that starts with the cluster. One that is started later may need a login or a trust store."""
+        return f'http://{HOST}:{self._registry_port}' if self._registry_port else None
 
     def _require_started(self) -> Sandbox:
         if not self._sandbox:
@@ -244,6 +273,7 @@ class Cluster(Layout):
                 'metrics.listener': node._http_address,
                 'controller.quorum.bootstrap.servers': list(voters.values()),
                 'log.dirs': node.log_dirs,
+                'confluent.schema.registry.url': self._shared_registry_url if 'broker' in node.roles else None,
                 **self._defaults(node.id),
                 **_security.server_settings(self.credentials, self._known_protocols(node.id)),
                 **self._overrides(node.id),
@@ -287,6 +317,10 @@ class Broker(Cluster):
     """A cluster of one node."""
 
     brokers: int = 1
+
+
+def _is_enabled(option: bool | Settings) -> bool:
+    return isinstance(option, Mapping) or option
 
 
 def _service_overrides(settings: Settings | None) -> Settings:

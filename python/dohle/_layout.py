@@ -38,6 +38,12 @@ class Layout:
     """True, or its settings, starts a Schema Registry."""
     connect: bool | Settings = False
     """True, or its settings, starts a distributed Connect worker."""
+    rest: bool | Settings = False
+    """True, or its settings, starts a REST proxy."""
+    console: bool | Settings = False
+    """True, or its settings, starts a web console."""
+    port: int = 0
+    """The port of the first broker's first listener; the other brokers take the next ones. With 0, all take free ports."""
     env: Mapping[str, str | None] = field(default_factory=dict)
     """Environment variables of the servers and tools, such as KAFKA_OPTS. None removes one."""
     timeout_s: float = TIMEOUT_S
@@ -50,6 +56,8 @@ class Layout:
         for name in ('settings', 'broker_settings', 'controller_settings', 'node_settings', 'listeners', 'users', 'env'):
             if not isinstance(value := getattr(self, name), Mapping):
                 raise TypeError(f'{name} must be a dict, not {value!r}')
+        if not isinstance(self.port, int) or not 0 <= self.port <= 65536 - self.brokers:
+            raise ValueError(f'port must be an integer from 0 to {65536 - self.brokers}, not {self.port!r}')
         if isinstance(self.racks, str | int):
             raise TypeError(f'racks must be a list of names, not {self.racks!r}')
 
@@ -58,7 +66,7 @@ class Layout:
         if unknown := [node for node in self.node_settings if node not in self._ids]:
             raise ValueError(f'node_settings names {unknown}, but the node ids are {list(self._ids)}')
         if taken := {name for node in self._ids for name in self._overrides(node)} & _MANAGED:
-            raise ValueError(f'The cluster sets {", ".join(sorted(taken))} itself; see the options brokers, controllers, listeners and log_dirs')
+            raise ValueError(f'The cluster sets {", ".join(sorted(taken))} itself; see the options brokers, controllers, listeners, port and log_dirs')
 
         default = _protocol(self.security)
         named = {name.upper(): _protocol(protocol) for name, protocol in self.listeners.items()}
@@ -81,6 +89,9 @@ class Layout:
 
     def _listeners(self, node: int) -> list[str]:
         return self._broker_listeners * (node < self.brokers) + [CONTROLLER] * (node in self._voters)
+
+    def _port(self, node: int, listener: str) -> int:
+        return self.port + node if self.port and listener == self._broker_listeners[0] else 0
 
     def _known_protocols(self, node: int) -> dict[str, str]:
         """Those of the listeners that a node serves or connects to."""

@@ -57,13 +57,16 @@ class Sandbox:
         self.directory.mkdir(mode=0o700)
         open_sandboxes.append(self)
 
-    def reserve_port(self) -> int:
-        """A loopback port for a server that sets SO_REUSEADDR, as nearly all do. It stays reserved while the server is down."""
+    def reserve_port(self, port: int = 0) -> int:
+        """A loopback port for a server that sets SO_REUSEADDR, as nearly all do. It stays reserved while the server is down. 0 takes a free one."""
         # Linux never assigns a bound port to another socket, but lets a server name it as long as the holder does not listen.
         holder = socket.socket()
         self._ports.append(holder)
         holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind((HOST, 0))
+        try:
+            holder.bind((HOST, port))
+        except OSError as error:
+            raise Error(f'Cannot listen on {HOST}:{port} ({error.strerror}): stop the program that has this port, or choose another') from None
         return int(holder.getsockname()[1])
 
     def run(self, command: Command, *, input: str = '', **options: Any) -> str:

@@ -16,11 +16,11 @@ from ._security import Credentials, pem_store
 class Service(Process):
     """A node, registry, Connect worker, REST proxy or console. Changes to `settings` apply at the next start; ports and data stay."""
 
-    def __init__(self, sandbox: Sandbox, name: str, subcommand: str, env: Mapping[str, str | None], health_path: str = '/health') -> None:
+    def __init__(self, sandbox: Sandbox, name: str, subcommand: str, env: Mapping[str, str | None], health_path: str = '/health', port: int = 0) -> None:
         self.settings: dict[str, object] = {}
         self.directory = Path(tempfile.mkdtemp(prefix=f'{name}-', dir=sandbox.directory))
         self.config_file = self.directory / f'{subcommand}.properties'
-        self._http_address = f'{HOST}:{sandbox.reserve_port()}'
+        self._http_address = f'{HOST}:{port or sandbox.reserve_port()}'
         self.url = f'http://{self._http_address}'
         """The REST API, or a node's metrics and health checks."""
         self._health_path = health_path

@@ -53,7 +53,7 @@ def test_lists_and_validates_the_jars(worker):
     ({'connector.runtime': 'jar'}, 'connector.runtime'),
     ({'tasks.max': '${reverse:terces}'}, '${reverse:terces}'),
     ({'transaction.boundary': 'connector'}, 'cannot define transactions'),
-    ({'value.converter': 'io.confluent.connect.avro.AvroConverter'}, 'schema.registry.url'),
+    ({'value.converter': 'io.confluent.connect.avro.AvroConverter', 'value.converter.schema.registry.url': ''}, 'schema.registry.url'),
     ({'connector.class': 'FileStreamSource', 'transforms': 't', 'transforms.t.type': 'probe.Probes$Suffix'}, 'suffix'),
     ({'connector.class': 'FileStreamSource', 'transforms': 't', 'transforms.t.type': 'com.example.Missing'}, 'plugin.path'),
     ({'connector.class': 'FileStreamSource', 'value.converter': 'com.example.Missing'}, 'plugin.path')])
@@ -154,7 +154,7 @@ def test_sink_that_reports_every_record_is_failing(kafka, worker, tmp_path):
 def test_java_connectors_use_the_built_in_avro_converter(kafka, worker, tmp_path_factory):
     directory, journal = tmp_path_factory.mktemp('input'), tmp_path_factory.mktemp('output') / 'journal'
     (directory / 'a').write_text('skipped\n한글\n')
-    avro = {'value.converter': 'io.confluent.connect.avro.AvroConverter', 'value.converter.schema.registry.url': kafka.registry_url}
+    avro = {'value.converter': 'io.confluent.connect.avro.AvroConverter'}  # with the worker's default registry
     worker.put('to-avro', SOURCE, {'directory': directory, 'topic': 'avro', **avro})
     assert eventually(lambda: consume(kafka, 'avro'))[0] == b'\0\0\0\0\1\x0eskipped'
     worker.put('from-avro', SINK, {'topics': 'avro', 'file': journal, **avro})

@@ -72,10 +72,6 @@ def wait_for_leader(cluster, topic):
 @contextlib.contextmanager
 def validated_cluster(**options):
     with dohle.Cluster(registry=True, **options) as cluster:
-        for node in cluster.nodes:
-            node.settings['confluent.schema.registry.url'] = cluster.registry_url
-            assert node.stop() == 0
-            node.start()
         yield Validated(cluster)
 
 

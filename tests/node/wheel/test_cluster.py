@@ -192,6 +192,29 @@ def test_everything_listens_on_loopback(dohle_broker):
     assert {row[1].split(':')[0] for row in rows if row[3] == '0A' and f'socket:[{row[9]}]' in descriptors} == {'0100007F'}
 
 
+@pytest.mark.dohle(registry=True, connect=True, rest=True, console=True)
+def test_servers_know_each_other(dohle_broker):
+    def call(url, body=None):
+        request = urllib.request.Request(url, body and json.dumps(body).encode(), {'Content-Type': 'application/json', 'Accept': '*/*'})
+        return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=WAIT_S).read().decode()
+
+    dohle_broker.run('topics', '--create', '--topic', 'users', '--config', 'confluent.value.schema.validation=true')
+    call(f'{dohle_broker.connect_url}/connectors', {'name': 'generator', 'config': {
+        'connector.class': 'DatagenConnector', 'kafka.topic': 'users', 'quickstart': 'users', 'key.converter': 'AvroConverter', 'value.converter': 'AvroConverter'}})
+    wait_until, console = dohle_broker.nodes[0].wait_until, f'{dohle_broker.console_url}/api/v1/clusters/local'
+    wait_until(lambda: 'userid' in call(f'{dohle_broker.rest_url}/topics/users/partitions/0/records?offset=0&format=avro'))
+    assert 'generator' in call(f'{console}/connect/connectors')
+    assert 'users-value' in call(f'{console}/registry/subjects')
+    wait_until(lambda: '"bytesIn":{' in call(f'{console}/overview'))
+
+
+def test_fixed_port():
+    with dohle.Sandbox() as sandbox, dohle.Broker(port=(port := sandbox.reserve_port())):
+        assert produce({'bootstrap.servers': f'127.0.0.1:{port}'}, 'a')
+        with pytest.raises(dohle.Error, match=f'{port}.*choose another'):
+            dohle.Broker(port=port).start()
+
+
 def test_a_node_takes_little_disk_space(dohle_broker):
     assert produce(dohle_broker.client_config(), 'a')
     dohle_broker.nodes[0].kill()
