@@ -20,7 +20,7 @@ configure_for_tests = tools/dev/build.py --configure build.ninja
 
 .PHONY: help
 help:
-	@echo 'make run        install the Debian packages needed, build, start a broker on localhost:9092 with data in ./data'
+	@echo 'make run        install the Debian packages needed, build, start a broker on localhost:9092 with data in ./data, then all servers; SAMPLE=0: no sample data'
 	@echo 'make cluster    the same with three nodes, localhost:9092 to 9094, data in ./data/cluster; one is killed, and nothing is missing'
 	@echo 'make cluster GROW=1     the same, and then the balancer fills a fourth node'
 	@echo 'make cluster SECURE=1   the same with TLS, SCRAM and ACLs, in ./data/secure-cluster; wrong users are rejected'
@@ -29,6 +29,7 @@ help:
 	@echo 'make streams-demo   two instances of a word count; one is killed, and the counts stay exact'
 	@echo 'make tiered-demo    a topic that outgrows its disk into an object store, and a new broker that copies only its tail'
 	@echo 'make test       build, then unit tests, simulation and a short end-to-end run of every component'
+	@echo 'make test MODULE=storage   build and run the unit tests of one folder of src/, or of apps'
 	@echo "make test-interop   the long tiers: third-party clients, Apache Kafka, databases, packages, faults on real nodes"
 	@echo 'make build      build the release binary; bin/ works with it'
 	@echo 'make bench      the full benchmarks, about two hours: SUITE=x for one, RESUME=1 to continue'
@@ -92,10 +93,25 @@ tiered-demo: build
 streams-demo: all
 	@tools/dev/streams_demo.sh
 
+# These tiers have programs of their own, which are compiled while the other tiers run.
+compiled_tiers := tests/unit tests/scenarios
+module_folders := apps $(patsubst %/CMakeLists.txt,%,$(wildcard src/*/CMakeLists.txt))
+module_folder = $(filter $(MODULE:/=) src/$(MODULE:/=),$(module_folders))
+
 .PHONY: test
 test: test-packages
+ifdef MODULE
+	$(if $(filter 1,$(words $(module_folder))),,$(error MODULE must be one of: $(sort $(notdir $(module_folders)))))
+	@tools/dev/build.py --configure unit_tests_of_$(notdir $(module_folder))
+	@ctest --test-dir $(BUILD)/$(module_folder) --parallel $$(nproc) --output-on-failure --no-tests=error --label-exclude bench
+else
 	@$(build_for_tests)
-	@$(call pytest,test,short and not other_shards)
+	@nice tools/dev/build.py unit_tests dohle_simulator & builder=$$!; \
+	$(call pytest,test,short and not other_shards) --no-build $(compiled_tiers:%=--ignore %); status=$$?; \
+	[ $$status -le 1 ] || { kill $$builder; exit $$status; }; \
+	wait $$builder && $(call pytest,test-compiled,short and not other_shards) --numprocesses 3 $(compiled_tiers) || exit; \
+	[ $$status = 0 ] || { echo 'Tests of the first part failed: see above, or $(BUILD)/reports/test.xml.'; exit 1; }
+endif
 
 .PHONY: test-interop
 test-interop: interop-packages

@@ -23,7 +23,9 @@ server_arguments() {
   tr '\0' '\n' 2>/dev/null <"/proc/$1/cmdline" | awk '{ word[NR] = $0 }
     END {
       at = word[2] == "--library-path" ? 5 : 2
-      if (word[1] !~ "(^|/)dohle(-node)?$" || word[at] !~ "^(server|kafka-server-start)([.]sh)?$") exit 1
+      if (word[1] !~ "(^|/)dohle(-node)?$") exit 1
+      if (word[at] == "dev" && word[at + 1] == "--config") at++  # the node of make run
+      else if (word[at] !~ "^(server|kafka-server-start)([.]sh)?$") exit 1
       while (++at <= NR) print word[at]
     }'
 }

@@ -40,19 +40,9 @@ for port in "$from" "$to"; do
   databases+=("$port")
   as_owner "$postgres/pg_ctl" -D "$work/$port" -l "$work/$port/log" -w -o "-p $port -c listen_addresses=127.0.0.1 -c unix_socket_directories=" start >/dev/null
 done
-bin/dohle.sh dev --port 0 >"$work/address" 2>"$work/broker.log" &
+CONNECT_LISTENERS=http://127.0.0.1:$rest TMPDIR=$work bin/dohle.sh dev --host 127.0.0.1 --port 0 --connect --json >"$work/addresses" 2>"$work/dev.log" &
 pids+=($!)
-until [ -s "$work/address" ]; do kill -0 "${pids[0]}"; sleep 0.1; done
-cat >"$work/worker.properties" <<END
-bootstrap.servers=$(head -n 1 "$work/address")
-key.converter=org.apache.kafka.connect.json.JsonConverter
-value.converter=org.apache.kafka.connect.json.JsonConverter
-offset.storage.file.filename=$work/connect.offsets
-listeners=http://127.0.0.1:$rest
-END
-bin/connect-standalone.sh "$work/worker.properties" 2>"$work/worker.log" &
-pids+=($!)
-until curl -fs "http://127.0.0.1:$rest/health" >/dev/null; do kill -0 "${pids[1]}"; sleep 0.1; done
+until [ -s "$work/addresses" ]; do kill -0 "${pids[0]}" 2>/dev/null || { cat "$work/dev.log" >&2; exit 1; }; sleep 0.1; done
 
 sql "$from" -c 'create table items (id serial primary key, name text, price numeric(8, 2))'
 request() {

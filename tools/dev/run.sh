@@ -1,19 +1,21 @@
 #!/bin/bash
-# `make run`: one broker on localhost:9092 with its data in ./data, a first round trip, and the console.
+# `make run`: the node of config/server.properties and a first round trip, and then the whole platform. SAMPLE=0 leaves out the sample shop.
 # The broker is built first, and serves while the rest is compiled.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-config=config/server.properties
+dev=(bin/dohle.sh dev --config config/server.properties)
+platform=(--all)
+[ "${SAMPLE:-1}" = 0 ] || platform+=(--sample)
 server=
-console=
 builder=
-broker=localhost:9092
+addresses=$(mktemp)
 
+end_process() { [ -z "$1" ] || { kill "$1" 2>/dev/null || true; wait "$1" || true; }; }
 stop() {
   trap - INT TERM EXIT
-  [ -z "$builder" ] || { kill "$builder" 2>/dev/null || true; wait "$builder" || true; }
-  [ -z "$console" ] || kill "$console" 2>/dev/null || true
-  [ -z "$server" ] || { kill -TERM "$server" 2>/dev/null || true; wait "$server" || true; }
+  end_process "$builder"
+  end_process "$server"
+  rm -f "$addresses"
 }
 trap stop EXIT
 trap 'stop; exit 0' INT TERM
@@ -24,36 +26,40 @@ show() {
   "$@"
 }
 
+exit_with_server() {
+  local status=0
+  wait "$server" || status=$?
+  server=
+  exit "$status"
+}
+
+# start [OPTION...]: fails if the servers end before they are all ready.
+start() {
+  printf '\n$ %s\n' "${dev[*]}${*:+ $*}"
+  : >"$addresses"
+  "${dev[@]}" "$@" --json >"$addresses" &
+  server=$!
+  until [ -s "$addresses" ]; do
+    kill -0 "$server" 2>/dev/null || return 1
+    sleep 0.1
+  done
+}
+address() { sed "s/.*\"$1\":\"\([^\"]*\)\".*/\1/" "$addresses"; }
+
 echo "Building the broker. It starts as soon as it is built; later runs compile only what has changed."
 tools/dev/build.py dohle_node
 export DOHLE_BINARY=$PWD/build/release/dohle-node
-
-# Somebody listens already: the broker says so itself, and ends.
-if (exec 3<>/dev/tcp/localhost/9092) 2>/dev/null; then
-  bin/kafka-server-start.sh "$config"
-  exit 1
-fi
-
-if [ ! -e data/meta.properties ]; then
-  show bin/kafka-storage.sh format --standalone -t "$(bin/kafka-storage.sh random-uuid)" -c "$config"
-fi
-
-printf '\n$ bin/kafka-server-start.sh %s\n' "$config"
-bin/kafka-server-start.sh "$config" &
-server=$!
-until bin/kafka-broker-api-versions.sh --bootstrap-server "$broker" >/dev/null 2>&1; do
-  kill -0 "$server" 2>/dev/null || { wait "$server" && status=0 || status=$?; server=; exit "$status"; }
-  sleep 0.1
-done
+start || exit_with_server
+broker=$(address bootstrap_servers)
 
 show bin/kafka-topics.sh --bootstrap-server "$broker" --create --if-not-exists --topic hello
 printf '\n$ printf "one\\ntwo\\nthree\\n" | bin/kafka-console-producer.sh --bootstrap-server %s --topic hello\n' "$broker"
 printf 'one\ntwo\nthree\n' | bin/kafka-console-producer.sh --bootstrap-server "$broker" --topic hello
 show bin/kafka-console-consumer.sh --bootstrap-server "$broker" --topic hello --from-beginning --max-messages 3
 
-printf '\nServing on %s; the data is in ./data. The commands above work from another terminal. Ctrl-C stops the broker.\n' "$broker"
+printf '\nServing on %s. The commands above work from another terminal. Ctrl-C stops the broker, and keeps its data.\n' "$broker"
 
-printf '\nMeanwhile, building the other tools, Connect, the Schema Registry and the console.\n'
+printf '\nMeanwhile, building the other tools, Connect, the Schema Registry, the REST proxy and the console.\n'
 nice tools/dev/build.py dohle &
 builder=$!
 wait "$builder" && status=0 || status=$?
@@ -61,11 +67,17 @@ builder=
 if [ "$status" != 0 ]; then
   echo "That build failed, so there is no console. The broker keeps running; 'make build' tries again." >&2
 elif kill -0 "$server" 2>/dev/null; then
-  printf 'Everything is built.\n\n$ bin/dohle.sh console --bootstrap-server %s\n' "$broker"
-  DOHLE_BINARY=$PWD/build/release/dohle bin/dohle.sh console --bootstrap-server "$broker" &
-  console=$!
+  # The broker-only program cannot validate schemas.
+  echo "Everything is built. The broker restarts with the other servers; clients reconnect by themselves."
+  end_process "$server"
+  DOHLE_BINARY=$PWD/build/release/dohle
+  if start "${platform[@]}"; then
+    printf '%s: %s\n' Broker "$(address bootstrap_servers)" 'Schema Registry' "$(address registry_url)" 'REST proxy' "$(address rest_url)" \
+      Connect "$(address connect_url)" Console "$(address console_url)"
+    echo "Open the console, or continue with docs/GETTING-STARTED.md. Ctrl-C stops everything."
+  else
+    echo "The other servers did not start, so the broker runs alone." >&2
+    start || exit_with_server
+  fi
 fi
-
-wait "$server" && status=0 || status=$?
-server=
-exit "$status"
+exit_with_server

@@ -1,5 +1,5 @@
 #!/bin/sh
-# `make run` in a container: builds the image, starts a broker and the console on loopback, and makes a first round trip: run_container.sh [REASON]
+# `make run` in a container: builds the image, starts all servers on loopback, and makes a first round trip: run_container.sh [REASON]
 # This script also runs on macOS, so it uses only POSIX tools.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -26,7 +26,14 @@ fi
 
 echo "$reason, with $engine. The first build of the image compiles the whole program."
 DOCKER_BUILDKIT=1 "$engine" build ${JOBS:+--build-arg "JOBS=$JOBS"} --tag dohle .
-container=$("$engine" create --publish 127.0.0.1:9092:9092 --publish 127.0.0.1:9000:9000 --volume dohle-data:/var/lib/kafka/data dohle)
+sample=--sample
+[ "${SAMPLE:-1}" != 0 ] || sample=
+config=/opt/kafka/config/server.properties
+# The ports are published only to this machine, so the console needs no login.
+set --
+for port in 9092 8081 8082 8083 9000; do set -- "$@" --publish "127.0.0.1:$port:$port"; done
+container=$("$engine" create "$@" --env CONSOLE_ALLOW_REMOTE_ACCESS_WITHOUT_LOGIN=true --volume dohle-data:/var/lib/kafka/data dohle \
+  bash -c "/etc/kafka/docker/configure && dohle container format $config && exec dohle dev --config $config --host 0.0.0.0 --all $sample")
 container=$(printf %.12s "$container")
 trap '"$engine" stop -t 60 "$container" >/dev/null || true; "$engine" rm "$container" >/dev/null' EXIT
 trap 'exit 0' INT TERM HUP
@@ -49,8 +56,6 @@ tool "$container" kafka-topics.sh --create --if-not-exists
 printf 'one\ntwo\nthree\n' | tool -i "$container" kafka-console-producer.sh
 tool "$container" kafka-console-consumer.sh --from-beginning --max-messages 3
 
-# The console's port is published only to this machine.
-"$engine" exec --detach --env CONSOLE_BOOTSTRAP_SERVERS=$broker --env CONSOLE_ALLOW_REMOTE_ACCESS_WITHOUT_LOGIN=true "$container" /etc/kafka/docker/run >/dev/null
 printf '\nServing on %s, with the console on http://localhost:9000; the data is in the volume dohle-data. Ctrl-C stops the broker.\n' $broker
 wait "$logs" || true
 exit "$("$engine" wait "$container")"

@@ -52,7 +52,8 @@ class RunContainer(unittest.TestCase):
                 self.assertIn('JOBS=3', self.called('build')[0])
                 [create] = self.called('create')
                 self.assertEqual(create[0], chosen)
-                self.assertEqual([port for flag, port in zip(create, create[1:]) if flag == '--publish'], ['127.0.0.1:9092:9092', '127.0.0.1:9000:9000'])
+                self.assertEqual([port for flag, port in zip(create, create[1:]) if flag == '--publish'],
+                                 [f'127.0.0.1:{port}:{port}' for port in (9092, 8081, 8082, 8083, 9000)])
 
     def test_machine_without_a_working_engine_gets_one_sentence(self):
         for engines, fails, advice in (([], '', 'install Docker or Podman'), (['podman'], 'podman info', 'start podman'), (['docker'], 'docker buildx', 'buildx')):

@@ -38,7 +38,7 @@ def test_commands_of_the_guide(sandbox):
     assert 'Invalid value: it was not written with a Schema Registry' in run(blocks[0])
     run(blocks[1])
     eventually(lambda: 'Invalid value' not in run(blocks[0].splitlines()[-1]))
-    assert run('bin/kafka-get-offsets.sh --bootstrap-server localhost:9092 --topic orders').strip() == 'orders:0:2'
+    assert run('bin/kafka-get-offsets.sh --bootstrap-server localhost:9092 --topic payments').strip() == 'payments:0:2'
     assert dev.stop() == 0
 
 

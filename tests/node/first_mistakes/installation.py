@@ -74,7 +74,7 @@ class Command:
 class Installation:
     def __init__(self, home, shards):
         self.home = home
-        self.ports = dict(zip((9092, 9093, 19092, 8081, 8083, 9000, 9404), free_ports()))
+        self.ports = dict(zip((9092, 9093, 19092, 8081, 8082, 8083, 9000, 9404), free_ports()))
         self.node_id = random.randrange(10**8, 10**9)
         self.numbers = itertools.count()
         shutil.copytree(CHECKOUT / 'bin', home / 'bin', symlinks=True)
@@ -85,7 +85,7 @@ class Installation:
         self.configure('server', f'node.id={self.node_id}', f'shards={shards}', 'group.initial.rebalance.delay.ms=0',
                        'offsets.topic.num.partitions=1', 'log.dir.reserve.bytes=0', 'log.dir.journal.bytes=1048576')
         self.environment = {'PATH': os.environ['PATH'], 'DOHLE_BINARY': os.path.abspath(os.environ['DOHLE']), 'TMPDIR': str(home / 'tmp')}
-        for server, port in (('CONNECT', 8083), ('SCHEMA_REGISTRY', 8081), ('CONSOLE', 9000)):
+        for server, port in (('CONNECT', 8083), ('SCHEMA_REGISTRY', 8081), ('KAFKA_REST', 8082), ('CONSOLE', 9000)):
             self.environment[f'{server}_LISTENERS'] = f'http://127.0.0.1:{self.ports[port]}'
 
     def with_ports(self, text):

@@ -104,6 +104,12 @@ def test_console_and_registry_work(machine):
     assert machine.run(f'bin/kafka-avro-console-consumer {topic} --from-beginning --max-messages 1') == '"typed"\n'
 
 
+def test_first_command_of_the_readme(machine, unpacked):
+    command = (unpacked / 'README.md').read_text().partition('```sh\n')[2].partition('\n')[0]
+    machine.run(f'{command} >/tmp/dev.log 2>&1 &')
+    eventually(lambda: shows_console(machine) and 'customer=' in machine.run('cat dev-data/sample-orders.txt || true'))
+
+
 def test_stop_selects_a_node_by_its_id(formatted):
     formatted.run(f'cp config/server.properties "my node.properties"; {START} "my node.properties"; {LIST_TOPICS}')
     assert 'No kafka server' in failure_of(formatted.run, f'SIGNAL=KILL {STOP} --node-id=2')

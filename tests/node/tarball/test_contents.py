@@ -17,7 +17,7 @@ def output_of(*command, cwd=ROOT):
 
 def assert_has_the_manual(directory):
     def links_to_docs(top):
-        return re.findall(r'\]\(docs/[^)]*\)', (top / 'README.md').read_text())
+        return set(re.findall(r'\]\(docs/[^)#]*', (top / 'README.md').read_text()))
 
     assert (directory / 'CHANGELOG.md').read_text()
     assert output_of(sys.executable, '-c', CHECK_LINKS, directory) == ''
