@@ -9,7 +9,7 @@
 #include <base/ascii.h>
 #include <base/collections.h>
 #include <mirror/log_bounds.h>
-#include <protocol/mirror_produce.h>
+#include <mirror/preserving/topic_links.h>
 
 #include "cluster/in_batches.h"
 #include "cluster/kafka_result.h"
@@ -49,6 +49,17 @@ void StableCopier::follow_metadata() {
   }
 }
 
+Task<Result<>> StableCopier::find_linked(std::vector<std::string> names) {
+  std::erase_if(names, [this](const std::string& name) { return run_.previous_log_of({name, 0}) != nullptr; });
+  if (names.empty() || !run_.previous) co_return Result<>{};
+  DOHLE_CO_ASSIGN(const auto links,
+                  result_of(co_await mirror::describe_links(run_.admin, std::move(names)), "look for mirror topics"));
+  for (const auto& [name, link] : links) {
+    if (!link.mirror_source.empty() || !link.promoted_from.empty()) linked_.insert(name);
+  }
+  co_return Result<>{};
+}
+
 Task<Result<>> StableCopier::describe_topics() {
   constexpr std::int64_t kMaxAgeMs = 60'000;
   if (run_.cluster.now().ms() - described_ms_ > kMaxAgeMs) described_.clear();
@@ -60,6 +71,7 @@ Task<Result<>> StableCopier::describe_topics() {
     DOHLE_CO_ASSIGN(const auto described,
                     result_of(co_await mirror::describe_settings(run_.admin, mirror::ConfigResource::kTopic, batch),
                               "read the settings of the topics"));
+    DOHLE_CO_TRY(co_await find_linked(batch));
     for (const std::string& name : batch) {
       const auto settings = described.find(name);
       if (settings == described.end()) co_return fail(kClusterChanged, fmt::format("A broker does not know {}", name));
@@ -104,14 +116,10 @@ Task<std::set<TopicPartition>> StableCopier::find_diverged(LogRanges& ranges) {
 
 // A log without a copy cannot show a gap or a truncation, but the previous point can.
 void StableCopier::compare_new_log(const LogRange& range) {
-  const PropertyMap& settings = run_.manifest.topics.at(range.partition.topic).settings;
-  // A restored or mirrored topic never had the offsets before its start.
-  const bool is_copy =
-      settings.contains(protocol::kMirrorSourceConfig) || settings.contains(protocol::kMirrorPromotedFromConfig);
   if (const Log* before = run_.previous_log_of(range.partition)) {
     if (range.to < before->stable) run_.manifest.topics.at(range.partition.topic).rewound_ms = run_.wall_ms();
-  } else if (is_copy || !run_.previous || run_.previous->summary.selection != run_.options.selection ||
-             run_.options.is_full) {
+  } else if (linked_.contains(range.partition.topic) || !run_.previous ||
+             run_.previous->summary.selection != run_.options.selection || run_.options.is_full) {
     return;
   }
   if (range.from > 0) run_.skip_deleted(range.partition, range.from);

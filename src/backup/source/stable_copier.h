@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "cluster/log_ranges.h"
 #include "source/backup_run.h"
@@ -28,6 +29,7 @@ class StableCopier {
   [[nodiscard]] runtime::Task<Result<LogRanges>> survey();
   void follow_metadata();
   [[nodiscard]] runtime::Task<Result<>> describe_topics();
+  [[nodiscard]] runtime::Task<Result<>> find_linked(std::vector<std::string> names);
   [[nodiscard]] runtime::Task<std::set<TopicPartition>> find_diverged(LogRanges& ranges);
   [[nodiscard]] runtime::Task<void> find_outdated(const LogRanges& ranges, std::int64_t purge_before_ms);
   void compare_new_log(const LogRange& range);
@@ -37,6 +39,8 @@ class StableCopier {
   [[nodiscard]] Log new_log();
 
   BackupRun& run_;
+  // New topics that were restored or mirrored, and so never had the offsets before their start.
+  std::set<std::string> linked_;
   std::set<std::string> described_;
   std::int64_t described_ms_ = 0;
   std::int64_t listed_wall_ms_ = 0;  // before the last stable offsets of this pass were listed
