@@ -1,7 +1,5 @@
 #include "dohle/server_process.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -116,8 +114,9 @@ runtime::Task<void> run_beside(runtime::Task<int> program, Ending* ending, runti
 
 void stop_at_end_of_input(runtime::Executor& executor, Ending* ending) {
   executor.start_timer(std::chrono::milliseconds(100), [&executor, ending] {
+    constexpr int kStandardInput = 0;
     std::array<std::uint8_t, 16384> discarded{};
-    if (runtime::wait_until_readable(STDIN_FILENO, {}) && runtime::read_standard_input(discarded).value_or(0) == 0) {
+    if (runtime::wait_until_readable(kStandardInput, {}) && runtime::read_standard_input(discarded).value_or(0) == 0) {
       ending->ask(executor);
     } else {
       stop_at_end_of_input(executor, ending);

@@ -6,7 +6,7 @@ import re
 import secrets
 import ssl
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Self
@@ -84,8 +84,10 @@ class Cluster(Layout):
             self._registry_port = self.sandbox.reserve_port() if _is_enabled(self.registry) else 0  # The brokers need it first.
             self._format()
             self._start_nodes()
-            for option, start in ((self.registry, self.start_registry), (self.connect, self.start_connect),
-                                  (self.rest, self.start_rest_proxy), (self.console, self.start_console)):
+            services: list[tuple[bool | Settings, Callable[..., Service]]] = [
+                (self.registry, self.start_registry), (self.connect, self.start_connect),
+                (self.rest, self.start_rest_proxy), (self.console, self.start_console)]
+            for option, start in services:
                 if isinstance(option, Mapping):
                     start(option)
                 elif option:
