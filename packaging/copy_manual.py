@@ -3,6 +3,7 @@
 The README starts the packaged program, in place of the commands for a clone.
 A link to a file that FOLDER lacks becomes text that gives the file's path in the source tree, so FOLDER must already have its other files.
 """
+
 import pathlib
 import posixpath
 import re
@@ -25,6 +26,7 @@ The `make` commands in this manual need [the source](docs/BUILDING.md).
 
 def without_missing_links(page: pathlib.Path, folder: pathlib.Path) -> str:
     """The text of `page`, which is relative to both the source tree and `folder`."""
+
     def replace(link: re.Match[str]) -> str:
         path = posixpath.normpath(page.parent / link['file'])
         # A match that names no file of the source tree is code, such as a C++ lambda.
@@ -50,7 +52,9 @@ def main() -> None:
     commands = PACKAGE_COMMANDS.format(program='bin/dohle.sh' if (folder / 'bin').is_dir() else 'dohle')
     text, count = CLONE_COMMANDS.subn(commands, readme.read_text(encoding='utf-8'))
     if count != 1:
-        sys.exit('The commands for a clone were not found in README.md: update CLONE_COMMANDS in packaging/copy_manual.py.')
+        sys.exit(
+            'The commands for a clone were not found in README.md: update CLONE_COMMANDS in packaging/copy_manual.py.'
+        )
     readme.write_text(text, encoding='utf-8')
 
 

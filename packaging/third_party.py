@@ -2,6 +2,7 @@
 
 The components are the libraries in the build's package list, the console's npm packages, and the Debian packages that own the bundled files.
 """
+
 import dataclasses
 import json
 import pathlib
@@ -52,7 +53,9 @@ def owners(paths: list[str]) -> set[str]:
     # The database may know a file below /lib or below /usr/lib, which are one directory.
     names = {str(pathlib.Path(path).resolve()).removeprefix('/usr'): path for path in paths}
     found = dpkg_query('--search', *names, *(f'/usr{name}' for name in names))
-    packages = {name.removeprefix('/usr'): package for package, name in re.findall(r'(?m)^([^:, ]+)[:,].*? (/.*)$', found)}
+    packages = {
+        name.removeprefix('/usr'): package for package, name in re.findall(r'(?m)^([^:, ]+)[:,].*? (/.*)$', found)
+    }
     for name, path in names.items():
         if name not in packages:
             sys.exit(f'No Debian package owns {path}, so its licence is unknown.')
@@ -60,10 +63,14 @@ def owners(paths: list[str]) -> set[str]:
 
 
 def debian_component(package: str) -> Component:
-    name, version = dpkg_query('--show', '--showformat=${source:Package} ${source:Version}\n', package).splitlines()[0].split()
+    name, version = (
+        dpkg_query('--show', '--showformat=${source:Package} ${source:Version}\n', package).splitlines()[0].split()
+    )
     text = pathlib.Path('/usr/share/doc', package, 'copyright').read_text(errors='replace')
     main_licence = re.search(r'^Files:\s+\*$(?:\n.+)*?\nLicense: *(.+)', text, re.MULTILINE)
-    return Component(name, version, 'Debian', LIBRARY_LICENCES.get(name, main_licence[1] if main_licence else 'see its text'), text)
+    return Component(
+        name, version, 'Debian', LIBRARY_LICENCES.get(name, main_licence[1] if main_licence else 'see its text'), text
+    )
 
 
 def npm_components(web: pathlib.Path) -> list[Component]:
@@ -71,16 +78,33 @@ def npm_components(web: pathlib.Path) -> list[Component]:
     for path, package in json.loads((web / 'package-lock.json').read_text())['packages'].items():
         if path and not package.get('dev') and not package.get('optional'):
             text = '\n'.join(file.read_text() for file in sorted((web / path).glob('LICEN[SC]E*')))
-            components.append(Component(path.removeprefix('node_modules/'), package['version'], 'npm', package['license'], text or package['license']))
+            components.append(
+                Component(
+                    path.removeprefix('node_modules/'),
+                    package['version'],
+                    'npm',
+                    package['license'],
+                    text or package['license'],
+                )
+            )
     return components
 
 
 def main() -> None:
     build, *bundled = sys.argv[1:]
-    listed = {installed(line) for line in (ROOT / 'tools/dev/debian-packages.txt').read_text().splitlines() if re.fullmatch(r'\S+-dev', line)}
-    debian = {component.name: component for component in map(debian_component, sorted((listed - ONLY_FOR_TESTS) | owners(bundled)))}
+    listed = {
+        installed(line)
+        for line in (ROOT / 'tools/dev/debian-packages.txt').read_text().splitlines()
+        if re.fullmatch(r'\S+-dev', line)
+    }
+    debian = {
+        component.name: component
+        for component in map(debian_component, sorted((listed - ONLY_FOR_TESTS) | owners(bundled)))
+    }
     components = sorted(debian.values()) + npm_components(pathlib.Path(build, 'src/console/web'))
-    print('Third-party components of Dohle. `apt-get source NAME=VERSION` or `npm pack NAME@VERSION` fetches the source of each.\n')
+    print(
+        'Third-party components of Dohle. `apt-get source NAME=VERSION` or `npm pack NAME@VERSION` fetches the source of each.\n'
+    )
     for component in components:
         print(f'{component.name:<30} {component.version:<36} {component.origin:<7} {component.licence}')
     for component in components:

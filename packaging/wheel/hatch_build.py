@@ -1,4 +1,5 @@
 """Puts the tarball's program and libraries into the wheel. DOHLE_TARBALL names the tarball; without it, one is built from this checkout."""
+
 import os
 import platform
 import re
@@ -15,7 +16,11 @@ CONTENTS = ['bin/dohle', 'lib', 'THIRD-PARTY.txt']
 
 
 def read_version() -> str:
-    return '.'.join(re.findall(r'(?m)^#define DOHLE_VERSION_(?:MAJOR|MINOR|PATCH) (\d+)$', (ROOT / 'include/dohle/version.h').read_text()))
+    return '.'.join(
+        re.findall(
+            r'(?m)^#define DOHLE_VERSION_(?:MAJOR|MINOR|PATCH) (\d+)$', (ROOT / 'include/dohle/version.h').read_text()
+        )
+    )
 
 
 def run(*command: str | Path, **variables: str) -> None:

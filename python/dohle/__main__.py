@@ -1,4 +1,5 @@
 """The command `dohle`, which replaces itself with the native program."""
+
 import os
 import signal
 import sys

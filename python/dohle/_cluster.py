@@ -1,4 +1,5 @@
 """Formats and starts the nodes of a layout, and connects clients, tools and services to them."""
+
 from __future__ import annotations
 
 import base64
@@ -31,9 +32,14 @@ class Node(Service):
         super().__init__(cluster.sandbox, f'node-{node_id}', 'server', cluster.env)
         self.id = node_id
         self.roles = cluster._roles(node_id)
-        self.addresses = {name: f'{HOST}:{cluster.sandbox.reserve_port(cluster._port(node_id, name))}' for name in cluster._listeners(node_id)}
+        self.addresses = {
+            name: f'{HOST}:{cluster.sandbox.reserve_port(cluster._port(node_id, name))}'
+            for name in cluster._listeners(node_id)
+        }
         """HOST:PORT by listener name."""
-        self.log_dirs = [self.directory / f'data-{index}' for index in range(cluster.log_dirs if 'broker' in self.roles else 1)]
+        self.log_dirs = [
+            self.directory / f'data-{index}' for index in range(cluster.log_dirs if 'broker' in self.roles else 1)
+        ]
         self._cluster = cluster
 
     def _wait_for_start(self) -> None:
@@ -46,11 +52,17 @@ class Node(Service):
         # A healthy broker may not have learned yet that the others are unfenced, and would hide them from clients.
         brokers = sum('broker' in peer.roles for peer in peers)
         if 'broker' in self.roles and brokers > 1:
-            self.wait_until(lambda: self._metric('kafka_controller_kafkacontroller_activebrokercount') >= brokers, watch=peers)
+            self.wait_until(
+                lambda: self._metric('kafka_controller_kafkacontroller_activebrokercount') >= brokers, watch=peers
+            )
             # The health check ignores partitions without a leader, and a resumed broker passes it before it has rejoined all ISRs.
             if brokers == self._cluster.brokers:
-                self.wait_until(lambda: self._metric('kafka_controller_kafkacontroller_offlinepartitionscount') == 0, watch=peers)
-                self.wait_until(lambda: self._metric('kafka_server_replicamanager_underreplicatedpartitions') == 0, watch=peers)
+                self.wait_until(
+                    lambda: self._metric('kafka_controller_kafkacontroller_offlinepartitionscount') == 0, watch=peers
+                )
+                self.wait_until(
+                    lambda: self._metric('kafka_server_replicamanager_underreplicatedpartitions') == 0, watch=peers
+                )
 
     def _metric(self, name: str) -> int:
         if found := re.search(rf'(?m)^{name} (\d+)', self._get('/metrics')):
@@ -81,12 +93,17 @@ class Cluster(Layout):
             self.credentials = Credentials(self.sandbox, self.users)
             self.nodes = [Node(self, node_id) for node_id in self._ids]
             self.registries = self.workers = self.rest_proxies = self.consoles = ()
-            self._registry_port = self.sandbox.reserve_port() if _is_enabled(self.registry) else 0  # The brokers need it first.
+            self._registry_port = (
+                self.sandbox.reserve_port() if _is_enabled(self.registry) else 0
+            )  # The brokers need it first.
             self._format()
             self._start_nodes()
             services: list[tuple[bool | Settings, Callable[..., Service]]] = [
-                (self.registry, self.start_registry), (self.connect, self.start_connect),
-                (self.rest, self.start_rest_proxy), (self.console, self.start_console)]
+                (self.registry, self.start_registry),
+                (self.connect, self.start_connect),
+                (self.rest, self.start_rest_proxy),
+                (self.console, self.start_console),
+            ]
             for option, start in services:
                 if isinstance(option, Mapping):
                     start(option)
@@ -167,9 +184,18 @@ class Cluster(Layout):
         """Like run(), in the background."""
         return self.sandbox.spawn(tool, self._tool_command(tool, arguments, user), env=environment(self.env))
 
-    def start_registry(self, settings: Settings | None = None, *, user: str = ADMIN, https: bool = False, logins: Mapping[str, str] | None = None) -> Service:
+    def start_registry(
+        self,
+        settings: Settings | None = None,
+        *,
+        user: str = ADMIN,
+        https: bool = False,
+        logins: Mapping[str, str] | None = None,
+    ) -> Service:
         """Adds a Schema Registry to `registries`, and waits until it is ready. `logins` has the passwords of its REST API, by user."""
-        registry = Service(self.sandbox, 'registry', 'schema-registry', self.env, port=0 if self.registries else self._registry_port)
+        registry = Service(
+            self.sandbox, 'registry', 'schema-registry', self.env, port=0 if self.registries else self._registry_port
+        )
         if https:
             registry._serve_https(self.credentials, '')
         if logins:
@@ -181,17 +207,33 @@ class Cluster(Layout):
         registry.start()
         return registry
 
-    def start_connect(self, settings: Settings | None = None, *, user: str = ADMIN, https: bool = False, logins: Mapping[str, str] | None = None) -> Service:
+    def start_connect(
+        self,
+        settings: Settings | None = None,
+        *,
+        user: str = ADMIN,
+        https: bool = False,
+        logins: Mapping[str, str] | None = None,
+    ) -> Service:
         """Adds a distributed Connect worker to `workers`, and waits until it is ready. `logins` has the passwords of its REST API, by user."""
         worker = Service(self.sandbox, 'connect', 'connect-distributed', self.env)
         if https:
             worker._serve_https(self.credentials, 'listeners.https.')
         if logins:
             worker._require_login(logins)
-        worker.settings |= {'listeners': worker.url, 'group.id': 'connect-cluster', 'offset.storage.partitions': 1, 'status.storage.partitions': 1}
+        worker.settings |= {
+            'listeners': worker.url,
+            'group.id': 'connect-cluster',
+            'offset.storage.partitions': 1,
+            'status.storage.partitions': 1,
+        }
         for part in ('key', 'value'):
             worker.settings[f'{part}.converter'] = 'org.apache.kafka.connect.json.JsonConverter'
-        for store, topic in {'config': 'connect-configs', 'offset': 'connect-offsets', 'status': 'connect-status'}.items():
+        for store, topic in {
+            'config': 'connect-configs',
+            'offset': 'connect-offsets',
+            'status': 'connect-status',
+        }.items():
             worker.settings |= {f'{store}.storage.topic': topic, f'{store}.storage.replication.factor': self._replicas}
         worker.settings['default.schema.registry.url'] = self._shared_registry_url
         worker.settings.update(self.java_config(user), **_service_overrides(settings))
@@ -199,7 +241,14 @@ class Cluster(Layout):
         worker.start()
         return worker
 
-    def start_rest_proxy(self, settings: Settings | None = None, *, user: str = ADMIN, https: bool = False, logins: Mapping[str, str] | None = None) -> Service:
+    def start_rest_proxy(
+        self,
+        settings: Settings | None = None,
+        *,
+        user: str = ADMIN,
+        https: bool = False,
+        logins: Mapping[str, str] | None = None,
+    ) -> Service:
         """Starts a REST proxy that uses the first of `registries`, if there is one, and waits until it is ready."""
         proxy = Service(self.sandbox, 'rest-proxy', 'rest-proxy', self.env)
         if https:
@@ -282,7 +331,10 @@ class Cluster(Layout):
             }
             node._write_config()
             quorum = ['--initial-controllers', initial] if node.id in voters else ['--no-initial-controllers']
-            self.sandbox.run([binary(), 'storage', 'format', '-t', self.cluster_id, '-c', node.config_file, *quorum, *users], env=environment(self.env))
+            self.sandbox.run(
+                [binary(), 'storage', 'format', '-t', self.cluster_id, '-c', node.config_file, *quorum, *users],
+                env=environment(self.env),
+            )
 
     def _start_nodes(self) -> None:
         for node in reversed(self.nodes):  # dedicated controllers first
@@ -307,7 +359,12 @@ class Cluster(Layout):
         return ','.join(node.addresses[name] for node in self.nodes if name in node.addresses), self._protocols[name]
 
     def _tool_command(self, tool: str, arguments: Command, user: str) -> Command:
-        connection: Command = ['--bootstrap-server', self.bootstrap_servers, '--command-config', self.properties_file(self.java_config(user))]
+        connection: Command = [
+            '--bootstrap-server',
+            self.bootstrap_servers,
+            '--command-config',
+            self.properties_file(self.java_config(user)),
+        ]
         # These take the connection before their subcommand.
         if tool.removeprefix('kafka-').removesuffix('.sh') in ('features', 'metadata-quorum', 'transactions'):
             return [binary(), tool, *connection, *arguments]

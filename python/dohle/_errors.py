@@ -1,4 +1,5 @@
 """The package's exceptions."""
+
 import subprocess
 
 

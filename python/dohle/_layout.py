@@ -1,4 +1,5 @@
 """The options of a cluster, and the node settings that follow from them. Nothing here does I/O."""
+
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 
@@ -7,7 +8,15 @@ from ._sandbox import TIMEOUT_S
 from ._security import NODE, PROTOCOLS
 
 CONTROLLER = 'CONTROLLER'
-_MANAGED = {'node.id', 'process.roles', 'listeners', 'metrics.listener', 'log.dirs', 'controller.quorum.bootstrap.servers', 'controller.quorum.voters'}
+_MANAGED = {
+    'node.id',
+    'process.roles',
+    'listeners',
+    'metrics.listener',
+    'log.dirs',
+    'controller.quorum.bootstrap.servers',
+    'controller.quorum.voters',
+}
 
 
 @dataclass(eq=False, repr=False)
@@ -53,7 +62,15 @@ class Layout:
         for name, minimum in {'brokers': 1, 'controllers': 0, 'log_dirs': 1, 'shards': 1}.items():
             if not isinstance(value := getattr(self, name), int) or value < minimum:
                 raise ValueError(f'{name} must be an integer of at least {minimum}, not {value!r}')
-        for name in ('settings', 'broker_settings', 'controller_settings', 'node_settings', 'listeners', 'users', 'env'):
+        for name in (
+            'settings',
+            'broker_settings',
+            'controller_settings',
+            'node_settings',
+            'listeners',
+            'users',
+            'env',
+        ):
             if not isinstance(value := getattr(self, name), Mapping):
                 raise TypeError(f'{name} must be a dict, not {value!r}')
         if not isinstance(self.port, int) or not 0 <= self.port <= 65536 - self.brokers:
@@ -62,11 +79,13 @@ class Layout:
             raise TypeError(f'racks must be a list of names, not {self.racks!r}')
 
         self._ids = range(self.brokers + self.controllers)
-        self._voters = self._ids[self.brokers:] or self._ids[:3]
+        self._voters = self._ids[self.brokers :] or self._ids[:3]
         if unknown := [node for node in self.node_settings if node not in self._ids]:
             raise ValueError(f'node_settings names {unknown}, but the node ids are {list(self._ids)}')
         if taken := {name for node in self._ids for name in self._overrides(node)} & _MANAGED:
-            raise ValueError(f'The cluster sets {", ".join(sorted(taken))} itself; see the options brokers, controllers, listeners, port and log_dirs')
+            raise ValueError(
+                f'The cluster sets {", ".join(sorted(taken))} itself; see the options brokers, controllers, listeners, port and log_dirs'
+            )
 
         default = _protocol(self.security)
         named = {name.upper(): _protocol(protocol) for name, protocol in self.listeners.items()}
@@ -81,8 +100,10 @@ class Layout:
         principal = 'User:ANONYMOUS' if self._protocols[CONTROLLER] == 'PLAINTEXT' else f'User:{NODE}'
         super_users = [name.strip() for name in str(settings.get('super.users', f'User:{NODE}')).split(';')]
         if settings.get('authorizer.class.name') and principal not in super_users:
-            raise ValueError(f'The authorizer would deny the nodes, which connect to the controllers as {principal}. Add that to super.users, '
-                             "a string with semicolons, or pass security='SASL_PLAINTEXT' and leave super.users unset")
+            raise ValueError(
+                f'The authorizer would deny the nodes, which connect to the controllers as {principal}. Add that to super.users, '
+                "a string with semicolons, or pass security='SASL_PLAINTEXT' and leave super.users unset"
+            )
 
     def _roles(self, node: int) -> list[str]:
         return ['broker'] * (node < self.brokers) + ['controller'] * (node in self._voters)
@@ -107,7 +128,9 @@ class Layout:
             'node.id': node,
             'process.roles': self._roles(node),
             'controller.listener.names': CONTROLLER,
-            'listener.security.protocol.map': [f'{name}:{protocol}' for name, protocol in self._known_protocols(node).items()],
+            'listener.security.protocol.map': [
+                f'{name}:{protocol}' for name, protocol in self._known_protocols(node).items()
+            ],
             'default.replication.factor': self._replicas,
             'min.insync.replicas': min_isr,
             'shards': self.shards,
@@ -128,10 +151,12 @@ class Layout:
         return settings
 
     def _overrides(self, node: int) -> Settings:
-        return {**self.settings,
-                **(self.controller_settings if node in self._voters else {}),
-                **(self.broker_settings if node < self.brokers else {}),
-                **self.node_settings.get(node, {})}
+        return {
+            **self.settings,
+            **(self.controller_settings if node in self._voters else {}),
+            **(self.broker_settings if node < self.brokers else {}),
+            **self.node_settings.get(node, {}),
+        }
 
 
 def _protocol(given: object) -> str:

@@ -1,4 +1,5 @@
 """Writes Java's properties format."""
+
 import re
 from collections.abc import Mapping
 
@@ -7,7 +8,11 @@ Settings = Mapping[str, object]
 
 
 def to_properties(settings: Settings) -> str:
-    return ''.join(f'{_escape(name, "[ =:#!]")}={_escape(_text(value), "^ ")}\n' for name, value in settings.items() if value is not None)
+    return ''.join(
+        f'{_escape(name, "[ =:#!]")}={_escape(_text(value), "^ ")}\n'
+        for name, value in settings.items()
+        if value is not None
+    )
 
 
 def _text(value: object) -> str:

@@ -1,4 +1,5 @@
 """Processes, ports and files that do not outlive the Python process, however it ends."""
+
 from __future__ import annotations
 
 import contextlib
@@ -25,13 +26,13 @@ Command = Sequence[str | int | Path]
 
 # Waits until its input ends, which the kernel ensures when Python dies. PR_SET_PDEATHSIG would remove no files, and fires as soon as the
 # starting *thread* ends. The removal is retried because a killed process still completes its last system call.
-_WATCHDOG = '''
+_WATCHDOG = """
 trap '' HUP INT TERM
 read -r _
 kill -KILL "-$1"
 for _ in 1 2 3 4 5; do rm -rf "$2" && exit; chmod -R u+rwx "$2"; sleep 1; done
 exit 1
-'''
+"""
 
 open_sandboxes: list[Sandbox] = []
 
@@ -52,8 +53,12 @@ class Sandbox:
         # An idle leader keeps the group in existence. Children join it before they execute, so none is ever unknown to the watchdog.
         silent: dict[str, Any] = {'stdin': PIPE, 'stdout': DEVNULL, 'stderr': DEVNULL, 'bufsize': 0}
         self._leader = subprocess.Popen(['/bin/sh', '-c', 'read -r _'], process_group=0, **silent)
-        self._watchdog = subprocess.Popen(['/bin/sh', '-c', _WATCHDOG, 'watchdog', str(self._leader.pid), self.directory],
-                                          env={'PATH': os.pathsep.join([os.defpath, *os.get_exec_path()])}, start_new_session=True, **silent)
+        self._watchdog = subprocess.Popen(
+            ['/bin/sh', '-c', _WATCHDOG, 'watchdog', str(self._leader.pid), self.directory],
+            env={'PATH': os.pathsep.join([os.defpath, *os.get_exec_path()])},
+            start_new_session=True,
+            **silent,
+        )
         self.directory.mkdir(mode=0o700)
         open_sandboxes.append(self)
 
@@ -66,7 +71,9 @@ class Sandbox:
         try:
             holder.bind((HOST, port))
         except OSError as error:
-            raise Error(f'Cannot listen on {HOST}:{port} ({error.strerror}): stop the program that has this port, or choose another') from None
+            raise Error(
+                f'Cannot listen on {HOST}:{port} ({error.strerror}): stop the program that has this port, or choose another'
+            ) from None
         return int(holder.getsockname()[1])
 
     def run(self, command: Command, *, input: str = '', **options: Any) -> str:
@@ -91,7 +98,11 @@ class Sandbox:
 
     def logs(self) -> list[tuple[str, str]]:
         """A title and the end of the log for each process that has written one."""
-        return [(f'Log of {process}', '\n'.join(lines[-_REPORTED_LINES:])) for process in self._processes if (lines := process.log.splitlines())]
+        return [
+            (f'Log of {process}', '\n'.join(lines[-_REPORTED_LINES:]))
+            for process in self._processes
+            if (lines := process.log.splitlines())
+        ]
 
     def close(self, error: BaseException | None = None) -> None:
         """Kills the processes, removes the directory and releases the ports. The logs are first added to `error` as notes."""
@@ -128,8 +139,14 @@ class Sandbox:
             raise TypeError(f'A command is a list of arguments, not the string {command!r}')
         with self._lock:
             self._require_open()
-            child = subprocess.Popen([str(word) for word in command], process_group=self._leader.pid, env={**env, 'TMPDIR': str(self.directory)},
-                                     encoding='utf-8', errors='replace', **options)
+            child = subprocess.Popen(
+                [str(word) for word in command],
+                process_group=self._leader.pid,
+                env={**env, 'TMPDIR': str(self.directory)},
+                encoding='utf-8',
+                errors='replace',
+                **options,
+            )
             self._children.append(child)
             return child
 

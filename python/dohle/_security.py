@@ -1,4 +1,5 @@
 """A cluster's users and certificates, and the settings with which each kind of client presents them."""
+
 import base64
 import hashlib
 import re
@@ -16,7 +17,7 @@ MECHANISM = 'SCRAM-SHA-512'
 ADMIN = 'admin'
 NODE = 'node'
 
-_OPENSSL_CONFIG = f'''
+_OPENSSL_CONFIG = f"""
 [req]
 distinguished_name = subject
 [subject]
@@ -27,7 +28,7 @@ subjectKeyIdentifier = hash
 [leaf]
 subjectAltName = DNS:localhost, IP:{HOST}
 authorityKeyIdentifier = keyid
-'''
+"""
 
 
 class Credentials:
@@ -45,7 +46,9 @@ class Credentials:
         with self._lock:
             if not path.exists():
                 path.with_name('openssl.cnf').write_text(_OPENSSL_CONFIG)
-                self._request('Dohle test CA', path.with_name('ca.key'), '-x509', '-extensions', 'authority', '-out', path)
+                self._request(
+                    'Dohle test CA', path.with_name('ca.key'), '-x509', '-extensions', 'authority', '-out', path
+                )
         return path
 
     def certificate(self, name: str) -> Path:
@@ -53,15 +56,41 @@ class Credentials:
         path = self._sandbox.directory / f'{name.encode().hex()}.pem'
         with self._lock:
             if not path.exists():
-                signed = self._openssl('x509', '-req', '-CA', self.ca_file, '-CAkey', 'ca.key', '-CAcreateserial', '-extfile', 'openssl.cnf',
-                                       '-extensions', 'leaf', input=self._request(name, path))
+                signed = self._openssl(
+                    'x509',
+                    '-req',
+                    '-CA',
+                    self.ca_file,
+                    '-CAkey',
+                    'ca.key',
+                    '-CAcreateserial',
+                    '-extfile',
+                    'openssl.cnf',
+                    '-extensions',
+                    'leaf',
+                    input=self._request(name, path),
+                )
                 path.write_text(path.read_text() + signed)
         return path
 
     def _request(self, name: str, key: Path, *arguments: str | Path) -> str:
         subject = '/CN=' + re.sub(r'[/+\\]', r'\\\g<0>', name)
-        return self._openssl('req', '-config', 'openssl.cnf', '-utf8', '-subj', subject, '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256',
-                             '-nodes', '-keyout', key, *arguments)
+        return self._openssl(
+            'req',
+            '-config',
+            'openssl.cnf',
+            '-utf8',
+            '-subj',
+            subject,
+            '-newkey',
+            'ec',
+            '-pkeyopt',
+            'ec_paramgen_curve:P-256',
+            '-nodes',
+            '-keyout',
+            key,
+            *arguments,
+        )
 
     def _openssl(self, *arguments: str | Path, input: str = '') -> str:
         if not shutil.which('openssl'):
@@ -75,8 +104,11 @@ def scram_arguments(credentials: Credentials) -> list[str]:
     for user, password in credentials.passwords.items():
         salt = secrets.token_bytes(16)
         salted = hashlib.pbkdf2_hmac('sha512', password.encode(), salt, 4096)
-        arguments += ['--add-scram', f'{MECHANISM}=[name={user},iterations=4096,salt="{base64.b64encode(salt).decode()}",'
-                                     f'saltedpassword="{base64.b64encode(salted).decode()}"]']
+        arguments += [
+            '--add-scram',
+            f'{MECHANISM}=[name={user},iterations=4096,salt="{base64.b64encode(salt).decode()}",'
+            f'saltedpassword="{base64.b64encode(salted).decode()}"]',
+        ]
     return arguments
 
 
@@ -87,11 +119,20 @@ def server_settings(credentials: Credentials, protocols: Mapping[str, str]) -> d
         if protocol != 'PLAINTEXT':
             settings['super.users'] = f'User:{ADMIN};User:{NODE}'
         if 'SSL' in protocol:
-            settings |= pem_store('truststore', credentials.ca_file) | pem_store('keystore', credentials.certificate(NODE))
+            settings |= pem_store('truststore', credentials.ca_file) | pem_store(
+                'keystore', credentials.certificate(NODE)
+            )
         if protocol == 'SSL':
             settings |= {'ssl.client.auth': 'requested', 'ssl.principal.mapping.rules': 'RULE:^CN=(.*)$/$1/,DEFAULT'}
         if 'SASL' in protocol:
-            settings |= dict.fromkeys(['sasl.enabled.mechanisms', 'sasl.mechanism.inter.broker.protocol', 'sasl.mechanism.controller.protocol'], MECHANISM)
+            settings |= dict.fromkeys(
+                [
+                    'sasl.enabled.mechanisms',
+                    'sasl.mechanism.inter.broker.protocol',
+                    'sasl.mechanism.controller.protocol',
+                ],
+                MECHANISM,
+            )
             settings[f'listener.name.{listener}.{MECHANISM}.sasl.jaas.config'.lower()] = _jaas(credentials, NODE)
     return settings
 
@@ -119,8 +160,13 @@ def librdkafka_settings(credentials: Credentials, protocol: str, user: str) -> d
 
 
 def kafka_python_name(librdkafka_name: str) -> str:
-    renamed = {'ssl.ca.location': 'ssl_cafile', 'ssl.certificate.location': 'ssl_certfile', 'ssl.key.location': 'ssl_keyfile',
-               'sasl.username': 'sasl_plain_username', 'sasl.password': 'sasl_plain_password'}
+    renamed = {
+        'ssl.ca.location': 'ssl_cafile',
+        'ssl.certificate.location': 'ssl_certfile',
+        'ssl.key.location': 'ssl_keyfile',
+        'sasl.username': 'sasl_plain_username',
+        'sasl.password': 'sasl_plain_password',
+    }
     return renamed.get(librdkafka_name, librdkafka_name.replace('.', '_'))
 
 

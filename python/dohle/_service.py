@@ -1,4 +1,5 @@
 """One of Dohle's servers: a process with a properties file and a health check."""
+
 import base64
 import contextlib
 import http.client
@@ -16,7 +17,15 @@ from ._security import Credentials, pem_store
 class Service(Process):
     """A node, registry, Connect worker, REST proxy or console. Changes to `settings` apply at the next start; ports and data stay."""
 
-    def __init__(self, sandbox: Sandbox, name: str, subcommand: str, env: Mapping[str, str | None], health_path: str = '/health', port: int = 0) -> None:
+    def __init__(
+        self,
+        sandbox: Sandbox,
+        name: str,
+        subcommand: str,
+        env: Mapping[str, str | None],
+        health_path: str = '/health',
+        port: int = 0,
+    ) -> None:
         self.settings: dict[str, object] = {}
         self.directory = Path(tempfile.mkdtemp(prefix=f'{name}-', dir=sandbox.directory))
         self.config_file = self.directory / f'{subcommand}.properties'
@@ -39,7 +48,9 @@ class Service(Process):
     def _serve_https(self, credentials: Credentials, prefix: str) -> None:
         """`prefix` is what this server expects in front of its ssl.* settings."""
         self.url = f'https://{self._http_address}'
-        self.settings |= {prefix + name: value for name, value in pem_store('keystore', credentials.certificate(self.name)).items()}
+        self.settings |= {
+            prefix + name: value for name, value in pem_store('keystore', credentials.certificate(self.name)).items()
+        }
         self._tls = ssl.create_default_context(cafile=credentials.ca_file)
 
     def _require_login(self, passwords: Mapping[str, str]) -> None:
@@ -57,8 +68,11 @@ class Service(Process):
 
     def _get(self, path: str) -> str:
         """Raises OSError unless the status is 200. Unlike urllib, this ignores the proxy variables."""
-        connection = (http.client.HTTPSConnection(self._http_address, timeout=5, context=self._tls) if self._tls
-                      else http.client.HTTPConnection(self._http_address, timeout=5))
+        connection = (
+            http.client.HTTPSConnection(self._http_address, timeout=5, context=self._tls)
+            if self._tls
+            else http.client.HTTPConnection(self._http_address, timeout=5)
+        )
         with contextlib.closing(connection):
             try:
                 connection.request('GET', path, headers=self._headers)

@@ -1,4 +1,5 @@
 """The fixtures, their marker, and the logs in a failure's report. pytest finds this module through the wheel's entry point."""
+
 from __future__ import annotations
 
 from collections.abc import Generator, Iterator
@@ -35,7 +36,9 @@ def _options(request: pytest.FixtureRequest) -> dict[str, Any]:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line('markers', 'dohle(**options): the options of dohle.Cluster, for the fixtures dohle_broker and dohle_cluster')
+    config.addinivalue_line(
+        'markers', 'dohle(**options): the options of dohle.Cluster, for the fixtures dohle_broker and dohle_cluster'
+    )
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Puts the results of `make bench` into docs/PERFORMANCE.md and docs/speed.svg. A table whose suites have not all run keeps its content."""
+
 import argparse
 import pathlib
 import shutil
@@ -12,7 +13,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 def publishable(measured: dict[str, results.Results]) -> dict[str, results.Results]:
     for name, each in measured.items():
-        print(f'{name}: {each.seconds / 60:.1f} minutes' + (f'; left out, because {reason}' if (reason := each.why_not_publishable()) else ''))
+        print(
+            f'{name}: {each.seconds / 60:.1f} minutes'
+            + (f'; left out, because {reason}' if (reason := each.why_not_publishable()) else '')
+        )
     return {name: each for name, each in measured.items() if not each.why_not_publishable()}
 
 
@@ -33,8 +37,18 @@ def write_pages(measured: dict[str, results.Results], source: pathlib.Path, targ
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument('--results', type=pathlib.Path, default=results.DIRECTORY, help='the directory of the results (default: build/bench)')
-    parser.add_argument('--preview', type=pathlib.Path, metavar='DIRECTORY', help='write the pages there, also from small forms and a loaded machine')
+    parser.add_argument(
+        '--results',
+        type=pathlib.Path,
+        default=results.DIRECTORY,
+        help='the directory of the results (default: build/bench)',
+    )
+    parser.add_argument(
+        '--preview',
+        type=pathlib.Path,
+        metavar='DIRECTORY',
+        help='write the pages there, also from small forms and a loaded machine',
+    )
     parser.add_argument('--chart', action='store_true', help='only draw the chart again, from the published figures')
     options = parser.parse_args()
     if options.preview and options.preview.resolve() == ROOT:

@@ -2,6 +2,7 @@
 
 The library is a program that was compiled with -Dmain=plugin_main.
 """
+
 import concurrent.futures
 import ctypes
 import shutil
@@ -25,6 +26,8 @@ with concurrent.futures.ThreadPoolExecutor(1) as older_thread:
         assert older_thread.submit(run, loaded).result() == 0
 
 # A small static TLS block fits glibc's reserve here, but not in a process whose other libraries have used that up.
-relocations = subprocess.run(['readelf', '--relocs', '--wide', library], capture_output=True, text=True, check=True).stdout
+relocations = subprocess.run(
+    ['readelf', '--relocs', '--wide', library], capture_output=True, text=True, check=True
+).stdout
 static = [line for line in relocations.splitlines() if '_TPOFF' in line or '_TPREL' in line]
 assert not static, static

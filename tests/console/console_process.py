@@ -1,4 +1,5 @@
 """A console as a process, and calls of its API."""
+
 import http.client
 import json
 import os
@@ -21,7 +22,9 @@ def quoted(name):
 class Console:
     def __init__(self, *arguments, log=None):
         began = time.monotonic()
-        self.process = subprocess.Popen([os.environ['DOHLE'], 'console', '--port', '0', *arguments], stdout=subprocess.PIPE, stderr=log, text=True)
+        self.process = subprocess.Popen(
+            [os.environ['DOHLE'], 'console', '--port', '0', *arguments], stdout=subprocess.PIPE, stderr=log, text=True
+        )
         self.address = self.process.stdout.readline().strip().removeprefix('Console: http://')
         self.start_s = time.monotonic() - began
         self.cookie = ''
@@ -36,7 +39,9 @@ class Console:
     def request(self, method, path, body=None, headers=()):
         """The response and its body."""
         connection = http.client.HTTPConnection(self.address, timeout=120)
-        connection.request(method, path, body, {'Content-Type': 'application/json', 'Cookie': self.cookie, **dict(headers)})
+        connection.request(
+            method, path, body, {'Content-Type': 'application/json', 'Cookie': self.cookie, **dict(headers)}
+        )
         response = connection.getresponse()
         content = response.read()
         connection.close()

@@ -1,4 +1,5 @@
 """The production deployment, which tests get as the fixture `production`. docs/TESTING.md describes it."""
+
 from .clients import Clients
 from .production import AUTHORIZER, PREREQUISITES, TIMEOUTS, production_deployment
 

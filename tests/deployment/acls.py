@@ -34,12 +34,18 @@ def balancer():
 
 def registry():
     """SCHEMA-REGISTRY.md"""
-    return [('topic', '_schemas', 'READ WRITE CREATE DESCRIBE_CONFIGS'), ('transactional_id', 'schema-registry-_schemas', 'WRITE')]
+    return [
+        ('topic', '_schemas', 'READ WRITE CREATE DESCRIBE_CONFIGS'),
+        ('transactional_id', 'schema-registry-_schemas', 'WRITE'),
+    ]
 
 
 def connect_worker():
     """CONNECT.md"""
-    return [*on('topic', ['connect-configs', 'connect-offsets', 'connect-status'], 'READ WRITE CREATE DESCRIBE_CONFIGS'), ('group', 'connect-cluster', 'READ')]
+    return [
+        *on('topic', ['connect-configs', 'connect-offsets', 'connect-status'], 'READ WRITE CREATE DESCRIBE_CONFIGS'),
+        ('group', 'connect-cluster', 'READ'),
+    ]
 
 
 def source_connector(name, topic):
@@ -54,29 +60,50 @@ def sink_connector(name, topic):
 
 def mirror_source(topics, groups):
     """MIRRORING.md"""
-    return [*on('topic', topics, 'READ DESCRIBE_CONFIGS'), *on('group', groups, 'DESCRIBE DESCRIBE_CONFIGS'), *on_cluster('DESCRIBE DESCRIBE_CONFIGS')]
+    return [
+        *on('topic', topics, 'READ DESCRIBE_CONFIGS'),
+        *on('group', groups, 'DESCRIBE DESCRIBE_CONFIGS'),
+        *on_cluster('DESCRIBE DESCRIBE_CONFIGS'),
+    ]
 
 
 def mirror_target(topics, groups, source_alias):
     """MIRRORING.md"""
-    return [*on('topic', topics, 'CREATE WRITE READ ALTER DESCRIBE_CONFIGS ALTER_CONFIGS'), *on('group', groups, 'READ ALTER_CONFIGS'),
-            *on_cluster('ALTER ALTER_CONFIGS'), *on('topic', ['mm2-*', f'{source_alias}.checkpoints.internal', 'heartbeats'], 'ALL'), ('group', f'{source_alias}-mm2', 'ALL')]
+    return [
+        *on('topic', topics, 'CREATE WRITE READ ALTER DESCRIBE_CONFIGS ALTER_CONFIGS'),
+        *on('group', groups, 'READ ALTER_CONFIGS'),
+        *on_cluster('ALTER ALTER_CONFIGS'),
+        *on('topic', ['mm2-*', f'{source_alias}.checkpoints.internal', 'heartbeats'], 'ALL'),
+        ('group', f'{source_alias}-mm2', 'ALL'),
+    ]
 
 
 def backup(topics):
     """BACKUP.md"""
-    return [*on('topic', [topics, '_schemas', '__consumer_offsets'], 'READ DESCRIBE_CONFIGS'), ('group', '*', 'DESCRIBE DESCRIBE_CONFIGS'),
-            ('transactional_id', '*', 'DESCRIBE'), *on_cluster('DESCRIBE DESCRIBE_CONFIGS')]
+    return [
+        *on('topic', [topics, '_schemas', '__consumer_offsets'], 'READ DESCRIBE_CONFIGS'),
+        ('group', '*', 'DESCRIBE DESCRIBE_CONFIGS'),
+        ('transactional_id', '*', 'DESCRIBE'),
+        *on_cluster('DESCRIBE DESCRIBE_CONFIGS'),
+    ]
 
 
 def restore():
     """BACKUP.md"""
-    return [('topic', '*', 'CREATE WRITE READ DESCRIBE_CONFIGS ALTER_CONFIGS CLUSTER_ACTION'), ('group', '*', 'READ ALTER_CONFIGS'), *on_cluster('ALTER ALTER_CONFIGS')]
+    return [
+        ('topic', '*', 'CREATE WRITE READ DESCRIBE_CONFIGS ALTER_CONFIGS CLUSTER_ACTION'),
+        ('group', '*', 'READ ALTER_CONFIGS'),
+        *on_cluster('ALTER ALTER_CONFIGS'),
+    ]
 
 
 def streams(application_id, source, sink):
     """STREAMS.md"""
-    return [*consumer(source, application_id), *producer(sink, f'{application_id}-*'), ('topic', f'{application_id}-*', 'CREATE READ WRITE DELETE DESCRIBE_CONFIGS')]
+    return [
+        *consumer(source, application_id),
+        *producer(sink, f'{application_id}-*'),
+        ('topic', f'{application_id}-*', 'CREATE READ WRITE DELETE DESCRIBE_CONFIGS'),
+    ]
 
 
 def framework(name, source, sink):
@@ -86,5 +113,10 @@ def framework(name, source, sink):
 
 def console_viewer(readable_topic):
     """CONSOLE.md"""
-    return [*on_cluster('DESCRIBE DESCRIBE_CONFIGS'), ('topic', '*', 'DESCRIBE DESCRIBE_CONFIGS'), ('group', '*', 'DESCRIBE'),
-            ('transactional_id', '*', 'DESCRIBE'), ('topic', readable_topic, 'READ')]
+    return [
+        *on_cluster('DESCRIBE DESCRIBE_CONFIGS'),
+        ('topic', '*', 'DESCRIBE DESCRIBE_CONFIGS'),
+        ('group', '*', 'DESCRIBE'),
+        ('transactional_id', '*', 'DESCRIBE'),
+        ('topic', readable_topic, 'READ'),
+    ]

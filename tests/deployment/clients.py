@@ -1,9 +1,19 @@
 """Prepares and inspects a cluster with librdkafka, which shares no code with the product."""
+
 import contextlib
 import itertools
 import secrets
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, ConsumerGroupTopicPartitions, KafkaError, KafkaException, Producer, TopicPartition, admin
+from confluent_kafka import (
+    OFFSET_BEGINNING,
+    Consumer,
+    ConsumerGroupTopicPartitions,
+    KafkaError,
+    KafkaException,
+    Producer,
+    TopicPartition,
+    admin,
+)
 from fixtures import WAIT_S, eventually
 
 
@@ -16,7 +26,7 @@ class Clients:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        self.brokers = cluster.nodes[:cluster.brokers]
+        self.brokers = cluster.nodes[: cluster.brokers]
         self.admin = admin.AdminClient({**cluster.client_config(), 'log_level': 0})  # It outlives the brokers.
         self._markers = itertools.count(1_000_000)
 
@@ -25,12 +35,18 @@ class Clients:
         assert name not in self.cluster.credentials.passwords, 'another test has a user of this name'
         password = self.cluster.credentials.passwords[name] = secrets.token_hex(12)
         scram = admin.ScramCredentialInfo(admin.ScramMechanism.SCRAM_SHA_512, 4096)
-        results(self.admin.alter_user_scram_credentials([admin.UserScramCredentialUpsertion(name, scram, password.encode())]))
+        results(
+            self.admin.alter_user_scram_credentials(
+                [admin.UserScramCredentialUpsertion(name, scram, password.encode())]
+            )
+        )
         self.grant(name, acls)
         return name
 
     def grant(self, user, acls):
-        if bindings := {_binding(user, kind, name, operation) for kind, name, operations in acls for operation in operations.split()}:
+        if bindings := {
+            _binding(user, kind, name, operation) for kind, name, operations in acls for operation in operations.split()
+        }:
             results(self.admin.create_acls(list(bindings)))
         self.wait_for_metadata()
 
@@ -46,12 +62,18 @@ class Clients:
 
     def wait_for_metadata(self):
         """Waits until the running brokers have applied all changes so far. They apply them in order, so a harmless setting serves as a marker."""
-        marker = admin.ConfigEntry('max.connections.per.ip', str(next(self._markers)), incremental_operation=admin.AlterConfigOpType.SET)
+        marker = admin.ConfigEntry(
+            'max.connections.per.ip', str(next(self._markers)), incremental_operation=admin.AlterConfigOpType.SET
+        )
         for broker in self.brokers:
             if broker.is_running and not broker.is_paused:
                 # librdkafka forgets a broker that was down until it requests metadata again.
                 eventually(lambda: broker.id in self.admin.list_topics(timeout=WAIT_S).brokers)
-                results(self.admin.incremental_alter_configs([admin.ConfigResource('broker', str(broker.id), incremental_configs=[marker])]))
+                results(
+                    self.admin.incremental_alter_configs(
+                        [admin.ConfigResource('broker', str(broker.id), incremental_configs=[marker])]
+                    )
+                )
                 eventually(lambda: self.settings('broker', broker.id)[marker.name] == marker.value)
 
     def settings(self, kind, name):
@@ -70,7 +92,9 @@ class Clients:
     def produce(self, topic, values, user='admin'):
         """Raises KafkaException unless all values are acknowledged."""
         reports = []
-        producer = Producer({**self.cluster.client_config(user), 'enable.idempotence': True, 'message.max.bytes': 10 << 20})
+        producer = Producer(
+            {**self.cluster.client_config(user), 'enable.idempotence': True, 'message.max.bytes': 10 << 20}
+        )
         for value in values:
             producer.produce(topic, value, on_delivery=lambda error, _: reports.append(error))
         if producer.flush(WAIT_S):

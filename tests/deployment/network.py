@@ -1,4 +1,5 @@
 """The company's HTTP network: a forward proxy, nginx in front of each server, and a private CA."""
+
 import shutil
 import socket
 
@@ -10,7 +11,7 @@ from fixtures import WAIT_S
 # nginx accepts only this source address, so a request that bypasses the proxy gets 403.
 PROXY_ADDRESS = '127.0.0.2'
 
-TINYPROXY = '''
+TINYPROXY = """
 Listen 127.0.0.1
 Port {port}
 Bind {proxy_address}
@@ -19,9 +20,9 @@ Timeout 600
 LogLevel Warning
 Filter "{allowed_hosts}"
 FilterDefaultDeny Yes
-'''
+"""
 
-NGINX = '''
+NGINX = """
 daemon off;
 master_process off;
 pid nginx.pid;
@@ -38,7 +39,7 @@ http {{
     location / {{ proxy_pass {upstream}; {directives} }}
   }}
 }}
-'''
+"""
 KEEP_HOST = 'proxy_set_header Host $http_host;'
 
 
@@ -55,18 +56,43 @@ class Network:
         self.proxy = self._start('tinyproxy', port, ['tinyproxy', '-d', '-c', config])
         self.proxy_url = f'http://127.0.0.1:{port}'
         trust_store = sandbox.directory / 'truststore.p12'
-        sandbox.run(['keytool', '-importcert', '-noprompt', '-file', self.credentials.ca_file, '-keystore', trust_store, '-storepass', 'changeit'])
-        self.jvm_options = (f'-Dhttps.proxyHost=127.0.0.1 -Dhttps.proxyPort={port} -Dhttp.nonProxyHosts= '
-                            f'-Djavax.net.ssl.trustStore={trust_store} -Djavax.net.ssl.trustStorePassword=changeit')
+        sandbox.run(
+            [
+                'keytool',
+                '-importcert',
+                '-noprompt',
+                '-file',
+                self.credentials.ca_file,
+                '-keystore',
+                trust_store,
+                '-storepass',
+                'changeit',
+            ]
+        )
+        self.jvm_options = (
+            f'-Dhttps.proxyHost=127.0.0.1 -Dhttps.proxyPort={port} -Dhttp.nonProxyHosts= '
+            f'-Djavax.net.ssl.trustStore={trust_store} -Djavax.net.ssl.trustStorePassword=changeit'
+        )
 
     def publish(self, upstream, directives=''):
         """Starts nginx in front of a URL, with its default settings apart from `directives`, and returns the public URL."""
         port = self.sandbox.reserve_port()
         config = self.sandbox.directory / f'nginx-{port}' / 'nginx.conf'
         config.parent.mkdir()
-        config.write_text(NGINX.format(port=port, certificate=self.credentials.certificate('nginx'), proxy_address=PROXY_ADDRESS,
-                                       upstream=upstream, directives=directives))
-        self._start('nginx', port, [shutil.which('nginx') or '/usr/sbin/nginx', '-e', 'stderr', '-p', config.parent, '-c', config])
+        config.write_text(
+            NGINX.format(
+                port=port,
+                certificate=self.credentials.certificate('nginx'),
+                proxy_address=PROXY_ADDRESS,
+                upstream=upstream,
+                directives=directives,
+            )
+        )
+        self._start(
+            'nginx',
+            port,
+            [shutil.which('nginx') or '/usr/sbin/nginx', '-e', 'stderr', '-p', config.parent, '-c', config],
+        )
         return f'https://127.0.0.1:{port}'
 
     def _start(self, name, port, command):

@@ -1,4 +1,5 @@
 """MinIO with one bucket, behind nginx."""
+
 from fixtures.minio import Minio
 
 from .network import KEEP_HOST

@@ -1,4 +1,5 @@
 """Assembles the deployment: its cluster, HTTP network, object store, services and traffic."""
+
 import contextlib
 import functools
 
@@ -14,7 +15,11 @@ from .traffic import Traffic
 
 AUTHORIZER = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'}
 # A process that stalls on a loaded machine must not count as failed.
-TIMEOUTS = {'broker.session.timeout.ms': 30_000, 'controller.quorum.fetch.timeout.ms': 30_000, 'controller.quorum.request.timeout.ms': 30_000}
+TIMEOUTS = {
+    'broker.session.timeout.ms': 30_000,
+    'controller.quorum.fetch.timeout.ms': 30_000,
+    'controller.quorum.request.timeout.ms': 30_000,
+}
 BROKER_SETTINGS = {
     'default.replication.factor': 3,
     'min.insync.replicas': 2,
@@ -45,14 +50,25 @@ def production_deployment(brokers_use_proxy=True, **options):
         network = Network(sandbox)
         store = ObjectStore(network)
         layout = dict(
-            brokers=3, controllers=3, racks=['seoul-a', 'seoul-b', 'seoul-c'], log_dirs=2, shards=2,
+            brokers=3,
+            controllers=3,
+            racks=['seoul-a', 'seoul-b', 'seoul-c'],
+            log_dirs=2,
+            shards=2,
             listeners=dict.fromkeys(['CLIENT-TLS', 'INTERNAL', 'CONTROLLER'], 'SASL_SSL'),
             settings={**AUTHORIZER, **TIMEOUTS, 'remote.log.storage.system.enable': True},
-            broker_settings=BROKER_SETTINGS, controller_settings=CONTROLLER_SETTINGS,
-            env={'KAFKA_OPTS': network.jvm_options, **(store if brokers_use_proxy else store.server).env}, timeout_s=WAIT_S)
+            broker_settings=BROKER_SETTINGS,
+            controller_settings=CONTROLLER_SETTINGS,
+            env={'KAFKA_OPTS': network.jvm_options, **(store if brokers_use_proxy else store.server).env},
+            timeout_s=WAIT_S,
+        )
         with dohle.Cluster(**layout | options) as cluster:
-            cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-default', '--add-config', DEFAULT_QUOTA)
-            cluster.run('configs', '--alter', '--entity-type', 'brokers', '--entity-default', '--add-config', BALANCER_SETTINGS)
+            cluster.run(
+                'configs', '--alter', '--entity-type', 'users', '--entity-default', '--add-config', DEFAULT_QUOTA
+            )
+            cluster.run(
+                'configs', '--alter', '--entity-type', 'brokers', '--entity-default', '--add-config', BALANCER_SETTINGS
+            )
             production = Production(cluster, network, store)
             production.traffic.start()
             try:
@@ -75,20 +91,30 @@ class Production(Clients):
     @functools.cached_property
     def registry(self):
         """The registry's API. Its process is cluster.registries[0]."""
-        server = self.cluster.start_registry({'kafkastore.timeout.ms': 50_000}, user=self.add_user('registry', acls.registry()),
-                                             https=True, logins=dict([REST_LOGIN]))
+        server = self.cluster.start_registry(
+            {'kafkastore.timeout.ms': 50_000},
+            user=self.add_user('registry', acls.registry()),
+            https=True,
+            logins=dict([REST_LOGIN]),
+        )
         return Api(self.network, self.network.publish(server.url), REST_LOGIN)
 
     @property
     def registry_settings(self):
         """For a serializer or converter."""
-        return {'schema.registry.url': self.registry.url, 'basic.auth.credentials.source': 'USER_INFO', 'basic.auth.user.info': ':'.join(REST_LOGIN)}
+        return {
+            'schema.registry.url': self.registry.url,
+            'basic.auth.credentials.source': 'USER_INFO',
+            'basic.auth.user.info': ':'.join(REST_LOGIN),
+        }
 
     @functools.cached_property
     def connect(self):
         """The worker's API. Its process is cluster.workers[0], and its user `connect` has no ACLs for connectors."""
         settings = {'exactly.once.source.support': 'enabled', 'plugin.path': 'connect-file'}
-        server = self.cluster.start_connect(settings, user=self.add_user('connect', acls.connect_worker()), https=True, logins=dict([REST_LOGIN]))
+        server = self.cluster.start_connect(
+            settings, user=self.add_user('connect', acls.connect_worker()), https=True, logins=dict([REST_LOGIN])
+        )
         return Api(self.network, self.network.publish(server.url), REST_LOGIN)
 
     @functools.cached_property

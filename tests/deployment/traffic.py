@@ -1,4 +1,5 @@
 """A shop's applications, which keep the cluster busy and remember what it has acknowledged."""
+
 import contextlib
 import itertools
 import json
@@ -33,11 +34,14 @@ class Record(NamedTuple):
 
 
 def order(number):
-    return json.dumps({'번호': number, '시각': time.time(), '고객': '김민준', '상품': ['녹차'] * 10}, ensure_ascii=False)
+    return json.dumps(
+        {'번호': number, '시각': time.time(), '고객': '김민준', '상품': ['녹차'] * 10}, ensure_ascii=False
+    )
 
 
 class Feed(NamedTuple):
     """What an idempotent producer writes: `count` records in each interval. `value_of` receives a unique number."""
+
     topic: str
     count: int
     interval_s: float
@@ -57,7 +61,9 @@ class Traffic:
         self._feeds = [Feed(CLICKS, 20, 0.25, 'lz4'), Feed(STOCK, 3, 1, 'gzip'), Feed(NOTICES, 1, 60)]
         clients.create_topic(ORDERS, 3)
         clients.create_topic(CLICKS, 3, config={'retention.ms': RETENTION_MS, 'segment.ms': 5000})
-        clients.create_topic(STOCK, config={'cleanup.policy': 'compact', 'segment.ms': 5000, 'min.cleanable.dirty.ratio': 0.1})
+        clients.create_topic(
+            STOCK, config={'cleanup.policy': 'compact', 'segment.ms': 5000, 'min.cleanable.dirty.ratio': 0.1}
+        )
         clients.create_topic(NOTICES)
         clients.add_user(PRODUCER, acls.producer('shop.*', 'shop-*'))
         clients.add_user(CONSUMER, acls.consumer('shop.*', GROUP))
@@ -139,7 +145,9 @@ class Traffic:
         """Returns the records once all are acknowledged."""
         reports = []
         for number in itertools.islice(self._numbers, count):
-            producer.produce(topic, value_of(number), f'고객-{number % 11}', on_delivery=lambda _, message: reports.append(message))
+            producer.produce(
+                topic, value_of(number), f'고객-{number % 11}', on_delivery=lambda _, message: reports.append(message)
+            )
         assert producer.flush(WAIT_S) == 0, f'{topic} accepts no writes'
         errors = {message.error().name() for message in reports if message.error()}
         assert not errors, f'{topic} has rejected records: {errors}'
@@ -157,7 +165,9 @@ class Traffic:
             self.acknowledged[feed.topic] += self._send(producer, feed.topic, feed.count, feed.value_of)
 
     def _produce_orders(self):
-        producer = self._producer({'compression.type': 'zstd', 'transactional.id': 'shop-orders', 'transaction.timeout.ms': WAIT_S * 1000})
+        producer = self._producer(
+            {'compression.type': 'zstd', 'transactional.id': 'shop-orders', 'transaction.timeout.ms': WAIT_S * 1000}
+        )
         producer.init_transactions(WAIT_S)
         for number in self._rounds(1):
             producer.begin_transaction()
@@ -169,7 +179,12 @@ class Traffic:
                 self.acknowledged[ORDERS] += records
 
     def _consume_orders(self):
-        settings = {'group.id': GROUP, 'client.rack': self._clients.cluster.racks[0], 'enable.auto.commit': True, 'auto.commit.interval.ms': 1000}
+        settings = {
+            'group.id': GROUP,
+            'client.rack': self._clients.cluster.racks[0],
+            'enable.auto.commit': True,
+            'auto.commit.interval.ms': 1000,
+        }
         with self._clients.consumer(CONSUMER, settings) as consumer:
             consumer.subscribe([ORDERS])
             while not self._stopping.is_set():

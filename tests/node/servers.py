@@ -1,4 +1,5 @@
 """Dohle's servers as processes on free ports, for the tiers of security features."""
+
 import os
 import pathlib
 import random
@@ -50,13 +51,26 @@ def write_settings(path, settings):
 
 def tool(*arguments, data=''):
     """The exit status and all output of a subcommand."""
-    done = subprocess.run([DOHLE, *map(str, arguments)], input=data, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+    done = subprocess.run(
+        [DOHLE, *map(str, arguments)],
+        input=data,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        timeout=120,
+    )
     return done.returncode, done.stdout
 
 
 class Server:
     def __init__(self, name, command, port, settings, environment=None):
-        self.name, self.command, self.port, self.settings, self.environment = name, command, port, settings, environment or {}
+        self.name, self.command, self.port, self.settings, self.environment = (
+            name,
+            command,
+            port,
+            settings,
+            environment or {},
+        )
         self.process = None
 
     def log(self):
@@ -64,8 +78,12 @@ class Server:
 
     def try_start(self):
         with open(f'{self.name}.log', 'a') as log:
-            self.process = subprocess.Popen([DOHLE, self.command, write_settings(f'{self.name}.properties', self.settings)],
-                                            stdout=log, stderr=log, env={**os.environ, **self.environment})
+            self.process = subprocess.Popen(
+                [DOHLE, self.command, write_settings(f'{self.name}.properties', self.settings)],
+                stdout=log,
+                stderr=log,
+                env={**os.environ, **self.environment},
+            )
         running.append(self.process)
         eventually(lambda: self.process.poll() is not None or self.serves(), f'{self.name} to start')
         return self.process.poll() is None
@@ -88,14 +106,38 @@ class Node(Server):
     def __init__(self, name, protocols, settings, environment=None):
         self.ports = {listener: free_port() for listener in ['PLAINTEXT', 'CONTROLLER', *protocols]}
         protocols = {'PLAINTEXT': 'PLAINTEXT', 'CONTROLLER': 'PLAINTEXT', **protocols}
-        super().__init__(name, 'server', self.ports['PLAINTEXT'], {
-            'process.roles': 'broker,controller', 'node.id': 1, 'log.dirs': f'{os.getcwd()}/{name}-data', 'shards': os.environ.get('DOHLE_SHARDS', 1),
-            'controller.listener.names': 'CONTROLLER', 'controller.quorum.bootstrap.servers': self.address('CONTROLLER'),
-            'listeners': ','.join(f'{listener}://{self.address(listener)}' for listener in protocols),
-            'listener.security.protocol.map': ','.join(map(':'.join, protocols.items())), 'connection.failed.authentication.delay.ms': 0,
-            'offsets.topic.replication.factor': 1, 'offsets.topic.num.partitions': 1, 'transaction.state.log.replication.factor': 1,
-            'transaction.state.log.min.isr': 1, 'transaction.state.log.num.partitions': 1, **settings}, environment)
-        status, output = tool('storage', 'format', '--standalone', '-t', 'b3BzLXdlZWstY2x1c3RlcQ', '-c', write_settings(f'{name}.properties', self.settings))
+        super().__init__(
+            name,
+            'server',
+            self.ports['PLAINTEXT'],
+            {
+                'process.roles': 'broker,controller',
+                'node.id': 1,
+                'log.dirs': f'{os.getcwd()}/{name}-data',
+                'shards': os.environ.get('DOHLE_SHARDS', 1),
+                'controller.listener.names': 'CONTROLLER',
+                'controller.quorum.bootstrap.servers': self.address('CONTROLLER'),
+                'listeners': ','.join(f'{listener}://{self.address(listener)}' for listener in protocols),
+                'listener.security.protocol.map': ','.join(map(':'.join, protocols.items())),
+                'connection.failed.authentication.delay.ms': 0,
+                'offsets.topic.replication.factor': 1,
+                'offsets.topic.num.partitions': 1,
+                'transaction.state.log.replication.factor': 1,
+                'transaction.state.log.min.isr': 1,
+                'transaction.state.log.num.partitions': 1,
+                **settings,
+            },
+            environment,
+        )
+        status, output = tool(
+            'storage',
+            'format',
+            '--standalone',
+            '-t',
+            'b3BzLXdlZWstY2x1c3RlcQ',
+            '-c',
+            write_settings(f'{name}.properties', self.settings),
+        )
         assert status == 0, output
 
     def address(self, listener='PLAINTEXT'):
@@ -112,7 +154,9 @@ class Client:
     def __init__(self, port, context, session):
         self.socket = socket.create_connection(('127.0.0.1', port), 60)
         if context:
-            self.socket = context.wrap_socket(self.socket, server_hostname='localhost', do_handshake_on_connect=False, session=session)
+            self.socket = context.wrap_socket(
+                self.socket, server_hostname='localhost', do_handshake_on_connect=False, session=session
+            )
 
     def call(self, key, version, body=b''):
         self.socket.sendall(request(key, version, body))

@@ -1,4 +1,5 @@
 """Builds what the selected tests need, and sets the environment in which their processes run."""
+
 import collections
 import contextlib
 import itertools
@@ -21,7 +22,9 @@ SANITIZED_STACK_BYTES = 64 << 20
 
 def pytest_addoption(parser):
     group = parser.getgroup('dohle')
-    group.addoption('--no-build', action='store_true', help='test what is built; implied if DOHLE_BINARY names the program')
+    group.addoption(
+        '--no-build', action='store_true', help='test what is built; implied if DOHLE_BINARY names the program'
+    )
     group.addoption('--preset', default='release', choices=['release', 'asan', 'tsan'], help='the build to test')
 
 
@@ -36,7 +39,9 @@ def pytest_configure(config):
     else:  # Workers inherit the environment.
         given = os.environ.get('DOHLE_BINARY') or os.environ.get('DOHLE')
         config.option.no_build |= bool(given)
-        os.environ['DOHLE'] = os.environ['DOHLE_BINARY'] = os.path.abspath(given or ROOT / 'build' / config.option.preset / 'dohle')
+        os.environ['DOHLE'] = os.environ['DOHLE_BINARY'] = os.path.abspath(
+            given or ROOT / 'build' / config.option.preset / 'dohle'
+        )
         isolate_from_aws()
     os.environ['DOHLE_PORTS'] = f'{reserve_port_range(config)} {PORT_RANGES.step}'
 
@@ -49,7 +54,11 @@ def pytest_configure_node(node):
 def isolate_from_aws():
     for name in [name for name in os.environ if name.startswith('AWS_')]:
         del os.environ[name]
-    os.environ.update(line.split('=', 1) for line in (ROOT / 'tools/dev/no-aws.env').read_text().splitlines() if not line.startswith('#'))
+    os.environ.update(
+        line.split('=', 1)
+        for line in (ROOT / 'tools/dev/no-aws.env').read_text().splitlines()
+        if not line.startswith('#')
+    )
 
 
 def reserve_port_range(config):
@@ -88,8 +97,19 @@ def pytest_collection_finish(session):
     runnable = [item for item, programs in missing.items() if not programs]
     if options.no_build or not runnable:
         return
-    targets = {'tier_programs', *(target for item in runnable for mark in item.iter_markers('builds') for target in mark.args)}
-    command = ['setpriv', '--pdeathsig', 'TERM', ROOT / 'tools/dev/build.py', '--preset', options.preset, *sorted(targets)]
+    targets = {
+        'tier_programs',
+        *(target for item in runnable for mark in item.iter_markers('builds') for target in mark.args),
+    }
+    command = [
+        'setpriv',
+        '--pdeathsig',
+        'TERM',
+        ROOT / 'tools/dev/build.py',
+        '--preset',
+        options.preset,
+        *sorted(targets),
+    ]
     if subprocess.run(command, stdout=sys.stderr, check=False).returncode != 0:
         pytest.exit('the build failed')
 
@@ -108,8 +128,12 @@ def sanitizer_reports(request, tmp_path_factory):
     if (preset := request.config.option.preset) != 'release':
         resource.setrlimit(resource.RLIMIT_STACK, (SANITIZED_STACK_BYTES, resource.getrlimit(resource.RLIMIT_STACK)[1]))
         options = f'log_path="{directory}/report"'
-        os.environ.update(DOHLE_SANITIZER=preset, ASAN_OPTIONS=options, UBSAN_OPTIONS=options,
-                          TSAN_OPTIONS=f'{options} suppressions="{ROOT}/tools/dev/tsan_suppressions.txt"')
+        os.environ.update(
+            DOHLE_SANITIZER=preset,
+            ASAN_OPTIONS=options,
+            UBSAN_OPTIONS=options,
+            TSAN_OPTIONS=f'{options} suppressions="{ROOT}/tools/dev/tsan_suppressions.txt"',
+        )
     yield directory
     fail_on_reports(directory)
 

@@ -1,4 +1,5 @@
 """A check that did not run is not a pass. The summary counts the cases inside scripts, and names the tiers that used most CPU."""
+
 import collections
 import os
 import posixpath
@@ -7,8 +8,10 @@ import re
 import pytest
 
 # Reasons for a skip that no package can remove.
-MACHINE_LIMITS = re.compile(r'neither docker nor podman has an engine|runs no container here|connections: a process may have|needs root|only root may|'
-                            r'networks of its own|images of disks: (?!no mkfs)|the instructions were counted with|segment reuse needs')
+MACHINE_LIMITS = re.compile(
+    r'neither docker nor podman has an engine|runs no container here|connections: a process may have|needs root|only root may|'
+    r'networks of its own|images of disks: (?!no mkfs)|the instructions were counted with|segment reuse needs'
+)
 COSTLIEST_TIERS = 25
 
 
@@ -71,10 +74,14 @@ class Summary:
             self.failed.add(report.nodeid)
         if report.when == 'call' and report.passed:
             self.passed += properties.get('cases', 1)
-            self.skips_in_scripts += [f'{report.nodeid}: {reason}' for name, reason in report.user_properties if name == 'skipped']
+            self.skips_in_scripts += [
+                f'{report.nodeid}: {reason}' for name, reason in report.user_properties if name == 'skipped'
+            ]
         if report.when == 'teardown':
             self.running.discard(report.nodeid)
-            self.cpu_seconds[posixpath.dirname(report.fspath).removeprefix('tests/')] += properties.get('cpu_seconds', 0)
+            self.cpu_seconds[posixpath.dirname(report.fspath).removeprefix('tests/')] += properties.get(
+                'cpu_seconds', 0
+            )
 
     def pytest_sessionfinish(self, session):
         if session.exitstatus == pytest.ExitCode.OK and self.cpu_seconds and not self.passed:
@@ -83,10 +90,15 @@ class Summary:
     def pytest_terminal_summary(self, terminalreporter):
         if not (self.cpu_seconds or self.running):
             return
-        costliest = '; '.join(f'{tier} {seconds:.0f}' for tier, seconds in self.cpu_seconds.most_common(COSTLIEST_TIERS))
+        costliest = '; '.join(
+            f'{tier} {seconds:.0f}' for tier, seconds in self.cpu_seconds.most_common(COSTLIEST_TIERS)
+        )
         skipped = len(terminalreporter.stats.get('skipped', [])) + len(self.skips_in_scripts)
         terminalreporter.section('totals, with the cases inside scripts and unit tests')
-        for line in [*(f'SKIPPED in {skip}' for skip in self.skips_in_scripts), *(f'UNFINISHED {nodeid}' for nodeid in sorted(self.running)),
-                     f'Seconds of CPU: {self.cpu_seconds.total():.0f} ({costliest})',
-                     f'{self.passed} passed, {len(self.failed | self.running)} failed, {skipped} skipped']:
+        for line in [
+            *(f'SKIPPED in {skip}' for skip in self.skips_in_scripts),
+            *(f'UNFINISHED {nodeid}' for nodeid in sorted(self.running)),
+            f'Seconds of CPU: {self.cpu_seconds.total():.0f} ({costliest})',
+            f'{self.passed} passed, {len(self.failed | self.running)} failed, {skipped} skipped',
+        ]:
             terminalreporter.line(line)

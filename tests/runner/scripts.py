@@ -1,4 +1,5 @@
 """Collects each executable named `run` as a test. docs/TESTING.md has the contract of such a script."""
+
 import ast
 import contextlib
 import os
@@ -18,16 +19,18 @@ FAILURE = re.compile(r'FAIL|not ok|Failure$|Error: |ERROR: |error: |Assertion|^R
 LAST_LINES = 15
 # Ends a script's process group once its input ends, which the kernel ensures when pytest dies. The script has 15 s for its exit trap, in which it stops
 # database servers that have left the group. It gets only one SIGTERM, because a second one would end that trap.
-WATCHDOG = '''
+WATCHDOG = """
 read -r _
 kill -TERM "-$1"
 for _ in $(seq 150); do kill -0 "$1" || break; sleep 0.1; done
 kill -KILL "-$1"
-'''
+"""
 
 
 def pytest_addoption(parser):
-    parser.getgroup('dohle').addoption('--script-argument', action='append', default=[], help='an argument for the `run` scripts')
+    parser.getgroup('dohle').addoption(
+        '--script-argument', action='append', default=[], help='an argument for the `run` scripts'
+    )
 
 
 def pytest_collect_file(file_path, parent):
@@ -69,10 +72,16 @@ def markers_of(script):
 def check_script(request, reports, shards):
     options = request.config.option
     log = reports / f'{tiers.tier_of(request.path).replace("/", "-")}-{shards}.log'
-    inherited = {name: value for name, value in os.environ.items() if not name.startswith('PYTEST_') and name != 'DOHLE_BINARY'}
+    inherited = {
+        name: value for name, value in os.environ.items() if not name.startswith('PYTEST_') and name != 'DOHLE_BINARY'
+    }
     try:
-        status = execute([request.path, *options.script_argument], {'DOHLE_BENCH': 'small', **inherited, 'DOHLE_SHARDS': str(shards)}, log,
-                         is_shown=options.capture == 'no')
+        status = execute(
+            [request.path, *options.script_argument],
+            {'DOHLE_BENCH': 'small', **inherited, 'DOHLE_SHARDS': str(shards)},
+            log,
+            is_shown=options.capture == 'no',
+        )
     finally:  # also after a timeout
         output = log.read_text(errors='replace')
         request.node.add_report_section('call', f'excerpt of {os.path.relpath(log)}', excerpt(output))
@@ -82,10 +91,27 @@ def check_script(request, reports, shards):
 def execute(command, environment, log, is_shown):
     """Returns the exit status. No process of the command's group remains, however this function or pytest ends."""
     with log.open('wb') as output:
-        process = subprocess.Popen(command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True)
-    watchdog = subprocess.Popen(['sh', '-c', WATCHDOG, 'watchdog', str(process.pid)], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
-                                stderr=subprocess.DEVNULL, start_new_session=True)
-    viewer = subprocess.Popen(['tail', '--lines=+1', '--follow', f'--pid={process.pid}', log]) if is_shown else contextlib.nullcontext()
+        process = subprocess.Popen(
+            command,
+            cwd=ROOT,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=output,
+            start_new_session=True,
+        )
+    watchdog = subprocess.Popen(
+        ['sh', '-c', WATCHDOG, 'watchdog', str(process.pid)],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        start_new_session=True,
+    )
+    viewer = (
+        subprocess.Popen(['tail', '--lines=+1', '--follow', f'--pid={process.pid}', log])
+        if is_shown
+        else contextlib.nullcontext()
+    )
     with viewer, watchdog:
         try:
             return process.wait()
@@ -100,7 +126,9 @@ def judge(status, output):
     failures = re.findall(r'^FAILED +(.*)', output, re.MULTILINE)
     if failed or status not in (0, SKIP_STATUS) or (status == SKIP_STATUS and failures):
         pytest.fail('; '.join(failures[:10]) or f'exit status {status}, {failed} failed cases', pytrace=False)
-    reasons = re.findall(r'^\s*SKIPPED: (.*)', output, re.MULTILINE) or ['no reason given'] * (skipped > 0 or status == SKIP_STATUS)
+    reasons = re.findall(r'^\s*SKIPPED: (.*)', output, re.MULTILINE) or ['no reason given'] * (
+        skipped > 0 or status == SKIP_STATUS
+    )
     for reason in filter(is_forbidden_skip, reasons):
         pytest.skip(reason)
     if status == SKIP_STATUS or (skipped and not passed):

@@ -1,4 +1,5 @@
 """Gives each test its suite and shards, orders the tiers, and keeps each tier on one xdist worker, so that its tests can share servers."""
+
 import pytest
 from fixtures import ROOT
 from xdist.scheduler import LoadScopeScheduling
@@ -12,8 +13,14 @@ FILE_SUITE = pytest.StashKey[str]()
 def pytest_generate_tests(metafunc):
     if 'shards' in metafunc.fixturenames:
         in_ci = metafunc.definition.get_closest_marker('shards', pytest.mark.shards(4)).args
-        metafunc.parametrize('shards', [pytest.param(count, id=f'shards{count}', marks=() if count in in_ci else pytest.mark.other_shards)
-                                        for count in (1, 4)], indirect=True)
+        metafunc.parametrize(
+            'shards',
+            [
+                pytest.param(count, id=f'shards{count}', marks=() if count in in_ci else pytest.mark.other_shards)
+                for count in (1, 4)
+            ],
+            indirect=True,
+        )
 
 
 def pytest_itemcollected(item):

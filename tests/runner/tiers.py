@@ -1,17 +1,63 @@
 """The order in which tiers run side by side. A tier is a folder tests/KIND/NAME."""
+
 from fixtures import ROOT
 
 # These start first, so that no long tier runs alone at the end.
-LONGEST = ['unit/modules', 'builds/sanitizers', 'scenarios/mutants', 'compat/librdkafka', 'cluster/takeover', 'scenarios/seeds', 'scenarios/swarm',
-           'node/first_mistakes', 'compat/mirror', 'cluster/kill', 'crash/kill', 'compat/connect_binlog', 'compat/connect_values', 'compat/kafka_broker',
-           'compat/streams_library', 'cluster/production', 'console/browser', 'cluster/kubernetes', 'crash/disk', 'compat/library', 'compat/connect_changes',
-           'node/wheel', 'compat/connect_search', 'console/web_lint', 'compat/connect_s3', 'compat/connect_positions',
-           'compat/connect_java', 'compat/kafka_tests', 'cluster/monitoring', 'compat/transactions', 'node/metrics', 'crash/rot',
-           'compat/mirror_migration', 'compat/mirror_verify', 'oracle/share_groups', 'crash/clock', 'compat/consumer_protocol', 'cluster/takeover_secured',
-           'crash/power', 'compat/security', 'compat/streams', 'compat/takeover', 'node/tarball', 'unit/runner', 'oracle/fetch']
+LONGEST = [
+    'unit/modules',
+    'builds/sanitizers',
+    'scenarios/mutants',
+    'compat/librdkafka',
+    'cluster/takeover',
+    'scenarios/seeds',
+    'scenarios/swarm',
+    'node/first_mistakes',
+    'compat/mirror',
+    'cluster/kill',
+    'crash/kill',
+    'compat/connect_binlog',
+    'compat/connect_values',
+    'compat/kafka_broker',
+    'compat/streams_library',
+    'cluster/production',
+    'console/browser',
+    'cluster/kubernetes',
+    'crash/disk',
+    'compat/library',
+    'compat/connect_changes',
+    'node/wheel',
+    'compat/connect_search',
+    'console/web_lint',
+    'compat/connect_s3',
+    'compat/connect_positions',
+    'compat/connect_java',
+    'compat/kafka_tests',
+    'cluster/monitoring',
+    'compat/transactions',
+    'node/metrics',
+    'crash/rot',
+    'compat/mirror_migration',
+    'compat/mirror_verify',
+    'oracle/share_groups',
+    'crash/clock',
+    'compat/consumer_protocol',
+    'cluster/takeover_secured',
+    'crash/power',
+    'compat/security',
+    'compat/streams',
+    'compat/takeover',
+    'node/tarball',
+    'unit/runner',
+    'oracle/fetch',
+]
 # A session fixture exists once for each worker. These tiers run on the worker of another, to share its servers.
-WORKER_OF = {'compat/streams_extensions': 'compat/kafka_broker', 'compat/tiered_s3': 'compat/connect_s3', 'compat/connect_property': 'compat/connect_binlog',
-             'compat/connect_odbc': 'compat/connect_values', 'compat/connect_snapshots': 'compat/connect_values'}
+WORKER_OF = {
+    'compat/streams_extensions': 'compat/kafka_broker',
+    'compat/tiered_s3': 'compat/connect_s3',
+    'compat/connect_property': 'compat/connect_binlog',
+    'compat/connect_odbc': 'compat/connect_values',
+    'compat/connect_snapshots': 'compat/connect_values',
+}
 
 
 def tier_of(file):

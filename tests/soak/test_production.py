@@ -2,6 +2,7 @@
 
 A restart would hide a leak, so one broker, one controller and most services are never restarted, and those are measured.
 """
+
 import collections
 import os
 import random
@@ -13,7 +14,16 @@ from pathlib import Path
 import dohle
 import pytest
 from deployment import AUTHORIZER, PREREQUISITES, production_deployment
-from deployment.applications import Archive, FileSink, JobQueue, Mirror, WordCount, compile_word_count, reassign, wait_for_progress
+from deployment.applications import (
+    Archive,
+    FileSink,
+    JobQueue,
+    Mirror,
+    WordCount,
+    compile_word_count,
+    reassign,
+    wait_for_progress,
+)
 from deployment.production import BROKER_SETTINGS, CONTROLLER_SETTINGS
 from deployment.traffic import NOTICES, ORDERS, Feed
 from fixtures import ROOT, eventually_equal
@@ -23,11 +33,21 @@ DURATION_S = int(os.environ.get('DOHLE_SOAK_SECONDS', '3600'))
 SEED = int(os.environ.get('DOHLE_SEED', '1'))
 MOVING = 'shop.moving'
 # From the second quarter of the run to the last, a resource may grow by a quarter and by this much.
-ALLOWANCE = {'resident KiB': 16 << 10, 'descriptors': 10, 'threads': 2, 'disk KiB': 64 << 10, 'KiB in all replicas': 1 << 10}
+ALLOWANCE = {
+    'resident KiB': 16 << 10,
+    'descriptors': 10,
+    'threads': 2,
+    'disk KiB': 64 << 10,
+    'KiB in all replicas': 1 << 10,
+}
 # These topics keep every record, so they count only towards their nodes' disks.
 UNLIMITED_TOPICS = {ORDERS, NOTICES, MOVING, WordCount.INPUT, WordCount.OUTPUT, JobQueue.TOPIC, '__remote_log_metadata'}
 # With the defaults, the internal logs would not roll within the run, and nothing could be removed from them.
-METADATA_RETENTION = {'metadata.log.segment.ms': 60_000, 'metadata.log.max.snapshot.interval.ms': 60_000, 'metadata.max.retention.ms': 120_000}
+METADATA_RETENTION = {
+    'metadata.log.segment.ms': 60_000,
+    'metadata.log.max.snapshot.interval.ms': 60_000,
+    'metadata.max.retention.ms': 120_000,
+}
 INTERNAL_TOPICS = re.compile(r'__consumer_offsets|__transaction_state|__share_group_state|connect-.*|words-.*')
 INTERNAL_RETENTION = 'segment.ms=60000,delete.retention.ms=60000'
 
@@ -44,7 +64,15 @@ class Faults:
         production.traffic.add(Feed(production.create_topic(MOVING, replica_assignment=[[0, 1]]), 2, 1))
 
     def __iter__(self):
-        faults = [self.kill_node, self.restart_node, self.freeze_node, self.kill_program, self.disconnect_store, self.move_partition, self.replace_topic]
+        faults = [
+            self.kill_node,
+            self.restart_node,
+            self.freeze_node,
+            self.kill_program,
+            self.disconnect_store,
+            self.move_partition,
+            self.replace_topic,
+        ]
         while True:
             yield from self._random.sample(faults, len(faults))
 
@@ -109,7 +137,10 @@ def growing_resources(samples):
     quarter = len(samples) // 4
     assert quarter, 'the run is too short'
     for name, resource in sorted(set().union(*samples)):
-        medians = [statistics.median_low(sample[name, resource] for sample in samples[at * quarter:(at + 1) * quarter]) for at in range(4)]
+        medians = [
+            statistics.median_low(sample[name, resource] for sample in samples[at * quarter : (at + 1) * quarter])
+            for at in range(4)
+        ]
         print(f'{name}, {resource} by quarter: {medians}')
         if name not in UNLIMITED_TOPICS and medians[3] > medians[1] * 1.25 + ALLOWANCE[resource]:
             yield name, resource
@@ -119,12 +150,25 @@ def test_nothing_is_lost_and_usage_stays_level(tmp_path):
     word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
     # With this limit the tail cache takes 32 MiB, which the load fills in about 45 minutes.
     broker_settings = BROKER_SETTINGS | METADATA_RETENTION | {'memory.limit': 256 << 20}
-    with (production_deployment(broker_settings=broker_settings, controller_settings=CONTROLLER_SETTINGS | METADATA_RETENTION) as production,
-          dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target):
+    with (
+        production_deployment(
+            broker_settings=broker_settings, controller_settings=CONTROLLER_SETTINGS | METADATA_RETENTION
+        ) as production,
+        dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target,
+    ):
         cluster = production.cluster
-        killed, lasting = [WordCount(production, word_count), Mirror(production, target)], [FileSink(production), JobQueue(production)]
+        killed, lasting = (
+            [WordCount(production, word_count), Mirror(production, target)],
+            [FileSink(production), JobQueue(production)],
+        )
         applications = [*killed, *lasting, Archive(production, [0, 1, 2])]
-        measured = [cluster.nodes[0], cluster.nodes[3], production.console, *cluster.registries, *(program.process for program in lasting)]
+        measured = [
+            cluster.nodes[0],
+            cluster.nodes[3],
+            production.console,
+            *cluster.registries,
+            *(program.process for program in lasting),
+        ]
         console = production.log_in('admin')
         wait_for_progress(applications)
         for topic in filter(INTERNAL_TOPICS.fullmatch, cluster.run('topics', '--list').split()):
@@ -145,5 +189,7 @@ def test_nothing_is_lost_and_usage_stays_level(tmp_path):
         with production.traffic.stopped():
             for application in applications:
                 application.verify()
-        print(f'{len(samples) - 1} faults, {sum(map(len, production.traffic.acknowledged.values()))} acknowledged records')
+        print(
+            f'{len(samples) - 1} faults, {sum(map(len, production.traffic.acknowledged.values()))} acknowledged records'
+        )
     assert list(growing_resources(samples)) == []

@@ -1,4 +1,5 @@
 """DOHLE_FROM names the commits to upgrade from. Each is built in build/upgrade/COMMIT, unless DOHLE_OLD names its binary, beside its libraries."""
+
 import os
 import subprocess
 
@@ -12,12 +13,16 @@ COMMITS = os.environ.get('DOHLE_FROM', '').split() or PROMISED
 
 
 def includes(commit, ancestor):
-    return subprocess.run(['git', 'merge-base', '--is-ancestor', ancestor, commit], cwd=ROOT, check=False).returncode == 0
+    return (
+        subprocess.run(['git', 'merge-base', '--is-ancestor', ancestor, commit], cwd=ROOT, check=False).returncode == 0
+    )
 
 
 @pytest.fixture(scope='session', params=COMMITS)
 def commit(request):
-    return subprocess.check_output(['git', 'rev-parse', '--verify', '--short=10', f'{request.param}^{{commit}}'], cwd=ROOT, text=True).strip()
+    return subprocess.check_output(
+        ['git', 'rev-parse', '--verify', '--short=10', f'{request.param}^{{commit}}'], cwd=ROOT, text=True
+    ).strip()
 
 
 @pytest.fixture(scope='session')
@@ -33,7 +38,15 @@ def old_binary(commit):
     binary = source / 'build/dev/dohle'  # An optimized build would take three times as long.
     if not binary.exists():
         source.mkdir(parents=True, exist_ok=True)
-        subprocess.run(['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit], cwd=ROOT), cwd=source, check=True)
+        subprocess.run(
+            ['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit], cwd=ROOT), cwd=source, check=True
+        )
         targets = 'dohle_library dohle_streams_library dohle' if includes(commit, RELEASE_1_0) else 'dohle'
-        subprocess.run('cmake --preset dev -DDOHLE_TESTS=OFF && cmake --build build/dev -j "${JOBS:-$(nproc)}" --target ' + targets, shell=True, cwd=source, check=True)
+        subprocess.run(
+            'cmake --preset dev -DDOHLE_TESTS=OFF && cmake --build build/dev -j "${JOBS:-$(nproc)}" --target '
+            + targets,
+            shell=True,
+            cwd=source,
+            check=True,
+        )
     return str(binary)

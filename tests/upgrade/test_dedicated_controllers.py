@@ -1,4 +1,5 @@
 """A secured cluster with dedicated controllers is upgraded in either order. A broker dies and the power fails while the releases are mixed."""
+
 import re
 
 import dohle
@@ -18,7 +19,7 @@ class Upgrade:
 
     def __init__(self, cluster):
         self.cluster = cluster
-        self.brokers, self.controllers = cluster.nodes[:cluster.brokers], cluster.nodes[cluster.brokers:]
+        self.brokers, self.controllers = cluster.nodes[: cluster.brokers], cluster.nodes[cluster.brokers :]
         self.upgraded = []
         self.traffic = Traffic(Clients(cluster))
 
@@ -34,7 +35,10 @@ class Upgrade:
         self.traffic.wait_for_progress()
 
     def assert_older_peer_is_reported_by(self, nodes):
-        eventually_equal(lambda: [node for node in self.upgraded if metric(node, 'dohle_node_problem{condition="older_peer"}')], list(nodes))
+        eventually_equal(
+            lambda: [node for node in self.upgraded if metric(node, 'dohle_node_problem{condition="older_peer"}')],
+            list(nodes),
+        )
 
     def kill_and_restart(self, broker):
         broker.kill()
@@ -62,7 +66,11 @@ class Upgrade:
     def elect_by_hand(self):
         """The remedy that the controller logs, and docs/UPGRADING.md gives."""
         active = active_controller(self.cluster)
-        active.wait_until(lambda: re.search(rf'{ORDERS}-0 still has no leader.*has not responded.*--election-type unclean', active.log))
+        active.wait_until(
+            lambda: re.search(
+                rf'{ORDERS}-0 still has no leader.*has not responded.*--election-type unclean', active.log
+            )
+        )
         self.cluster.run('leader-election', '--election-type', 'unclean', '--all-topic-partitions')
 
 
@@ -78,7 +86,9 @@ def upgrade(commit, old_binary, has_login, monkeypatch):
         pytest.skip(f'{commit} is older than release 1.0')
     monkeypatch.setenv('DOHLE_BINARY', old_binary)
     listeners = {'CLIENT': 'SASL_SSL', 'INTERNAL': 'SASL_SSL', 'CONTROLLER': 'SASL_SSL' if has_login else 'SSL'}
-    with FormattedCluster(controllers=3, racks=['a', 'b', 'c'], shards=2, listeners=listeners, settings=AUTHORIZER, timeout_s=360) as cluster:
+    with FormattedCluster(
+        controllers=3, racks=['a', 'b', 'c'], shards=2, listeners=listeners, settings=AUTHORIZER, timeout_s=360
+    ) as cluster:
         monkeypatch.undo()
         start_nodes(*cluster.nodes)
         cluster.wait_until_ready()

@@ -1,11 +1,21 @@
 """The production deployment and its applications are upgraded under load, in the order of docs/UPGRADING.md, while a partition moves."""
+
 import subprocess
 from pathlib import Path
 
 import dohle
 import pytest
 from deployment import AUTHORIZER, PREREQUISITES, production_deployment
-from deployment.applications import Archive, FileSink, JobQueue, Mirror, WordCount, compile_word_count, reassign, wait_for_progress
+from deployment.applications import (
+    Archive,
+    FileSink,
+    JobQueue,
+    Mirror,
+    WordCount,
+    compile_word_count,
+    reassign,
+    wait_for_progress,
+)
 from deployment.traffic import Feed
 from fixtures import ROOT, eventually, eventually_equal
 from fixtures.manual_nodes import start_nodes, stop_nodes
@@ -22,7 +32,12 @@ pytestmark = [pytest.mark.builds('dohle_streams_library'), pytest.mark.requires(
 def old_word_count(commit, old_binary, tmp_path):
     if not includes(commit, RELEASE_1_0):
         pytest.skip(f'{commit} is older than release 1.0')
-    subprocess.run(['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit, 'include', 'examples'], cwd=ROOT), cwd=tmp_path, check=True)
+    subprocess.run(
+        ['tar', '-x'],
+        input=subprocess.check_output(['git', 'archive', commit, 'include', 'examples'], cwd=ROOT),
+        cwd=tmp_path,
+        check=True,
+    )
     return compile_word_count(tmp_path, Path(old_binary).parent, tmp_path / 'old_word_count')
 
 
@@ -37,7 +52,10 @@ def start_slow_move(production):
 def finish_move(production):
     assert MOVING in production.cluster.run('reassign-partitions', '--list')
     plan = reassign(production, MOVING, [2, 0, 1], '--throttle', 100_000_000)
-    eventually(lambda: production.cluster.run('reassign-partitions', *plan, '--verify'), lambda output: 'is completed' in output)
+    eventually(
+        lambda: production.cluster.run('reassign-partitions', *plan, '--verify'),
+        lambda output: 'is completed' in output,
+    )
     eventually_equal(lambda: sorted(production.partitions(MOVING)[0].isrs), [0, 1, 2])
     # The traffic is then verified on the new replica.
     production.cluster.run('leader-election', '--election-type', 'preferred', '--topic', MOVING, '--partition', 0)
@@ -48,7 +66,10 @@ def test_nothing_is_lost_in_a_rolling_upgrade(old_binary, old_word_count, monkey
     word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
     monkeypatch.setenv('DOHLE_BINARY', old_binary)
     # The tiered storage of release 1.0 ignores the JVM's proxy options.
-    with production_deployment(brokers_use_proxy=False) as production, dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target:
+    with (
+        production_deployment(brokers_use_proxy=False) as production,
+        dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target,
+    ):
         cluster = production.cluster
         streams = WordCount(production, old_word_count)
         programs = [streams, Mirror(production, target), FileSink(production), JobQueue(production)]

@@ -1,4 +1,5 @@
 """A cluster of an older commit stores some state, and is upgraded node by node under load, as docs/OPERATIONS.md describes."""
+
 import re
 
 import dohle
@@ -12,7 +13,10 @@ from .conftest import includes
 
 FIRST_WITH_ACLS_AND_SHARE_GROUPS = '9bcd7c80'
 SETTINGS = {'auto.create.topics.enable': False, 'log.dir.reserve.bytes': None, 'log.dir.journal.bytes': None}
-AUTHORIZER = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users': 'User:ANONYMOUS'}
+AUTHORIZER = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
+}
 
 
 def has_acls(commit):
@@ -23,7 +27,9 @@ def has_acls(commit):
 def cluster(commit, old_binary, shards, monkeypatch):
     """The old program formats and runs the nodes. The tools are the new ones."""
     monkeypatch.setenv('DOHLE_BINARY', old_binary)
-    with FormattedCluster(shards=shards, settings=SETTINGS | (AUTHORIZER if has_acls(commit) else {}), timeout_s=200) as formatted:
+    with FormattedCluster(
+        shards=shards, settings=SETTINGS | (AUTHORIZER if has_acls(commit) else {}), timeout_s=200
+    ) as formatted:
         monkeypatch.undo()
         start_nodes(*formatted.nodes)
         yield formatted
@@ -32,6 +38,7 @@ def cluster(commit, old_binary, shards, monkeypatch):
 @pytest.fixture
 def upgrade(cluster):
     """A function that upgrades all nodes, the active controller last. The load is verified after the test, and must have had no error."""
+
     def upgrade_nodes(after_each=lambda: None):
         controller = active_controller(cluster)
         for node in sorted(cluster.nodes, key=lambda node: node is controller):
@@ -67,32 +74,81 @@ def upgrade_server(server):
 
 def test_topic_settings_and_transactions_are_kept(cluster, upgrade):
     def transact():
-        cluster.run('producer-perf-test', '--topic', 'ledger', '--num-records', 10, '--record-size', 10, '--throughput', -1,
-                    '--transactional-id', 'ledger', '--transaction-duration-ms', 100)
+        cluster.run(
+            'producer-perf-test',
+            '--topic',
+            'ledger',
+            '--num-records',
+            10,
+            '--record-size',
+            10,
+            '--throughput',
+            -1,
+            '--transactional-id',
+            'ledger',
+            '--transaction-duration-ms',
+            100,
+        )
 
     create_topic(cluster, 'ledger', '--config', 'retention.ms=12345678')
     transact()
     upgrade(after_each=transact)
     assert 'retention.ms=12345678' in cluster.run('topics', '--describe', '--topic', 'ledger')
-    read = cluster.run('console-consumer', '--topic', 'ledger', '--partition', 0, '--offset', 'earliest', '--isolation-level', 'read_committed', '--max-messages', 40)
+    read = cluster.run(
+        'console-consumer',
+        '--topic',
+        'ledger',
+        '--partition',
+        0,
+        '--offset',
+        'earliest',
+        '--isolation-level',
+        'read_committed',
+        '--max-messages',
+        40,
+    )
     assert len(read.splitlines()) == 40
 
 
 def test_acl_is_kept_and_a_share_group_continues(commit, cluster, upgrade):
     def assert_group_receives_only(numbers):
         cluster.run('console-producer', '--topic', 'jobs', input=''.join(f'{number}\n' for number in numbers))
-        received = cluster.run('console-share-consumer', '--topic', 'jobs', '--group', 'workers', '--max-messages', len(numbers))
+        received = cluster.run(
+            'console-share-consumer', '--topic', 'jobs', '--group', 'workers', '--max-messages', len(numbers)
+        )
         assert sorted(map(int, received.split())) == list(numbers)
 
     if not has_acls(commit):
         pytest.skip(f'{commit} has neither ACLs nor share groups')
-    cluster.run('acls', '--add', '--deny-principal', 'User:alice', '--operation', 'Read', '--topic', 'secret.', '--resource-pattern-type', 'prefixed')
-    cluster.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', 'workers', '--add-config', 'share.auto.offset.reset=earliest')
+    cluster.run(
+        'acls',
+        '--add',
+        '--deny-principal',
+        'User:alice',
+        '--operation',
+        'Read',
+        '--topic',
+        'secret.',
+        '--resource-pattern-type',
+        'prefixed',
+    )
+    cluster.run(
+        'configs',
+        '--alter',
+        '--entity-type',
+        'groups',
+        '--entity-name',
+        'workers',
+        '--add-config',
+        'share.auto.offset.reset=earliest',
+    )
     create_topic(cluster, 'jobs')
     assert_group_receives_only(range(20))
     upgrade()
     for node in cluster.nodes:
-        acls = cluster.sandbox.run([dohle.binary(), 'acls', '--list', '--bootstrap-server', node.addresses['PLAINTEXT']])
+        acls = cluster.sandbox.run(
+            [dohle.binary(), 'acls', '--list', '--bootstrap-server', node.addresses['PLAINTEXT']]
+        )
         assert re.search(r'(?s)name=secret\., patternType=PREFIXED.*User:alice.*READ.*DENY', acls)
     assert_group_receives_only(range(20, 30))
 
@@ -106,12 +162,24 @@ def test_connectors_continue_at_their_offsets(cluster, upgrade, old_binary, tmp_
     source, sink = tmp_path / 'source', tmp_path / 'sink'
     source.touch()
     create_topic(cluster, 'lines')
-    worker = start_old(cluster, old_binary, 'connect-distributed', '/connectors', {
-        'bootstrap.servers': cluster.bootstrap_servers, 'group.id': 'connect', 'plugin.path': 'connect-file', 'offset.storage.partitions': 2,
-        **{f'{store}.storage.topic': f'connect-{store}' for store in ('config', 'offset', 'status')},
-        **dict.fromkeys(['key.converter', 'value.converter'], 'org.apache.kafka.connect.json.JsonConverter')})
-    for name, config in {'source': {'connector.class': 'FileStreamSource', 'file': str(source), 'topic': 'lines'},
-                         'sink': {'connector.class': 'FileStreamSink', 'file': str(sink), 'topics': 'lines'}}.items():
+    worker = start_old(
+        cluster,
+        old_binary,
+        'connect-distributed',
+        '/connectors',
+        {
+            'bootstrap.servers': cluster.bootstrap_servers,
+            'group.id': 'connect',
+            'plugin.path': 'connect-file',
+            'offset.storage.partitions': 2,
+            **{f'{store}.storage.topic': f'connect-{store}' for store in ('config', 'offset', 'status')},
+            **dict.fromkeys(['key.converter', 'value.converter'], 'org.apache.kafka.connect.json.JsonConverter'),
+        },
+    )
+    for name, config in {
+        'source': {'connector.class': 'FileStreamSource', 'file': str(source), 'topic': 'lines'},
+        'sink': {'connector.class': 'FileStreamSink', 'file': str(sink), 'topics': 'lines'},
+    }.items():
         eventually(lambda: request(f'{worker.url}/connectors', 'POST', json={'name': name, 'config': config}).ok)
     assert_lines_arrive_once('before')
     upgrade()
@@ -124,7 +192,9 @@ def test_registry_keeps_its_schemas_and_ids(cluster, upgrade, old_binary):
     def register(subject, schema):
         return request(f'{registry.url}/subjects/{subject}/versions', 'POST', json={'schema': schema}).json()['id']
 
-    registry = start_old(cluster, old_binary, 'schema-registry', '/subjects', {'kafkastore.bootstrap.servers': cluster.bootstrap_servers})
+    registry = start_old(
+        cluster, old_binary, 'schema-registry', '/subjects', {'kafkastore.bootstrap.servers': cluster.bootstrap_servers}
+    )
     assert register('names', '"string"') == 1
     stored = request(f'{registry.url}/subjects/names/versions/1')
     assert stored.ok

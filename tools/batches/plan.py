@@ -6,6 +6,7 @@
 Writes OUT/<n>/batch.cc and prints one line for each translation unit: its path, with `planted ` before it if it holds planted bugs.
 A source that shares a batch with no other is printed itself.
 """
+
 import argparse
 import collections
 import dataclasses
@@ -64,14 +65,20 @@ def alias_collisions(sources: list[Source]) -> None:
     """Gives a private name an alias if another source or header declares it too, where a macro cannot hit another name."""
     counts = collections.Counter(name for source in sources for name in source.names.declared)
     headers = {path: names for source in sources for path, names in source.headers.items()}
-    colliding = {name for name, count in counts.items() if count > 1}.union(*(names.declared for names in headers.values()))
+    colliding = {name for name, count in counts.items() if count > 1}.union(
+        *(names.declared for names in headers.values())
+    )
     for source in sources:
         if '\n#if' in source.text:
             continue
         candidates = (source.names.declared & colliding) - source.names.qualified - set(TEST_SUITE.findall(source.text))
         for header in source.headers.values():
             # The source may overload or define what its headers declare, and may call a member function without an object.
-            candidates -= header.declared | {name for name in candidates & header.called if counts[name] < CONVENTION or source.path.stem.endswith('_test')}
+            candidates -= header.declared | {
+                name
+                for name in candidates & header.called
+                if counts[name] < CONVENTION or source.path.stem.endswith('_test')
+            }
         source.aliases = candidates
         source.names.functions -= source.aliases
         source.names.others -= source.aliases
@@ -85,16 +92,25 @@ def clash(earlier: Source, later: Source) -> bool:
 
     # Such as testing::Field, which hides the module's own Field.
     matchers = {name for name, target in earlier.names.imported.items() if 'testing::' in target}
-    return (earlier.names.disturbs(later.names)
-            or any(earlier.names.others & header.used or (earlier.names.declared | earlier.names.imported.keys()) & header.declared
-                   for header in only_in(later, earlier))
-            or any(matchers & header.declared for header in later.headers.values())
-            or any(later.names.declared & header.declared for header in only_in(earlier, later)))
+    return (
+        earlier.names.disturbs(later.names)
+        or any(
+            earlier.names.others & header.used
+            or (earlier.names.declared | earlier.names.imported.keys()) & header.declared
+            for header in only_in(later, earlier)
+        )
+        or any(matchers & header.declared for header in later.headers.values())
+        or any(later.names.declared & header.declared for header in only_in(earlier, later))
+    )
 
 
 def position(batch: list[Source], source: Source, by_folder: bool) -> int | None:
     """The last place in `batch` at which no earlier source could change the meaning of `source`, nor `source` that of a later one."""
-    if batch[0].has_mutants != source.has_mutants or source.names.leaks or (by_folder and batch[0].path.parent != source.path.parent):
+    if (
+        batch[0].has_mutants != source.has_mutants
+        or source.names.leaks
+        or (by_folder and batch[0].path.parent != source.path.parent)
+    ):
         return None
     at = next((at for at, earlier in enumerate(batch) if clash(earlier, source)), len(batch))
     is_safe = not any(later.names.leaks or clash(source, later) for later in batch[at:])
@@ -126,7 +142,9 @@ def inclusion(source: Source, root: pathlib.Path) -> list[str]:
             lines.append(f'#include <{header}>')
         else:
             lines.append(f'#include "{beside.relative_to(root) if beside.exists() else header}"')
-    lines += [f'#define {name} {name}_in_{source.path.parent.name}_{source.path.stem}' for name in sorted(source.aliases)]
+    lines += [
+        f'#define {name} {name}_in_{source.path.parent.name}_{source.path.stem}' for name in sorted(source.aliases)
+    ]
     lines.append(f'#include "{source.path.relative_to(root)}"')
     return lines + [f'#undef {name}' for name in sorted(source.aliases)]
 
@@ -144,12 +162,17 @@ def main() -> None:
     parser.add_argument('--out', type=pathlib.Path, required=True)
     parser.add_argument('--size', type=int, required=True)
     parser.add_argument('--by-folder', action='store_true', help='never mix sources of two folders')
-    parser.add_argument('--planted', type=pathlib.Path, nargs='*', default=[], help='the sources that have planted bugs')
+    parser.add_argument(
+        '--planted', type=pathlib.Path, nargs='*', default=[], help='the sources that have planted bugs'
+    )
     parser.add_argument('sources', type=pathlib.Path, nargs='*')
     options = parser.parse_args()
     texts = {path: path.read_text(encoding='utf-8') for path in sorted(options.sources)}
     headers = Headers(options.folder)
-    sources = [Source(path, text, scan(text), headers.included_by(text), path in options.planted) for path, text in texts.items()]
+    sources = [
+        Source(path, text, scan(text), headers.included_by(text), path in options.planted)
+        for path, text in texts.items()
+    ]
     alias_collisions(sources)
     for number, batch in enumerate(plan(sources, options.size, options.by_folder)):
         unit = batch[0].path

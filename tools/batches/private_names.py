@@ -2,10 +2,14 @@
 
 This is a scanner for formatted code, not a parser. It errs on the side of reporting a name, which only costs a smaller batch.
 """
+
 import dataclasses
 import re
 
-_SKIPPED = re.compile(r'''//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|\b\d[\w'.]*|'(?:\\.|[^'\\\n])+'|\[\[.*?\]\]''', re.DOTALL)
+_SKIPPED = re.compile(
+    r"""//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|\b\d[\w'.]*|'(?:\\.|[^'\\\n])+'|\[\[.*?\]\]""",
+    re.DOTALL,
+)
 _DIRECTIVE = re.compile(r'^[ \t]*#(?:\\\n|[^\n])*', re.MULTILINE)
 _TOKEN = re.compile(r'[A-Za-z_]\w*|::|->|\S')
 _NAME = re.compile(r'[A-Za-z_]\w*')
@@ -35,9 +39,13 @@ class Names:
 
     def disturbs(self, later: 'Names') -> bool:
         """Whether a source with these names could change the meaning of one that follows it in a translation unit."""
-        return bool(self.leaks or self.functions & (later.called | later.others | later.imported.keys()) or self.others & (later.used | later.imported.keys())
-                    or self.imported.keys() & (later.functions | later.others)
-                    or any(later.imported.get(name, target) != target for name, target in self.imported.items()))
+        return bool(
+            self.leaks
+            or self.functions & (later.called | later.others | later.imported.keys())
+            or self.others & (later.used | later.imported.keys())
+            or self.imported.keys() & (later.functions | later.others)
+            or any(later.imported.get(name, target) != target for name, target in self.imported.items())
+        )
 
 
 def _without_angle_brackets(tokens: list[str]) -> list[str]:
@@ -73,7 +81,7 @@ def _declare(names: Names, statement: list[str], always: bool) -> None:
     if name == 'requires':  # the declared name follows a constraint that is not parsed
         names.leaks = True
         return
-    is_call = head[end:end + 1] == ['(']
+    is_call = head[end : end + 1] == ['(']
     is_macro = is_call and end == 1
     if _NAME.fullmatch(name) and name not in _TYPE_KEYWORDS and not is_macro and head[max(end - 2, 0)] != '::':
         (names.functions if is_call else names.others).add(name)

@@ -3,6 +3,7 @@
 
 JOBS in the environment sets the number of compilers.
 """
+
 import argparse
 import fcntl
 import os
@@ -42,8 +43,10 @@ def available_memory(root: pathlib.Path = pathlib.Path('/')) -> int:
 def jobs_for(cores: int, memory: int, is_first: bool) -> int:
     """Exits with a message if the memory is not enough for a first build. A later one may have nothing to compile."""
     if is_first and memory < MEMORY_PER_JOB:
-        sys.exit(f'The compiler needs {MEMORY_PER_JOB // MIB} MiB of memory and only {memory // MIB} MiB are available: '
-                 'close other programs or add memory or swap, or try anyway with JOBS=1.')
+        sys.exit(
+            f'The compiler needs {MEMORY_PER_JOB // MIB} MiB of memory and only {memory // MIB} MiB are available: '
+            'close other programs or add memory or swap, or try anyway with JOBS=1.'
+        )
     return max(1, min(cores, memory // MEMORY_PER_JOB))
 
 
@@ -62,7 +65,9 @@ def require_writable(path: pathlib.Path) -> None:
     """Exits with a message if this user can neither write nor create `path`."""
     existing = next(each for each in (path, *path.parents) if os.path.exists(each))
     if not os.access(existing, os.W_OK):
-        sys.exit(f'{existing} is not writable. If `sudo make` created it, run `sudo chown -R {os.getuid()} {shlex.quote(str(ROOT))}`.')
+        sys.exit(
+            f'{existing} is not writable. If `sudo make` created it, run `sudo chown -R {os.getuid()} {shlex.quote(str(ROOT))}`.'
+        )
 
 
 def lock(folder: pathlib.Path) -> typing.TextIO:
@@ -81,12 +86,16 @@ def lock(folder: pathlib.Path) -> typing.TextIO:
 
 def configure(preset: str) -> int:
     print('Building: looking for the compiler and the libraries', flush=True)
-    return subprocess.run(['cmake', '--preset', preset, '--log-level=warning'], cwd=ROOT, stdout=subprocess.DEVNULL, check=False).returncode
+    return subprocess.run(
+        ['cmake', '--preset', preset, '--log-level=warning'], cwd=ROOT, stdout=subprocess.DEVNULL, check=False
+    ).returncode
 
 
 def run_ninja(folder: pathlib.Path, targets: list[str], job_count: int) -> int:
     """Passes on what the steps print, and replaces Ninja's line for each step with an occasional estimate."""
-    commands = subprocess.run(['ninja', '-t', 'commands', *targets], cwd=folder, capture_output=True, text=True, check=False).stdout
+    commands = subprocess.run(
+        ['ninja', '-t', 'commands', *targets], cwd=folder, capture_output=True, text=True, check=False
+    ).stdout
     progress = build_progress.Progress(build_progress.missing_objects(commands, folder, ROOT))
     started, estimate = time.monotonic(), 'Building: no step has finished yet'
 
@@ -97,8 +106,14 @@ def run_ninja(folder: pathlib.Path, targets: list[str], job_count: int) -> int:
             os.write(sys.stdout.fileno(), f'{estimate}\n'.encode())
 
     threading.Thread(target=show_progress, daemon=True).start()
-    with subprocess.Popen(['ninja', '-j', str(job_count), *targets], cwd=folder, env=dict(os.environ, NINJA_STATUS=NINJA_STATUS),
-                          stdout=subprocess.PIPE, text=True, errors='replace') as ninja:
+    with subprocess.Popen(
+        ['ninja', '-j', str(job_count), *targets],
+        cwd=folder,
+        env=dict(os.environ, NINJA_STATUS=NINJA_STATUS),
+        stdout=subprocess.PIPE,
+        text=True,
+        errors='replace',
+    ) as ninja:
         assert ninja.stdout is not None
         # Ninja stops its compilers and removes their partial output.
         for number in (signal.SIGINT, signal.SIGTERM):

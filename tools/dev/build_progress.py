@@ -1,4 +1,5 @@
 """Estimates how long a build will still take, from the speed at which this machine has done its finished steps."""
+
 import math
 import pathlib
 import re
@@ -19,13 +20,19 @@ BATCHED_SOURCE = re.compile(r'^#include "(.*\.cc)"$', re.MULTILINE)
 def cost_of(source: pathlib.Path, root: pathlib.Path) -> int:
     if not source.exists():
         return GENERATED_COST
-    parts: list[pathlib.Path] = [root / path for path in BATCHED_SOURCE.findall(source.read_text())] if source.name == 'batch.cc' else [source]
+    parts: list[pathlib.Path] = (
+        [root / path for path in BATCHED_SOURCE.findall(source.read_text())] if source.name == 'batch.cc' else [source]
+    )
     return UNIT_COST + sum(part.stat().st_size for part in parts if part.exists())
 
 
 def missing_objects(commands: str, folder: pathlib.Path, root: pathlib.Path) -> dict[str, int]:
     """The cost of each object that `commands` (of `ninja -t commands`) compile and that the build directory `folder` lacks."""
-    return {name: cost_of(folder / source, root) for name, source in COMPILE_COMMAND.findall(commands) if not (folder / name).exists()}
+    return {
+        name: cost_of(folder / source, root)
+        for name, source in COMPILE_COMMAND.findall(commands)
+        if not (folder / name).exists()
+    }
 
 
 class Progress:

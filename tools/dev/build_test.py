@@ -13,7 +13,9 @@ GIB = 1 << 30
 class Memory(unittest.TestCase):
     def available(self, **limits):
         with tempfile.TemporaryDirectory() as folder:
-            files = {'proc/meminfo': f'MemTotal: {16 << 20} kB\nMemAvailable:    {6 << 20} kB\nSwapFree:   {2 << 20} kB\n'}
+            files = {
+                'proc/meminfo': f'MemTotal: {16 << 20} kB\nMemAvailable:    {6 << 20} kB\nSwapFree:   {2 << 20} kB\n'
+            }
             files.update({f'sys/fs/cgroup/{name}': f'{limit}\n' for name, limit in limits.items()})
             for name, text in files.items():
                 pathlib.Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
@@ -41,7 +43,9 @@ class Permissions(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         os.chmod(folder, 0o555)
         program = f'import build, os, pathlib; os.setuid(os.getuid() or 65534); build.lock(pathlib.Path({folder!r}, "release"))'
-        result = subprocess.run([sys.executable, '-B', '-c', program], cwd=build.ROOT / 'tools/dev', capture_output=True, text=True)
+        result = subprocess.run(
+            [sys.executable, '-B', '-c', program], cwd=build.ROOT / 'tools/dev', capture_output=True, text=True
+        )
         self.assertEqual(result.returncode, 1)
         self.assertRegex(result.stderr, r'^.* is not writable.*sudo chown -R .*$')
 
@@ -49,9 +53,13 @@ class Permissions(unittest.TestCase):
 class Output(unittest.TestCase):
     def test_progress_is_shown_during_a_long_step(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (folder / 'build.ninja').write_text('rule wait\n  command = timeout 60 sh -c "until [ -e seen ]; do sleep 0.05; done"\nbuild step: wait\n')
+        (folder / 'build.ninja').write_text(
+            'rule wait\n  command = timeout 60 sh -c "until [ -e seen ]; do sleep 0.05; done"\nbuild step: wait\n'
+        )
         program = f'import build, pathlib, sys; build.PROGRESS_EVERY_S = 0.05; sys.exit(build.run_ninja(pathlib.Path({str(folder)!r}), ["step"], 1))'
-        with subprocess.Popen([sys.executable, '-B', '-c', program], cwd=build.ROOT / 'tools/dev', stdout=subprocess.PIPE, text=True) as running:
+        with subprocess.Popen(
+            [sys.executable, '-B', '-c', program], cwd=build.ROOT / 'tools/dev', stdout=subprocess.PIPE, text=True
+        ) as running:
             first_line = running.stdout.readline()
             (folder / 'seen').touch()
             running.communicate()

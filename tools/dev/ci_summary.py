@@ -2,6 +2,7 @@
 
 LOGS has NAME.log for each phase, and the file `phases` with a line `NAME STATUS SECONDS` for each.
 """
+
 import pathlib
 import re
 import sys
@@ -21,7 +22,10 @@ def explanation(name: str, output: str) -> list[str]:
 
 def summary(logs: pathlib.Path, total_s: int) -> tuple[list[str], bool]:
     """The lines to print, and whether the run has passed."""
-    ran = {name: (int(status), int(seconds)) for name, status, seconds in map(str.split, (logs / 'phases').read_text().splitlines())}
+    ran = {
+        name: (int(status), int(seconds))
+        for name, status, seconds in map(str.split, (logs / 'phases').read_text().splitlines())
+    }
     passed = failed = skipped = 0
     costs, times, explanations = [], [], []
     for name in PHASES:
@@ -36,10 +40,20 @@ def summary(logs: pathlib.Path, total_s: int) -> tuple[list[str], bool]:
         failed += max(sum(int(each[1]) for each in counts), int(status != 0))
         skipped += sum(int(each[2]) for each in counts)
         costs += [cost for cost, _ in totals]
-        times.append(f'{name:<10} {seconds / 60:5.1f} minutes' + (', beside interop' if name == 'lint' else '') + (', FAILED' if status else ''))
+        times.append(
+            f'{name:<10} {seconds / 60:5.1f} minutes'
+            + (', beside interop' if name == 'lint' else '')
+            + (', FAILED' if status else '')
+        )
         if status != 0:
             explanations += explanation(name, output)
-    lines = [*costs, f'{passed} passed, {failed} failed, {skipped} skipped', *times, f'{"total":<10} {total_s / 60:5.1f} minutes', *explanations]
+    lines = [
+        *costs,
+        f'{passed} passed, {failed} failed, {skipped} skipped',
+        *times,
+        f'{"total":<10} {total_s / 60:5.1f} minutes',
+        *explanations,
+    ]
     return lines, failed == 0 and len(ran) == len(PHASES)
 
 

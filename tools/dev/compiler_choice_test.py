@@ -1,4 +1,5 @@
 """CMake without a preset chooses Clang or names it, and our flags work with each generator."""
+
 import os
 import pathlib
 import subprocess
@@ -6,7 +7,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROJECT = f'''
+PROJECT = f"""
 cmake_minimum_required(VERSION 3.25)
 include({ROOT}/cmake/ChooseCompiler.cmake)
 project(sample CXX)
@@ -14,7 +15,7 @@ dohle_check_compiler()
 include({ROOT}/cmake/CompilerSettings.cmake)
 include({ROOT}/cmake/SystemFiles.cmake)
 add_subdirectory(module)
-'''
+"""
 
 
 class CompilerChoice(unittest.TestCase):
@@ -22,8 +23,15 @@ class CompilerChoice(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def cmake(self, *arguments, status=0, **variables):
-        ran = subprocess.run(['cmake', *arguments], cwd=self.root, env={'PATH': os.environ['PATH'], 'CCACHE_DIR': str(self.root / 'ccache'), **variables},
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        ran = subprocess.run(
+            ['cmake', *arguments],
+            cwd=self.root,
+            env={'PATH': os.environ['PATH'], 'CCACHE_DIR': str(self.root / 'ccache'), **variables},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
         self.assertEqual(ran.returncode, status, ran.stdout)
         return ' '.join(ran.stdout.split())
 
@@ -44,5 +52,13 @@ class CompilerChoice(unittest.TestCase):
     def test_old_clang_is_not_chosen(self):
         (self.root / 'clang++').write_text('#!/bin/sh\necho 14.0.6\n')
         (self.root / 'clang++').chmod(0o755)
-        output = self.cmake('-S', ROOT, '-B', 'build', '-DCMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH=OFF', f'-DCMAKE_PROGRAM_PATH={self.root}', status=1)
+        output = self.cmake(
+            '-S',
+            ROOT,
+            '-B',
+            'build',
+            '-DCMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH=OFF',
+            f'-DCMAKE_PROGRAM_PATH={self.root}',
+            status=1,
+        )
         self.assertRegex(output, 'needs Clang 19 .*none is on the path')

@@ -1,4 +1,5 @@
 """packages.sh against a mock of Debian's tools, in which installing a package starts its service unless policy-rc.d forbids it."""
+
 import pathlib
 import shutil
 import subprocess
@@ -11,14 +12,14 @@ MOCKS = {
     'dpkg-query': '[ "$1" = -W ] && exec cat "$DOHLE_SYSTEM_ROOT/installed"; printf "%s\\n" "/lib/systemd/system/$2.service" "/usr/bin/$2"',
     'apt-cache': 'case $2 in unknown) ;; obsolete) echo "  Candidate: (none)" ;; *) echo "  Candidate: 1.0" ;; esac',
     'systemctl': 'cd "$DOHLE_SYSTEM_ROOT"; [ "$1" = stop ] && folder=running || folder=enabled; rm -f "$folder/${2%.service}"',
-    'dpkg': '''
+    'dpkg': """
         cd "$DOHLE_SYSTEM_ROOT"
         for package in $(sed -n 's/^unpacked //p' installed); do
           : >"enabled/$package"
           if [ ! -x usr/sbin/policy-rc.d ] || usr/sbin/policy-rc.d "$package" start; then echo "$package" >>started; : >"running/$package"; fi
         done
-        sed -i 's/^unpacked/installed/' installed''',
-    'apt-get': '''
+        sed -i 's/^unpacked/installed/' installed""",
+    'apt-get': """
         cd "$DOHLE_SYSTEM_ROOT"
         case "$*" in *" install "*) ;; *) echo "installed added-meanwhile" >>installed; : >enabled/added-meanwhile; exit 0 ;; esac
         for package in $(echo "$*" | sed 's/.*--no-install-recommends//'); do
@@ -28,7 +29,7 @@ MOCKS = {
           printf 'Selecting previously unselected package %s.\\r\\n' "$package"
           echo "unpacked $package" >>installed
         done
-        dpkg --configure --pending''',
+        dpkg --configure --pending""",
 }
 
 
@@ -39,7 +40,23 @@ class Packages(unittest.TestCase):
         self.root = pathlib.Path(folder.name)
         for name in ('bin', 'usr/sbin', 'enabled', 'running'):
             (self.root / name).mkdir(parents=True)
-        for name in ('cat', 'chmod', 'cut', 'env', 'flock', 'grep', 'mktemp', 'rm', 'sed', 'sort', 'tee', 'tr', 'dirname', 'xargs', 'echo'):
+        for name in (
+            'cat',
+            'chmod',
+            'cut',
+            'env',
+            'flock',
+            'grep',
+            'mktemp',
+            'rm',
+            'sed',
+            'sort',
+            'tee',
+            'tr',
+            'dirname',
+            'xargs',
+            'echo',
+        ):
             (self.root / 'bin' / name).symlink_to(shutil.which(name))
         for name, text in MOCKS.items():
             self.program(f'bin/{name}', text)
@@ -54,8 +71,18 @@ class Packages(unittest.TestCase):
         return self.run_script('packages.sh', self.root / 'list', user_id=user_id)
 
     def run_script(self, name, *arguments, user_id=0):
-        return subprocess.run([HERE / name, *arguments], capture_output=True, text=True, check=False,
-                              env={'PATH': f'{self.root}/bin', 'DOHLE_SYSTEM_ROOT': str(self.root), 'USER_ID': str(user_id), 'TMPDIR': str(self.root)})
+        return subprocess.run(
+            [HERE / name, *arguments],
+            capture_output=True,
+            text=True,
+            check=False,
+            env={
+                'PATH': f'{self.root}/bin',
+                'DOHLE_SYSTEM_ROOT': str(self.root),
+                'USER_ID': str(user_id),
+                'TMPDIR': str(self.root),
+            },
+        )
 
     def services(self):
         return [f'{state}/{path.name}' for state in ('enabled', 'running') for path in (self.root / state).iterdir()]
@@ -66,7 +93,9 @@ class Packages(unittest.TestCase):
 
     def test_new_services_are_neither_started_nor_enabled(self):
         ran = self.install('own-server', 'server', 'removed', 'sed:not-needed', 'absent:needed')
-        self.assertEqual((ran.returncode, ran.stdout), (0, 'Installing Debian packages: needed removed server\n'), ran.stderr)
+        self.assertEqual(
+            (ran.returncode, ran.stdout), (0, 'Installing Debian packages: needed removed server\n'), ran.stderr
+        )
         self.assertFalse((self.root / 'started').exists())
         self.assertEqual(self.services(), ['enabled/added-meanwhile'])
         self.assertFalse((self.root / 'usr/sbin/policy-rc.d').exists())
@@ -83,7 +112,9 @@ class Packages(unittest.TestCase):
         self.program('bin/apt-get', 'echo "E: Failed to fetch clang-19"; exit 100')
         self.assert_fails_with_one_line(self.run_script(*command), 'Failed to fetch clang-19')
         self.program('bin/apt-get', 'echo "E: Unable to locate package clang-19"; exit 100')
-        self.assert_fails_with_one_line(self.run_script(*command), 'lack clang-19, so Dohle runs in a container: install Docker or Podman')
+        self.assert_fails_with_one_line(
+            self.run_script(*command), 'lack clang-19, so Dohle runs in a container: install Docker or Podman'
+        )
 
     def test_policy_of_the_administrator_stays_and_what_it_starts_is_stopped(self):
         self.program('usr/sbin/policy-rc.d', 'exit 0')
@@ -132,8 +163,22 @@ class Packages(unittest.TestCase):
         self.assert_fails_with_one_line(self.install('server'), 'build on Debian 12', status=3)
 
     def test_make_test_installs_no_server(self):
-        planned = subprocess.run(['make', '--dry-run', 'test'], cwd=HERE.parents[1], capture_output=True, text=True, check=True).stdout
+        planned = subprocess.run(
+            ['make', '--dry-run', 'test'], cwd=HERE.parents[1], capture_output=True, text=True, check=True
+        ).stdout
         lists = [HERE.parents[1] / word for word in planned.split() if word.endswith('.txt')]
         packages = {package.rpartition(':')[2] for path in lists for package in path.read_text().splitlines()}
         self.assertIn('kcat', packages)
-        self.assertFalse(packages & {'postgresql', 'mariadb-server-core', 'krb5-kdc', 'prometheus', 'chromium', 'clang-tidy-19', 'libclang-rt-19-dev', 'valgrind'})
+        self.assertFalse(
+            packages
+            & {
+                'postgresql',
+                'mariadb-server-core',
+                'krb5-kdc',
+                'prometheus',
+                'chromium',
+                'clang-tidy-19',
+                'libclang-rt-19-dev',
+                'valgrind',
+            }
+        )

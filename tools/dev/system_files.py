@@ -2,6 +2,7 @@
 
 A file that was added does not count, so installing another package rebuilds nothing. See cmake/SystemFiles.cmake.
 """
+
 import json
 import os
 import pathlib
@@ -38,7 +39,11 @@ def main() -> None:
     before, now = read(record), snapshot(sys.argv[2:])
     changed = [file for file, state in (before or {}).items() if now.get(file) != state]
     if changed:
-        print(f'{changed[0]} has changed' + (f', and {len(changed) - 1} other files of the system' if changed[1:] else '') + '; rebuilding.')
+        print(
+            f'{changed[0]} has changed'
+            + (f', and {len(changed) - 1} other files of the system' if changed[1:] else '')
+            + '; rebuilding.'
+        )
     if changed or before is None or not stamp.exists():
         stamp.touch()
     if now != before:

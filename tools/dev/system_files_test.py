@@ -1,4 +1,5 @@
 """The build notices an upgraded header or compiler, although its date is older than the objects'."""
+
 import os
 import pathlib
 import subprocess
@@ -7,7 +8,7 @@ import time
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PROJECT = f'''
+PROJECT = f"""
 cmake_minimum_required(VERSION 3.25)
 project(sample CXX)
 set(DOHLE_PROFILE off CACHE STRING "")
@@ -17,7 +18,7 @@ add_executable(precompiled main.cc)
 target_precompile_headers(precompiled PRIVATE <system_value.h>)
 target_compile_options(precompiled PRIVATE "SHELL:-Xclang -fno-pch-timestamp")
 add_executable(plain main.cc)
-'''
+"""
 
 
 class SystemFiles(unittest.TestCase):
@@ -28,11 +29,15 @@ class SystemFiles(unittest.TestCase):
         (self.root / 'include').mkdir()
         (self.root / 'source').mkdir()
         (self.root / 'source/CMakeLists.txt').write_text(PROJECT)
-        (self.root / 'source/main.cc').write_text('#include <system_value.h>\nint main() { return FROM_HEADER + FROM_COMPILER; }\n')
+        (self.root / 'source/main.cc').write_text(
+            '#include <system_value.h>\nint main() { return FROM_HEADER + FROM_COMPILER; }\n'
+        )
         self.installed = 0
         self.install_header(1)
         self.install_compiler(10)
-        self.run_command('cmake', '-G', 'Ninja', '-S', 'source', '-B', 'build', f'-DCMAKE_CXX_COMPILER={self.root}/compiler')
+        self.run_command(
+            'cmake', '-G', 'Ninja', '-S', 'source', '-B', 'build', f'-DCMAKE_CXX_COMPILER={self.root}/compiler'
+        )
         self.assertEqual(self.results(), [11, 11])
 
     def install(self, name, text):
@@ -48,11 +53,20 @@ class SystemFiles(unittest.TestCase):
         self.install('include/system_value.h', f'#pragma once\n#define FROM_HEADER {value}\n')
 
     def install_compiler(self, value):
-        self.install('compiler', f'#!/bin/sh\nexec clang++-19 -isystem {self.root}/include -DFROM_COMPILER={value} "$@"\n')
+        self.install(
+            'compiler', f'#!/bin/sh\nexec clang++-19 -isystem {self.root}/include -DFROM_COMPILER={value} "$@"\n'
+        )
 
     def run_command(self, *command):
-        ran = subprocess.run(command, cwd=self.root, env=dict(os.environ, CCACHE_DIR=str(self.root / 'ccache')), stdout=subprocess.PIPE,
-                             stderr=subprocess.STDOUT, text=True, check=False)
+        ran = subprocess.run(
+            command,
+            cwd=self.root,
+            env=dict(os.environ, CCACHE_DIR=str(self.root / 'ccache')),
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            check=False,
+        )
         self.assertEqual(ran.returncode, 0, ran.stdout)
         return ran.stdout
 
@@ -61,7 +75,9 @@ class SystemFiles(unittest.TestCase):
 
     def results(self):
         self.build()
-        return [subprocess.run([self.root / 'build' / name], check=False).returncode for name in ('precompiled', 'plain')]
+        return [
+            subprocess.run([self.root / 'build' / name], check=False).returncode for name in ('precompiled', 'plain')
+        ]
 
     def test_upgraded_header_or_compiler_is_used_by_the_next_build(self):
         self.install_header(2)

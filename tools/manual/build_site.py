@@ -2,6 +2,7 @@
 
 The site is FOLDER/site. Its navigation follows the table of pages in the README, and a page that is not reachable from there is an error.
 """
+
 import os
 import pathlib
 import re
@@ -22,7 +23,11 @@ API_PAGE = '# API reference\n\nThe <a href="api/annotated.html">classes</a> and 
 
 def targets(text: str, page: pathlib.Path) -> list[pathlib.Path]:
     """The files and directories that a page links to, relative to the repository."""
-    return [path for link in LINK.findall(text) if (ROOT / (path := pathlib.Path(os.path.normpath(page.parent / link)))).exists()]
+    return [
+        path
+        for link in LINK.findall(text)
+        if (ROOT / (path := pathlib.Path(os.path.normpath(page.parent / link)))).exists()
+    ]
 
 
 def page_of(target: pathlib.Path) -> pathlib.Path:
@@ -52,14 +57,19 @@ def stage_pages(source: pathlib.Path) -> set[pathlib.Path]:
         text = read_page(page).replace('```mermaid', '```text')  # a diagram is shown as its source
         waiting += map(page_of, targets(text, page))
         folder = ROOT / page.parent
-        (source / page).write_text(LINK.sub(lambda link: f'{link[0]}/README.md' if (folder / link[0]).is_dir() else link[0], text))
+        (source / page).write_text(
+            LINK.sub(lambda link: f'{link[0]}/README.md' if (folder / link[0]).is_dir() else link[0], text)
+        )
     return seen
 
 
 def sections(readme: str) -> dict[str, list[pathlib.Path]]:
     """The pages of each row of the README's table."""
     rows = re.findall(r'^\| (.+?) \| (\[.+) \|$', readme.partition('## Documentation')[2], re.MULTILINE)
-    return {purpose[0].upper() + purpose[1:]: [page_of(target) for target in targets(links, README)] for purpose, links in rows}
+    return {
+        purpose[0].upper() + purpose[1:]: [page_of(target) for target in targets(links, README)]
+        for purpose, links in rows
+    }
 
 
 def add_navigation(source: pathlib.Path, staged: set[pathlib.Path]) -> None:
@@ -67,7 +77,11 @@ def add_navigation(source: pathlib.Path, staged: set[pathlib.Path]) -> None:
     (source / 'api.md').write_text(API_PAGE)
     with (source / README).open('a') as readme:
         for caption, pages in navigation.items():
-            readme.write(f'\n```{{toctree}}\n:hidden:\n:caption: {caption}\n\n' + ''.join(f'{page}\n' for page in pages) + '```\n')
+            readme.write(
+                f'\n```{{toctree}}\n:hidden:\n:caption: {caption}\n\n'
+                + ''.join(f'{page}\n' for page in pages)
+                + '```\n'
+            )
     # Sphinx warns about every other page, unless it is marked.
     for page in staged.difference([README], *navigation.values()):
         if page.suffix == '.md':
@@ -77,7 +91,9 @@ def add_navigation(source: pathlib.Path, staged: set[pathlib.Path]) -> None:
 def with_doc_comments(header: str) -> str:
     """The headers have plain comments. The first describes the file, and one at the end of a line describes that line."""
     # An example follows an empty comment line and is indented by 2 more spaces than the text. Markdown needs 4.
-    header = re.sub(r'(?m)^ *//\n(?: *//   .*\n)+', lambda example: re.sub(r'(?m)^( *//) ', r'\1   ', example[0]), header)
+    header = re.sub(
+        r'(?m)^ *//\n(?: *//   .*\n)+', lambda example: re.sub(r'(?m)^( *//) ', r'\1   ', example[0]), header
+    )
     head, pragma, body = header.partition('#pragma once')
     body = re.sub(r'(?<=\S)  +//(?! namespace| NOLINT)', ' ///<', body)
     return '/// @file\n' + re.sub(r'^( *)//(?![/<]| NOLINT)', r'\1///', head + pragma + body, flags=re.MULTILINE)
@@ -109,7 +125,24 @@ def main() -> None:
         sys.exit(f'No page links to {", ".join(map(str, missing))}.')
     add_navigation(source, staged)
     # Debian's interpreter, which has Debian's packages.
-    subprocess.run(['/usr/bin/python3', '-m', 'sphinx', '-q', '-W', '--keep-going', '-E', '-c', HERE, '-d', folder / 'doctrees', source, site], check=True)
+    subprocess.run(
+        [
+            '/usr/bin/python3',
+            '-m',
+            'sphinx',
+            '-q',
+            '-W',
+            '--keep-going',
+            '-E',
+            '-c',
+            HERE,
+            '-d',
+            folder / 'doctrees',
+            source,
+            site,
+        ],
+        check=True,
+    )
     shutil.copy(site / 'README.html', site / 'index.html')
     build_reference(folder)
     print(site / 'index.html')

@@ -1,4 +1,5 @@
 """Sphinx's settings for build_site.py."""
+
 import os
 
 project = 'Dohle'

@@ -1,4 +1,5 @@
 """Remembers the batches in which clang-tidy found nothing, by a hash of everything that it reads. One cache serves all checkouts of a user."""
+
 import contextlib
 import functools
 import hashlib
@@ -15,12 +16,22 @@ from collections.abc import Mapping, Sequence
 
 def _files_read_by(batches: Mapping[str, Sequence[str]], root: pathlib.Path) -> dict[str, list[str]]:
     """Each batch's sources and headers, those of the system included. A batch that cannot be preprocessed is left out."""
-    commands = [{'directory': str(root), 'file': batch, 'arguments': [shutil.which('clang++-19'), '-D__clang_analyzer__', *flags, '-c', batch]}
-                for batch, flags in batches.items()]
+    commands = [
+        {
+            'directory': str(root),
+            'file': batch,
+            'arguments': [shutil.which('clang++-19'), '-D__clang_analyzer__', *flags, '-c', batch],
+        }
+        for batch, flags in batches.items()
+    ]
     with tempfile.NamedTemporaryFile('w', suffix='.json') as database:
         json.dump(commands, database)
         database.flush()
-        scan = subprocess.run(['clang-scan-deps-19', '-format=experimental-full', f'-compilation-database={database.name}'], capture_output=True, check=False)
+        scan = subprocess.run(
+            ['clang-scan-deps-19', '-format=experimental-full', f'-compilation-database={database.name}'],
+            capture_output=True,
+            check=False,
+        )
     units = json.loads(scan.stdout)['translation-units'] if scan.stdout else []
     return {command['input-file']: command['file-deps'] for unit in units for command in unit['commands']}
 
@@ -31,8 +42,12 @@ class CleanBatches:
     def __init__(self, root: pathlib.Path, batches: Mapping[str, Sequence[str]], linted: str, tool: str) -> None:
         @functools.cache
         def describe(file: str) -> str:
-            name = '' if file.endswith('/batch.cc') else file  # Its directory is numbered, and changes when another batch is added.
-            return f'{name} {bool(re.search(linted, file))} {hashlib.sha256(pathlib.Path(file).read_bytes()).hexdigest()}'
+            name = (
+                '' if file.endswith('/batch.cc') else file
+            )  # Its directory is numbered, and changes when another batch is added.
+            return (
+                f'{name} {bool(re.search(linted, file))} {hashlib.sha256(pathlib.Path(file).read_bytes()).hexdigest()}'
+            )
 
         directory = pathlib.Path(os.environ.get('XDG_CACHE_HOME') or pathlib.Path.home() / '.cache', 'dohle/clang-tidy')
         self._started = time.time()
@@ -48,6 +63,8 @@ class CleanBatches:
     def add(self, batch: str) -> None:
         """Does nothing if a file has changed since it was hashed, or if the cache is not writable."""
         with contextlib.suppress(OSError):
-            if (marker := self._markers.get(batch)) and all(os.stat(file).st_ctime < self._started for file in self._files[batch]):
+            if (marker := self._markers.get(batch)) and all(
+                os.stat(file).st_ctime < self._started for file in self._files[batch]
+            ):
                 marker.parent.mkdir(parents=True, exist_ok=True)
                 marker.touch()

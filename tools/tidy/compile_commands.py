@@ -1,4 +1,5 @@
 """The translation units of a build, with the sources that each of them compiles."""
+
 import dataclasses
 import json
 import pathlib
@@ -37,6 +38,13 @@ def translation_units(root: pathlib.Path, build: pathlib.Path) -> list[Translati
         else:
             sources = _SOURCE.findall(file.read_text()) if file.name == 'batch.cc' else []
         precompiled = re.search(r' -Xclang -include-pch -Xclang (\S+)', entry['command'])
-        units.append(TranslationUnit(output[2], sources, pathlib.Path(entry['directory'], output[1]), _flags(entry['command']),
-                                     pathlib.Path(precompiled[1]) if precompiled else None))
+        units.append(
+            TranslationUnit(
+                output[2],
+                sources,
+                pathlib.Path(entry['directory'], output[1]),
+                _flags(entry['command']),
+                pathlib.Path(precompiled[1]) if precompiled else None,
+            )
+        )
     return units

@@ -1,4 +1,5 @@
 """Checks of the Markdown pages: links resolve, and the configuration reference matches the settings tables."""
+
 import posixpath
 import re
 
@@ -6,7 +7,12 @@ from .repository import Finding, Repository
 
 REFERENCE = 'docs/CONFIGURATION.md'
 _TABLES = 'src/broker/config/settings/'
-_SECTIONS = {'server': 'Brokers and controllers', 'topic': 'Topics', 'group': 'Groups', 'client-metrics': 'Client metrics subscriptions'}
+_SECTIONS = {
+    'server': 'Brokers and controllers',
+    'topic': 'Topics',
+    'group': 'Groups',
+    'client-metrics': 'Client metrics subscriptions',
+}
 _HEAD = """# Configuration
 
 A node reads its settings from `server.properties` at startup. Those marked dynamic can also be changed while it runs.
@@ -32,17 +38,30 @@ def configuration_reference(repository: Repository) -> str:
     notes = {(row[0], row[1]): row[3] for row in _rows(repository, 'notes') if row[2] == 'works'}
     page = _HEAD
     for table, title in _SECTIONS.items():
-        settings = {row[0]: row for row in _rows(repository, table) + [row[1:] for row in _rows(repository, 'dohle') if row[0] == table]}
+        settings = {
+            row[0]: row
+            for row in _rows(repository, table) + [row[1:] for row in _rows(repository, 'dohle') if row[0] == table]
+        }
         page += f'\n## {title}\n\n| Setting | Type | Default | Dynamic | Meaning |\n|---|---|---|---|---|\n'
         for name, (_, kind, default, _, _, change, *_) in sorted(settings.items()):
-            shown = '' if default in ('null', '', '""') else 'none (required)' if default == 'required' else f'`{default}`'
-            page += f'| `{name}` | {kind} | {shown} | {"" if change == "static" else "yes"} | {notes[table, name]} |\n' if (table, name) in notes else ''
+            shown = (
+                '' if default in ('null', '', '""') else 'none (required)' if default == 'required' else f'`{default}`'
+            )
+            page += (
+                f'| `{name}` | {kind} | {shown} | {"" if change == "static" else "yes"} | {notes[table, name]} |\n'
+                if (table, name) in notes
+                else ''
+            )
     return page
 
 
 def check_reference(repository: Repository) -> list[Finding]:
     is_current = repository.exists(REFERENCE) and repository.text(REFERENCE) == configuration_reference(repository)
-    return [] if is_current else [Finding(REFERENCE, 1, 'reference', 'it differs from the settings tables; `make format` writes it')]
+    return (
+        []
+        if is_current
+        else [Finding(REFERENCE, 1, 'reference', 'it differs from the settings tables; `make format` writes it')]
+    )
 
 
 def _prose(text: str) -> str:
@@ -51,7 +70,9 @@ def _prose(text: str) -> str:
 
 
 def _anchors(text: str) -> set[str]:
-    return {re.sub(r'[^\w -]', '', title.lower()).replace(' ', '-') for title in re.findall(r'(?m)^#+ (.*)', _prose(text))}
+    return {
+        re.sub(r'[^\w -]', '', title.lower()).replace(' ', '-') for title in re.findall(r'(?m)^#+ (.*)', _prose(text))
+    }
 
 
 def check_links(repository: Repository) -> list[Finding]:
@@ -60,6 +81,10 @@ def check_links(repository: Repository) -> list[Finding]:
         for number, line in enumerate(_prose(repository.text(path)).splitlines(), 1):
             for file, anchor in re.findall(r'\]\(([^):#\s]*)(?:#([^)\s]+))?\)', re.sub(r'`[^`]*`', '', line)):
                 target = posixpath.normpath(posixpath.join(posixpath.dirname(path), file)) if file else path
-                if not repository.exists(target) or (anchor and target.endswith('.md') and anchor not in _anchors(repository.text(target))):
-                    findings.append(Finding(path, number, 'link', f'{file}{"#" if anchor else ""}{anchor} does not exist'))
+                if not repository.exists(target) or (
+                    anchor and target.endswith('.md') and anchor not in _anchors(repository.text(target))
+                ):
+                    findings.append(
+                        Finding(path, number, 'link', f'{file}{"#" if anchor else ""}{anchor} does not exist')
+                    )
     return findings

@@ -2,6 +2,7 @@
 
 The order is a paragraph of the form: **Folder order**: `files/`, `log/`, `log/cleaner/`, `./`.
 """
+
 import collections
 import posixpath
 import re
@@ -73,7 +74,9 @@ def _modules(repository: Repository) -> list[Module]:
 
 def _check_list(readme: str, line: int, order: list[str], folders: set[str]) -> list[Finding]:
     problems = [f'{folder}/ is missing from the folder order' for folder in sorted(folders - set(order))]
-    problems += [f'{folder}/ is in the folder order, but has no product code' for folder in sorted(set(order) - folders)]
+    problems += [
+        f'{folder}/ is in the folder order, but has no product code' for folder in sorted(set(order) - folders)
+    ]
     problems += [f'{folder}/ is in the folder order twice' for folder in sorted(set(order)) if order.count(folder) > 1]
     return [Finding(readme, line, 'folder list', problem) for problem in problems]
 
@@ -83,10 +86,12 @@ def _check_includes(module: Module, order: list[str]) -> list[Finding]:
     for path, folder in module.folders.items():
         if folder is None or folder not in order:
             continue
-        later = set(order[order.index(folder) + 1:])
+        later = set(order[order.index(folder) + 1 :])
         for line, target in module.includes(path):
-            findings += [Finding(path, line, 'folder order', f'{folder}/ comes before {other}/, so it may not include {target}')
-                         for other in sorted(module.folders_behind(target) & later)]
+            findings += [
+                Finding(path, line, 'folder order', f'{folder}/ comes before {other}/, so it may not include {target}')
+                for other in sorted(module.folders_behind(target) & later)
+            ]
     return findings
 
 
@@ -96,8 +101,11 @@ def _check_detours(repository: Repository) -> list[Finding]:
     for path in repository.cpp:
         if path.startswith(('src/', 'apps/')) and not is_test(path):
             text = repository.text(path)
-            findings += [Finding(path, line_of(text, match.start()), 'folder order', f'product code may not include {match[2]}')
-                         for match in INCLUDE.finditer(text) if match[1] == '"' and (not match[2].endswith('.h') or is_test(f'src/x/{match[2]}'))]
+            findings += [
+                Finding(path, line_of(text, match.start()), 'folder order', f'product code may not include {match[2]}')
+                for match in INCLUDE.finditer(text)
+                if match[1] == '"' and (not match[2].endswith('.h') or is_test(f'src/x/{match[2]}'))
+            ]
     return findings
 
 
@@ -109,7 +117,13 @@ def check(repository: Repository) -> list[Finding]:
         folders = {folder for folder in module.folders.values() if folder is not None}
         if stated := ORDER.search(text):
             order = FOLDER.findall(stated.group(1))
-            findings += _check_list(readme, line_of(text, stated.start()), order, folders) + _check_includes(module, order)
+            findings += _check_list(readme, line_of(text, stated.start()), order, folders) + _check_includes(
+                module, order
+            )
         elif folders - {ROOT}:
-            findings.append(Finding(readme, 1, 'folder list', 'a module with folders needs a paragraph "**Folder order**: `a/`, `b/`"'))
+            findings.append(
+                Finding(
+                    readme, 1, 'folder list', 'a module with folders needs a paragraph "**Folder order**: `a/`, `b/`"'
+                )
+            )
     return findings

@@ -1,4 +1,5 @@
 """clang-format, clang-tidy and shellcheck, on the given files."""
+
 import concurrent.futures
 import functools
 import os
@@ -25,15 +26,34 @@ _DIAGNOSTIC = re.compile(r'^([^:\n]+):(\d+):\d+: (?:warning|error|note(?=.*\[SC)
 _SHELL = re.compile(r'#!\s*/(?:usr/)?bin/(?:env +)?(?:ba)?sh\b')
 
 
-def _run(repository: Repository, rule: str, command: list[str], environment: dict[str, str] | None = None) -> list[Finding]:
+def _run(
+    repository: Repository, rule: str, command: list[str], environment: dict[str, str] | None = None
+) -> list[Finding]:
     if shutil.which(command[0]) is None:
-        return [Finding('tools/dev/debian-packages-lint.txt', 1, rule, f'{command[0]} is not installed; `make lint-packages` installs it')]
-    ran = subprocess.run(command, cwd=repository.root, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace',
-                         check=False)
+        return [
+            Finding(
+                'tools/dev/debian-packages-lint.txt',
+                1,
+                rule,
+                f'{command[0]} is not installed; `make lint-packages` installs it',
+            )
+        ]
+    ran = subprocess.run(
+        command,
+        cwd=repository.root,
+        env=environment,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        errors='replace',
+        check=False,
+    )
     if ran.returncode == 0:
         return []
-    found = [Finding(os.path.relpath(repository.root / path, repository.root), int(line), rule, message)
-             for path, line, message in _DIAGNOSTIC.findall(ran.stdout)]
+    found = [
+        Finding(os.path.relpath(repository.root / path, repository.root), int(line), rule, message)
+        for path, line, message in _DIAGNOSTIC.findall(ran.stdout)
+    ]
     return found or [Finding('.', 1, rule, f'{command[0]} failed: {ran.stdout.strip()[-1000:]}')]
 
 
@@ -67,7 +87,9 @@ def _sources_to_compile(repository: Repository, paths: list[str], built: set[str
     chosen = built.intersection(paths)
     unreached = []
     for path in sorted(set(paths) - built):
-        includer = next((source for source in [*sorted(chosen), *sorted(built)] if path in files_reached_by(source)), None)
+        includer = next(
+            (source for source in [*sorted(chosen), *sorted(built)] if path in files_reached_by(source)), None
+        )
         if includer is None:
             unreached.append(path)
         else:
@@ -81,8 +103,24 @@ def _batches(repository: Repository, sources: list[str], out: pathlib.Path) -> l
     if len(sources) == 1:
         return [str(root / sources[0])]
     folder = root.joinpath(*pathlib.PurePath(sources[0]).parts[:-1][:2])
-    planned = subprocess.run([sys.executable, str(PLANNER), '--root', str(root), '--folder', str(folder), '--out', str(out), '--size', '40',
-                              *(str(root / source) for source in sources)], capture_output=True, text=True, check=True)
+    planned = subprocess.run(
+        [
+            sys.executable,
+            str(PLANNER),
+            '--root',
+            str(root),
+            '--folder',
+            str(folder),
+            '--out',
+            str(out),
+            '--size',
+            '40',
+            *(str(root / source) for source in sources),
+        ],
+        capture_output=True,
+        text=True,
+        check=True,
+    )
     return planned.stdout.splitlines()
 
 
@@ -96,36 +134,72 @@ def _scope_plugin() -> tuple[tempfile.TemporaryDirectory[str], str]:
 
 
 def _parser_flags(unit: TranslationUnit) -> tuple[str, ...]:
-    precompiled = ['-Xclang', '-include-pch', '-Xclang', str(unit.precompiled)] if unit.precompiled and unit.precompiled.exists() else []
+    precompiled = (
+        ['-Xclang', '-include-pch', '-Xclang', str(unit.precompiled)]
+        if unit.precompiled and unit.precompiled.exists()
+        else []
+    )
     return (*(flag for flag in unit.flags if flag.startswith(_PARSER_FLAGS)), *precompiled)
 
 
 def _without_precompilation(flags: list[str], root: pathlib.Path) -> list[str]:
     """Includes the precompiled header as text, because its compiled form differs between checkouts. Without -Xclang, Clang would load that form."""
-    return [*flags[:-3], '-include', '-Xclang', flags[-1].removesuffix('.pch'), f'-I{root}/cmake'] if '-include-pch' in flags else flags
+    return (
+        [*flags[:-3], '-include', '-Xclang', flags[-1].removesuffix('.pch'), f'-I{root}/cmake']
+        if '-include-pch' in flags
+        else flags
+    )
 
 
 def _identity_of_checks(config: str) -> str:
     program = os.stat(shutil.which(CLANG_TIDY) or CLANG_TIDY)
-    return '\n'.join([f'{program.st_size} {program.st_mtime}', config, SCOPE_PLUGIN.read_text(), pathlib.Path(__file__).read_text()])
+    return '\n'.join(
+        [f'{program.st_size} {program.st_mtime}', config, SCOPE_PLUGIN.read_text(), pathlib.Path(__file__).read_text()]
+    )
 
 
-def _tidy_batches(repository: Repository, batches: dict[str, list[str]], paths: list[str], exempt: set[str]) -> set[Finding]:
+def _tidy_batches(
+    repository: Repository, batches: dict[str, list[str]], paths: list[str], exempt: set[str]
+) -> set[Finding]:
     """`batches` has the flags of each batch. An `exempt` source is only read for its header, and has no findings unless it does not compile."""
+
     def check(batch: str) -> list[Finding]:
-        found = _run(repository, 'clang-tidy', [*tidy, batch, '--', *batches[batch]], dict(os.environ, DOHLE_LINT_FILES='\n'.join(paths)))
-        found = [finding for finding in found if finding.path not in exempt or 'clang-diagnostic-error' in finding.message]
+        found = _run(
+            repository,
+            'clang-tidy',
+            [*tidy, batch, '--', *batches[batch]],
+            dict(os.environ, DOHLE_LINT_FILES='\n'.join(paths)),
+        )
+        found = [
+            finding for finding in found if finding.path not in exempt or 'clang-diagnostic-error' in finding.message
+        ]
         if not found:
             clean.add(batch)
         return found
 
     root = repository.root.resolve()
     only_these = '(^|/)(' + '|'.join(path.replace('.', r'\.') for path in paths) + ')$'
-    config = (root / '.clang-tidy').read_text()  # Read once, so that an edit during the run cannot separate the checks from their hash.
-    clean = CleanBatches(root, {batch: _without_precompilation(flags, root) for batch, flags in batches.items()}, only_these, _identity_of_checks(config))
-    tidy = [CLANG_TIDY, '--quiet', f'--load={_scope_plugin()[1]}', f'--config={config}', f'--header-filter={only_these}']
+    config = (
+        root / '.clang-tidy'
+    ).read_text()  # Read once, so that an edit during the run cannot separate the checks from their hash.
+    clean = CleanBatches(
+        root,
+        {batch: _without_precompilation(flags, root) for batch, flags in batches.items()},
+        only_these,
+        _identity_of_checks(config),
+    )
+    tidy = [
+        CLANG_TIDY,
+        '--quiet',
+        f'--load={_scope_plugin()[1]}',
+        f'--config={config}',
+        f'--header-filter={only_these}',
+    ]
     changed = [batch for batch in batches if batch not in clean]
-    print(f'clang-tidy: checking {len(changed)} batches; {len(batches) - len(changed)} others have passed before', flush=True)
+    print(
+        f'clang-tidy: checking {len(changed)} batches; {len(batches) - len(changed)} others have passed before',
+        flush=True,
+    )
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as workers:
         return {finding for found in workers.map(check, changed) for finding in found}
 
@@ -140,7 +214,11 @@ def clang_tidy(repository: Repository, paths: list[str], build: pathlib.Path) ->
     # These use the installed library, so tiers build them. An older one may include a new header.
     for path in {*paths, *repository.paths}:
         if path.endswith('.cc') and path.startswith(('examples/', 'tests/compat/')):
-            flags = ['-std=c++20', f'-I{repository.root.resolve()}/include', f'-I{repository.root.resolve()}/examples/streams']
+            flags = [
+                '-std=c++20',
+                f'-I{repository.root.resolve()}/include',
+                f'-I{repository.root.resolve()}/examples/streams',
+            ]
             unit_of.setdefault(path, TranslationUnit('', [path], build, flags))
     if repository.exists(plugin := 'tools/tidy/scope_plugin.cc'):
         unit_of[plugin] = TranslationUnit('', [plugin], build, PLUGIN_FLAGS)
@@ -148,9 +226,19 @@ def clang_tidy(repository: Repository, paths: list[str], build: pathlib.Path) ->
     groups: dict[tuple[tuple[str, ...], str], list[str]] = {}
     for source in sorted(chosen):
         # Each fuzz target, like each program, defines the same entry point.
-        groups.setdefault((_parser_flags(unit_of[source]), source if source.endswith('_fuzz.cc') or not unit_of[source].target else ''), []).append(source)
-    batches = {batch: [f'-iquote{repository.root.resolve()}', *flags]
-               for number, ((flags, _), sources) in enumerate(groups.items())
-               for batch in _batches(repository, sources, build.resolve() / 'lint' / str(number))}
+        groups.setdefault(
+            (
+                _parser_flags(unit_of[source]),
+                source if source.endswith('_fuzz.cc') or not unit_of[source].target else '',
+            ),
+            [],
+        ).append(source)
+    batches = {
+        batch: [f'-iquote{repository.root.resolve()}', *flags]
+        for number, ((flags, _), sources) in enumerate(groups.items())
+        for batch in _batches(repository, sources, build.resolve() / 'lint' / str(number))
+    }
     findings = _tidy_batches(repository, batches, paths, exempt=chosen - set(paths))
-    return sorted(findings, key=str) + [Finding(path, 1, 'clang-tidy', 'the build compiles no source that holds or includes it') for path in unreached]
+    return sorted(findings, key=str) + [
+        Finding(path, 1, 'clang-tidy', 'the build compiles no source that holds or includes it') for path in unreached
+    ]

@@ -1,4 +1,5 @@
 """A finding planted in a new file fails the lint; the same finding in an old file does not."""
+
 import contextlib
 import io
 import json
@@ -33,8 +34,13 @@ class Linters(unittest.TestCase):
         self.baseline = self.commit()
 
     def git(self, *arguments):
-        return subprocess.run(['git', '-c', 'user.name=test', '-c', 'user.email=test@example.com', *arguments], cwd=self.root, check=True,
-                              capture_output=True, text=True).stdout.strip()
+        return subprocess.run(
+            ['git', '-c', 'user.name=test', '-c', 'user.email=test@example.com', *arguments],
+            cwd=self.root,
+            check=True,
+            capture_output=True,
+            text=True,
+        ).stdout.strip()
 
     def commit(self):
         self.git('add', '-A')
@@ -47,14 +53,23 @@ class Linters(unittest.TestCase):
             (self.root / path).write_text(text)
 
     def findings(self, flags=''):
-        commands = [{'directory': str(self.root / 'build'), 'file': str(source),
-                     'command': f'clang++ -std=c++2b {flags} -o CMakeFiles/dohle_base.dir/{source.name}.o -c {source.name}'}
-                    for source in self.root.glob('src/*/*.cc')]
+        commands = [
+            {
+                'directory': str(self.root / 'build'),
+                'file': str(source),
+                'command': f'clang++ -std=c++2b {flags} -o CMakeFiles/dohle_base.dir/{source.name}.o -c {source.name}',
+            }
+            for source in self.root.glob('src/*/*.cc')
+        ]
         self.write({'build/compile_commands.json': json.dumps(commands)})
         repository = Repository(self.root)
         paths = new_files(repository, self.baseline)
         with contextlib.redirect_stdout(io.StringIO()) as output:
-            found = linters.clang_format(repository, paths) + linters.shellcheck(repository, paths) + linters.clang_tidy(repository, paths, self.root / 'build')
+            found = (
+                linters.clang_format(repository, paths)
+                + linters.shellcheck(repository, paths)
+                + linters.clang_tidy(repository, paths, self.root / 'build')
+            )
         self.progress = output.getvalue()
         return {(finding.path, finding.rule) for finding in found}
 
@@ -76,7 +91,9 @@ class Linters(unittest.TestCase):
         self.assertEqual(self.findings(), {('src/base/new_test.cc', 'clang-tidy')})
 
     def test_finding_in_a_new_header_of_an_old_source_fails(self):
-        self.write({'src/base/new.h': DIVIDES.replace('half', 'other'), 'src/base/old.cc': '#include "new.h"\n' + DIVIDES})
+        self.write(
+            {'src/base/new.h': DIVIDES.replace('half', 'other'), 'src/base/old.cc': '#include "new.h"\n' + DIVIDES}
+        )
         self.assertEqual(self.findings(), {('src/base/new.h', 'clang-tidy')})
 
     def test_finding_in_a_new_instance_of_an_old_template_fails(self):
@@ -84,8 +101,10 @@ class Linters(unittest.TestCase):
         old = 'template <typename T>\nstruct Old;\ntemplate <typename T>\ndouble old(T number);\n'
         self.write({'src/base/old.h': old})
         self.baseline = self.commit()
-        for new in (f'template <typename T>\nstruct Old<T*> {{\n  static double half(T number) {body}\n}};\ndouble use() {{ return Old<int*>::half(1); }}\n',
-                    f'template <typename T>\ndouble old(T number) {body}\ndouble use() {{ return old(1); }}\n'):
+        for new in (
+            f'template <typename T>\nstruct Old<T*> {{\n  static double half(T number) {body}\n}};\ndouble use() {{ return Old<int*>::half(1); }}\n',
+            f'template <typename T>\ndouble old(T number) {body}\ndouble use() {{ return old(1); }}\n',
+        ):
             self.write({'src/base/new.cc': '#include "old.h"\n' + new})
             self.assertIn(('src/base/new.cc', 'clang-tidy'), self.findings())
 
@@ -109,12 +128,18 @@ class Linters(unittest.TestCase):
     def test_batch_is_checked_again_after_a_change_of_any_input(self):
         self.write({'src/base/old.h': 'using Number = double;\n'})
         self.baseline = self.commit()
-        passing = {'src/base/old.h': 'using Number = double;\n', '.clang-tidy': (ROOT / '.clang-tidy').read_text(),
-                   'src/base/new.cc': f'#include "old.h"\n{DIVIDES.replace("int ", "Number ")}// NOLINTNEXTLINE\n{DIVIDES.replace("half", "other")}'}
+        passing = {
+            'src/base/old.h': 'using Number = double;\n',
+            '.clang-tidy': (ROOT / '.clang-tidy').read_text(),
+            'src/base/new.cc': f'#include "old.h"\n{DIVIDES.replace("int ", "Number ")}// NOLINTNEXTLINE\n{DIVIDES.replace("half", "other")}',
+        }
         self.write(passing)
         self.assertEqual(self.findings(), set())
-        for path, before, after in (('src/base/old.h', 'double', 'int'), ('src/base/new.cc', 'NOLINTNEXTLINE', 'A comment'),
-                                    ('.clang-tidy', 'modernize-use-override', 'modernize-use-trailing-return-type')):
+        for path, before, after in (
+            ('src/base/old.h', 'double', 'int'),
+            ('src/base/new.cc', 'NOLINTNEXTLINE', 'A comment'),
+            ('.clang-tidy', 'modernize-use-override', 'modernize-use-trailing-return-type'),
+        ):
             self.write(passing | {path: passing[path].replace(before, after)})
             for _ in range(2):  # A finding is not remembered as a pass.
                 self.assertEqual(self.findings(), {('src/base/new.cc', 'clang-tidy')}, path)

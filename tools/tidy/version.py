@@ -1,4 +1,5 @@
 """The version is defined in include/dohle/version.h. Helm and the changelog need it as text, so this keeps their copies equal to it."""
+
 import re
 
 from .repository import Finding, Repository

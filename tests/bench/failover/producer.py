@@ -4,6 +4,7 @@ It sends a record to each partition every 10 ms, and prints `ready` once all par
 it prints the monotonic time by which all partitions had acknowledged a record that was sent after that line, and exits.
 It calls the C API, so that it works with any version of the library.
 """
+
 import ctypes
 import select
 import sys
@@ -17,8 +18,18 @@ POINTER = ctypes.c_void_p
 
 class Message(ctypes.Structure):
     """rd_kafka_message_t"""
-    _fields_ = (('err', ctypes.c_int), ('rkt', POINTER), ('partition', ctypes.c_int32), ('payload', POINTER), ('len', ctypes.c_size_t),
-                ('key', POINTER), ('key_len', ctypes.c_size_t), ('offset', ctypes.c_int64), ('opaque', ctypes.c_size_t))
+
+    _fields_ = (
+        ('err', ctypes.c_int),
+        ('rkt', POINTER),
+        ('partition', ctypes.c_int32),
+        ('payload', POINTER),
+        ('len', ctypes.c_size_t),
+        ('key', POINTER),
+        ('key_len', ctypes.c_size_t),
+        ('offset', ctypes.c_int64),
+        ('opaque', ctypes.c_size_t),
+    )
 
 
 class Producer:
@@ -29,11 +40,16 @@ class Producer:
         self.partitions = partitions
         self.phase = 0
         self.acknowledged_at: dict[int, float] = {}  # by partition, for the first record of this phase
-        self.callback = ctypes.CFUNCTYPE(None, POINTER, ctypes.POINTER(Message), POINTER)(lambda _client, message, _opaque: self.on_delivery(message.contents))
+        self.callback = ctypes.CFUNCTYPE(None, POINTER, ctypes.POINTER(Message), POINTER)(
+            lambda _client, message, _opaque: self.on_delivery(message.contents)
+        )
         conf = POINTER(self.api.rd_kafka_conf_new())
         error = ctypes.create_string_buffer(512)
         for setting in settings:
-            if self.api.rd_kafka_conf_set(conf, *setting.encode().split(b'=', 1), error, ctypes.c_size_t(len(error))) != 0:
+            if (
+                self.api.rd_kafka_conf_set(conf, *setting.encode().split(b'=', 1), error, ctypes.c_size_t(len(error)))
+                != 0
+            ):
                 raise SystemExit(error.value.decode())
         self.api.rd_kafka_conf_set_dr_msg_cb(conf, self.callback)
         self.client = POINTER(self.api.rd_kafka_new(PRODUCER, conf, error, ctypes.c_size_t(len(error))))
@@ -47,7 +63,16 @@ class Producer:
 
     def send_and_poll(self) -> None:
         for partition in range(self.partitions):
-            self.api.rd_kafka_produce(self.topic, partition, 0, None, ctypes.c_size_t(0), None, ctypes.c_size_t(0), ctypes.c_size_t(self.phase))
+            self.api.rd_kafka_produce(
+                self.topic,
+                partition,
+                0,
+                None,
+                ctypes.c_size_t(0),
+                None,
+                ctypes.c_size_t(0),
+                ctypes.c_size_t(self.phase),
+            )
         until = time.monotonic() + INTERVAL_S
         while (left_ms := round((until - time.monotonic()) * 1000)) > 0:
             self.api.rd_kafka_poll(self.client, left_ms)
@@ -59,7 +84,9 @@ class Producer:
         deadline = time.monotonic() + TIMEOUT_S
         while len(self.acknowledged_at) < self.partitions:
             if time.monotonic() > deadline:
-                raise SystemExit(f'only partitions {sorted(self.acknowledged_at)} acknowledged a record within {TIMEOUT_S} s')
+                raise SystemExit(
+                    f'only partitions {sorted(self.acknowledged_at)} acknowledged a record within {TIMEOUT_S} s'
+                )
             self.send_and_poll()
         return max(self.acknowledged_at.values())
 

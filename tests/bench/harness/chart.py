@@ -1,4 +1,5 @@
 """Draws the README's chart from the tables of docs/PERFORMANCE.md, so that both always show the same figures."""
+
 import dataclasses
 import html
 import re
@@ -20,6 +21,7 @@ COLUMNS = {'Throughput': 'higher is better', 'Broker CPU': 'lower is better', 'p
 @dataclasses.dataclass(frozen=True)
 class Load:
     """A row of the chart."""
+
     title: str
     subtitle: str
     # The name of the page's table, and the start of its rows' labels.
@@ -54,18 +56,30 @@ def _heading(x: float, y: float, title: str, subtitle: str) -> list[str]:
 def _bars(x: float, y: float, widths: Sequence[float], labels: Sequence[str]) -> list[str]:
     parts = []
     for top, colour, width, label in zip((y, y + 19), COLOURS.values(), widths, labels, strict=True):
-        parts += [f'<rect x="{x:.0f}" y="{top:.0f}" width="{width:.0f}" height="15" fill="{colour}"/>', _text(x + width + 6, top + 12, label)]
+        parts += [
+            f'<rect x="{x:.0f}" y="{top:.0f}" width="{width:.0f}" height="15" fill="{colour}"/>',
+            _text(x + width + 6, top + 12, label),
+        ]
     return parts
 
 
 def _comparison(x: float, y: float, cells: Sequence[str], suffix: str) -> list[str]:
     *figures, ratio = cells
     values = [magnitude(figure) for figure in figures]
-    parts = _bars(x, y, [MAX_BAR_WIDTH * value / max(values) for value in values], [figure + suffix for figure in figures])
+    parts = _bars(
+        x, y, [MAX_BAR_WIDTH * value / max(values) for value in values], [figure + suffix for figure in figures]
+    )
     if ratio.startswith('**'):
         # The bars are medians and the ratio is the median of the pairs, so in a close result they can disagree.
         agrees = (values[0] > values[1]) == (magnitude(ratio.replace('*', '')) > 1)
-        parts.append(_text(x, y + 50, 'Kafka is better' if agrees else 'Kafka is better in most runs', ' fill="#b3400a" font-weight="bold"'))
+        parts.append(
+            _text(
+                x,
+                y + 50,
+                'Kafka is better' if agrees else 'Kafka is better in most runs',
+                ' fill="#b3400a" font-weight="bold"',
+            )
+        )
     return parts
 
 
@@ -73,15 +87,20 @@ def draw(page: str, loads: Sequence[Load]) -> str:
     """An SVG image with an opaque background, so that it is readable on light and dark pages. Each pair of bars has its own scale, from zero."""
     height = HEADER_HEIGHT + ROW_HEIGHT * len(loads)
     lefts = [MARGIN + LABEL_WIDTH + COLUMN_WIDTH * index for index in range(len(COLUMNS))]
-    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}" '
-             'font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#1f2328">',
-             f'<rect width="{WIDTH}" height="{height}" rx="8" fill="#f6f8fa"/>',
-             *_bars(MARGIN, MARGIN, [15, 15], list(COLOURS))]
+    parts = [
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}" '
+        'font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#1f2328">',
+        f'<rect width="{WIDTH}" height="{height}" rx="8" fill="#f6f8fa"/>',
+        *_bars(MARGIN, MARGIN, [15, 15], list(COLOURS)),
+    ]
     for x, (title, subtitle) in zip(lefts, COLUMNS.items(), strict=True):
         parts += _heading(x, MARGIN + 12, title, subtitle)
     for index, load in enumerate(loads):
         y = HEADER_HEIGHT + ROW_HEIGHT * index
-        parts += [f'<path d="M{MARGIN} {y}H{WIDTH - MARGIN}" stroke="#d0d7de"/>', *_heading(MARGIN, y + 23, load.title, load.subtitle)]
+        parts += [
+            f'<path d="M{MARGIN} {y}H{WIDTH - MARGIN}" stroke="#d0d7de"/>',
+            *_heading(MARGIN, y + 23, load.title, load.subtitle),
+        ]
         for x, (label, suffix) in zip(lefts, load.rows, strict=True):
             parts += _comparison(x, y + 11, published(page, load.block, f'{load.prefix}: {label}'), suffix)
     return '\n'.join([*parts, '</svg>\n'])

@@ -1,4 +1,5 @@
 """The floor for bulk writes: how fast the disk writes and flushes without a broker."""
+
 import concurrent.futures
 import errno
 import mmap

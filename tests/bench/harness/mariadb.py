@@ -1,4 +1,5 @@
 """A MariaDB with a binary log for a benchmark, from Debian's package."""
+
 import getpass
 import shutil
 import subprocess
@@ -7,7 +8,14 @@ import time
 from .broker import Process
 
 # No disk is measured here.
-SETTINGS = ['--log-bin=binlog', '--binlog-format=ROW', '--server-id=1', '--sync-binlog=0', '--innodb-flush-log-at-trx-commit=0', '--bind-address=127.0.0.1']
+SETTINGS = [
+    '--log-bin=binlog',
+    '--binlog-format=ROW',
+    '--server-id=1',
+    '--sync-binlog=0',
+    '--innodb-flush-log-at-trx-commit=0',
+    '--bind-address=127.0.0.1',
+]
 START_S = 120
 
 
@@ -23,8 +31,13 @@ class MariaDb(Process):
         self.socket = f'--socket={self.directory / "socket"}'
         self.environment['TMPDIR'] = str(self.directory)
         common = ['--no-defaults', f'--user={getpass.getuser()}', f'--datadir={self.directory / "data"}']
-        subprocess.run(['mariadb-install-db', *common, '--auth-root-authentication-method=normal', '--skip-test-db'],
-                       check=True, stdout=self.log, stderr=self.log, env=self.environment)
+        subprocess.run(
+            ['mariadb-install-db', *common, '--auth-root-authentication-method=normal', '--skip-test-db'],
+            check=True,
+            stdout=self.log,
+            stderr=self.log,
+            env=self.environment,
+        )
         self.spawn(['mariadbd', *common, self.socket, f'--port={self.port}', *SETTINGS])
         end = time.monotonic() + START_S
         while not (self.directory / 'socket').exists():

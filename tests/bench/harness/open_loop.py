@@ -1,4 +1,5 @@
 """Raises the offered load of an open loop until no product sustains it."""
+
 import statistics
 from collections.abc import Callable, Iterable, Sequence
 
@@ -12,8 +13,9 @@ def achieved_rate(runs: Runs) -> float:
     return statistics.median(run['requests'] / run['seconds'] for run in runs)
 
 
-def sweep(rates: Iterable[int], names: Sequence[str],
-          measure: Callable[[int, list[str]], dict[str, Runs]]) -> tuple[dict[int, dict[str, Runs]], dict[str, float]]:
+def sweep(
+    rates: Iterable[int], names: Sequence[str], measure: Callable[[int, list[str]], dict[str, Runs]]
+) -> tuple[dict[int, dict[str, Runs]], dict[str, float]]:
     """The runs by rate and product, and the highest rate that each product achieved.
 
     The runs of an overloaded product count only for the latter: their latency reflects the length of the run.

@@ -1,4 +1,5 @@
 """Turns results into the Markdown between `<!-- bench NAME -->` and `<!-- end -->`. layout.py selects the rows; report.py reads and writes the files."""
+
 import collections
 import dataclasses
 import fnmatch
@@ -34,7 +35,11 @@ class Row:
     is_optional: bool = False
 
     def find(self, results: Results) -> dict[str, Any] | None:
-        found = [row for row in results.rows if fnmatch.fnmatchcase(row['title'], self.title) and fnmatch.fnmatchcase(row['table'], self.table)]
+        found = [
+            row
+            for row in results.rows
+            if fnmatch.fnmatchcase(row['title'], self.title) and fnmatch.fnmatchcase(row['table'], self.table)
+        ]
         if len(found) > 1 or not (found or self.is_optional):
             raise LayoutError(f'"{self.title}" in harness/layout.py matches {len(found)} rows of {self.suite}')
         return found[0] if found else None
@@ -43,6 +48,7 @@ class Row:
 @dataclasses.dataclass(frozen=True)
 class Block:
     """A table. It is replaced only when all of its suites have results."""
+
     name: str
     rows: Sequence[Row]
     # The suites' column that Dohle is compared with, if any.
@@ -87,7 +93,9 @@ def _median(figures: Sequence[float] | None, unit: str, shows_range: bool = Fals
     if not figures:
         return ''
     lowest, highest = quantity(min(figures), unit), quantity(max(figures), unit)
-    return quantity(statistics.median(figures), unit) + (f' ({lowest} to {highest})' if shows_range and lowest != highest else '')
+    return quantity(statistics.median(figures), unit) + (
+        f' ({lowest} to {highest})' if shows_range and lowest != highest else ''
+    )
 
 
 def _cells(row: Row, measured: dict[str, Any], against: str | None) -> tuple[list[str], bool]:
@@ -119,7 +127,9 @@ def _table(block: Block, results: Mapping[str, Results]) -> tuple[str, list[str]
         if not (measured := row.find(results[row.suite])):
             continue
         if block.columns:
-            lines.append([row.label, *(_median(measured['figures'].get(name), row.unit) for name in block.columns.values())])
+            lines.append(
+                [row.label, *(_median(measured['figures'].get(name), row.unit) for name in block.columns.values())]
+            )
         else:
             cells, is_worse = _cells(row, measured, block.against)
             lines.append(cells)
@@ -145,9 +155,11 @@ def describe_machine(results: Iterable[Results], subject: str) -> str:
         raise LayoutError(f'the results are from different machines: {" and ".join(machines)}')
     dates, commits = (', '.join(sorted({getattr(each, field) for each in results})) for field in ('date', 'commit'))
     dates, commits = (' and '.join(listed.rsplit(', ', 1)) for listed in (dates, commits))
-    text = (f'{subject} were measured on {dates} at commit{"s" * (" and " in commits)} {commits}, on {machines[0]}.\n'
-            f'Brokers and clients share this machine, which was idle when each suite started. With all cores busy, it paused a thread for up to '
-            f'{max(each.longest_pause_ms for each in results):.0f} ms.')
+    text = (
+        f'{subject} were measured on {dates} at commit{"s" * (" and " in commits)} {commits}, on {machines[0]}.\n'
+        f'Brokers and clients share this machine, which was idle when each suite started. With all cores busy, it paused a thread for up to '
+        f'{max(each.longest_pause_ms for each in results):.0f} ms.'
+    )
     if shortened := sorted(each.name for each in results if each.pairs < DEFAULT_PAIRS):
         text += f'\nThese suites had fewer pairs of runs than the method specifies: {", ".join(shortened)}.'
     return text
@@ -169,7 +181,9 @@ def describe_noise(text: str, blocks: Sequence[Block], results: Mapping[str, Res
         if block not in measured:
             lines += [line for line in previous if line.startswith(_line([section]))]
             continue
-        disturbed = sum((collections.Counter(results[suite].disturbed_runs) for suite in block.suites), collections.Counter[str]())
+        disturbed = sum(
+            (collections.Counter(results[suite].disturbed_runs) for suite in block.suites), collections.Counter[str]()
+        )
         has_converged = all(warm_up['has_converged'] for suite in block.suites for warm_up in results[suite].warm_ups)
         if disturbed or not has_converged:
             counts = '; '.join(f'{name}: {count}' for name, count in sorted(disturbed.items()))
@@ -178,7 +192,9 @@ def describe_noise(text: str, blocks: Sequence[Block], results: Mapping[str, Res
 
 
 def replace(text: str, name: str, content: str) -> str:
-    pattern = re.compile(rf'^(<!-- bench {re.escape(name)} -->\n)(?:(?!<!-- bench ).*\n)*?(<!-- end -->)$', re.MULTILINE)
+    pattern = re.compile(
+        rf'^(<!-- bench {re.escape(name)} -->\n)(?:(?!<!-- bench ).*\n)*?(<!-- end -->)$', re.MULTILINE
+    )
     replaced, count = pattern.subn(lambda match: f'{match[1]}\n{content}\n\n{match[2]}', text)
     if count != 1:
         raise LayoutError(f'the page has {count} pairs of markers for {name}')

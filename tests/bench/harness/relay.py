@@ -1,4 +1,5 @@
 """A TCP relay on loopback that delays both directions, as a long link does. Its bandwidth and its window are unlimited."""
+
 import contextlib
 import queue
 import socket

@@ -1,4 +1,5 @@
 """What a suite measured, as a JSON file: report.py makes the manual's tables from these."""
+
 import dataclasses
 import json
 import pathlib

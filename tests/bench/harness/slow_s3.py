@@ -1,4 +1,5 @@
 """slow_s3.py PORT DIRECTORY SECONDS: a read-only S3 bucket on loopback that serves the files of DIRECTORY, each request after a delay. It checks no signature."""
+
 import contextlib
 import http.server
 import pathlib

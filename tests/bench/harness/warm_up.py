@@ -1,4 +1,5 @@
 """Warms up JVMs: repeats a load until its CPU per request has stopped falling and the JIT compiler is nearly idle."""
+
 import contextlib
 import dataclasses
 import os
@@ -43,7 +44,10 @@ def is_warm(rounds: Sequence[Round]) -> bool:
     if not earlier:
         return False
     threshold = min(each.cpu_s_per_request for each in earlier) * (1 - MIN_IMPROVEMENT)
-    return all(each.cpu_s_per_request >= threshold for each in latest) and statistics.mean(each.compiler_share for each in latest) <= MAX_COMPILER_SHARE
+    return (
+        all(each.cpu_s_per_request >= threshold for each in latest)
+        and statistics.mean(each.compiler_share for each in latest) <= MAX_COMPILER_SHARE
+    )
 
 
 def compiler_excess(result: object) -> float:
@@ -68,8 +72,10 @@ class Jvms:
         return threads
 
     def _sample(self) -> tuple[float, dict[int, float]]:
-        return (sum(_cpu_s(pathlib.Path(f'/proc/{pid}')) for pid in self.pids),
-                {thread: cpu_s for pid in self.pids for thread, cpu_s in self._compilers(pid).items()})
+        return (
+            sum(_cpu_s(pathlib.Path(f'/proc/{pid}')) for pid in self.pids),
+            {thread: cpu_s for pid in self.pids for thread, cpu_s in self._compilers(pid).items()},
+        )
 
     def with_compiler_share(self, run: Callable[[], dict[str, float]]) -> dict[str, float]:
         """The result of `run`, with `compiler_share`: the compiler threads' part of the JVMs' CPU time meanwhile."""

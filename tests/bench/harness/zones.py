@@ -2,6 +2,7 @@
 
 Everything stays on loopback addresses, in a network namespace of its own. Clients and controllers are not delayed.
 """
+
 import contextlib
 import dataclasses
 import os
@@ -34,7 +35,9 @@ def enter_namespace() -> None:
     if subprocess.run(['unshare', '--net', 'ip', 'tuntap', 'add', DEVICE, 'mode', 'tun'], check=False).returncode != 0:
         print('SKIPPED: this suite needs root, network namespaces and /dev/net/tun')
         sys.exit(77)
-    os.execvpe('unshare', ['unshare', '--net', sys.executable, *sys.argv], {**os.environ, IN_NAMESPACE: str(os.getpid())})
+    os.execvpe(
+        'unshare', ['unshare', '--net', sys.executable, *sys.argv], {**os.environ, IN_NAMESPACE: str(os.getpid())}
+    )
 
 
 def ip(command: str) -> None:
@@ -62,20 +65,34 @@ class Zones:
         for member in cluster.members:
             port = brokers.free_port()
             text = member.config.read_text().replace('\nlisteners=', f'\nlisteners=INTERNAL://0.0.0.0:{port},')
-            advertised = f'PLAINTEXT://{member.address},CONTROLLER://{member.controller},INTERNAL://{DISTANT_HOST}:{port}'
+            advertised = (
+                f'PLAINTEXT://{member.address},CONTROLLER://{member.controller},INTERNAL://{DISTANT_HOST}:{port}'
+            )
             member.config.write_text(f'{text}advertised.listeners={advertised}\nbroker.rack=zone-{member.number}\n')
-            member.environment.update(LD_PRELOAD=str(brokers.PROGRAMS / 'libdohle_volume.so'), DOHLE_VOLUME=str(self.volume))
-        cluster.add_settings(['inter.broker.listener.name=INTERNAL',
-                              'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT'])
+            member.environment.update(
+                LD_PRELOAD=str(brokers.PROGRAMS / 'libdohle_volume.so'), DOHLE_VOLUME=str(self.volume)
+            )
+        cluster.add_settings(
+            [
+                'inter.broker.listener.name=INTERNAL',
+                'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT',
+            ]
+        )
 
     def separate(self, distance: Distance) -> None:
         """The first call closes the connections between the brokers."""
         if self.link is None:
             ip(f'route delete local {DISTANT_HOST} dev lo')
-            subprocess.run(['ss', '--kill', '--tcp', f'src {DISTANT_HOST} or dst {DISTANT_HOST}'], check=True, stdout=subprocess.DEVNULL)
+            subprocess.run(
+                ['ss', '--kill', '--tcp', f'src {DISTANT_HOST} or dst {DISTANT_HOST}'],
+                check=True,
+                stdout=subprocess.DEVNULL,
+            )
         self.stop_link()
         # A real link does not wait for the brokers' cores.
-        self.link = subprocess.Popen(['nice', '-n', '-15', brokers.PROGRAMS / 'dohle_link', DEVICE, str(distance.round_trip_ms * 1000)])
+        self.link = subprocess.Popen(
+            ['nice', '-n', '-15', brokers.PROGRAMS / 'dohle_link', DEVICE, str(distance.round_trip_ms * 1000)]
+        )
         with self.volume.open('r+b') as file:
             file.write(struct.pack('qq', distance.flush_ms * 1000, distance.operations_per_second))
 

@@ -1,4 +1,5 @@
 """The clusters that all parts of the production suite share, and Kafka's warm-up."""
+
 import dataclasses
 import os
 import pathlib
@@ -32,6 +33,7 @@ def produce(cluster: SpreadCluster, topic: str = DEFAULT_TOPIC, **options: float
 
 def measure(cluster: SpreadCluster, topic: str = DEFAULT_TOPIC, **options: float | str) -> Result:
     """As produce(), and then flushes the page cache. Adds `compiler_share`, and up to the end of the flush `flushed_seconds` and `machine_cpu_s`."""
+
     def run() -> Result:
         load = cluster.begin_load('produce', topic=topic, **options)
         busy_s = machine.busy_s()
@@ -39,7 +41,11 @@ def measure(cluster: SpreadCluster, topic: str = DEFAULT_TOPIC, **options: float
         ended = time.monotonic()
         if FULL:
             os.sync()
-        return dict(result, flushed_seconds=result['seconds'] + time.monotonic() - ended, machine_cpu_s=machine.busy_s() - busy_s - result['load_cpu_s'])
+        return dict(
+            result,
+            flushed_seconds=result['seconds'] + time.monotonic() - ended,
+            machine_cpu_s=machine.busy_s() - busy_s - result['load_cpu_s'],
+        )
 
     return Jvms(cluster.pids()).with_compiler_share(run)
 
@@ -61,6 +67,7 @@ def warm_up_round(kafka: SpreadCluster) -> Result:
 @dataclasses.dataclass(frozen=True)
 class Variant:
     """A column of a table."""
+
     name: str
     cluster: SpreadCluster
     run: Callable[[], Result]
@@ -82,7 +89,9 @@ class Deployment:
         self.clusters = [self.dohle, *filter(None, [self.kafka])]
 
     def start_dohle(self, name: str, shards: int) -> SpreadCluster:
-        return self._start(clusters.dohle(shards, name=name, kind=SpreadCluster, flushes=True), other_flush_messages=2**63 - 1)
+        return self._start(
+            clusters.dohle(shards, name=name, kind=SpreadCluster, flushes=True), other_flush_messages=2**63 - 1
+        )
 
     def _start(self, cluster: SpreadCluster, other_flush_messages: int) -> SpreadCluster:
         self.suite.nodes.append(cluster)

@@ -1,4 +1,5 @@
 """Latency against offered load in an open loop: of Produce, and from producer to consumer, in plaintext and with TLS."""
+
 import functools
 import json
 import pathlib
@@ -35,8 +36,14 @@ def load_of(cluster: SpreadCluster, transport: str) -> dict[str, float | str]:
 def measure_curves(deployment: Deployment, transport: str) -> tuple[Curves, dict[str, float]]:
     def measure_rate(rate: int, names: list[str]) -> dict[str, list[Result]]:
         run = functools.partial(measure, rate=rate, seconds=max(RUN_S, MIN_REQUESTS / rate), settle=SETTLE_S)
-        return deployment.compare([Variant(cluster.name, cluster, functools.partial(run, cluster, **load_of(cluster, transport)))
-                                   for cluster in deployment.clusters if cluster.name in names], FEW_PAIRS)
+        return deployment.compare(
+            [
+                Variant(cluster.name, cluster, functools.partial(run, cluster, **load_of(cluster, transport)))
+                for cluster in deployment.clusters
+                if cluster.name in names
+            ],
+            FEW_PAIRS,
+        )
 
     def warm_up_round(kafka: SpreadCluster) -> Result:
         """At a low rate, fetches wait and are woken; at full speed they rarely do."""
@@ -48,28 +55,53 @@ def measure_curves(deployment: Deployment, transport: str) -> tuple[Curves, dict
 
 
 def add_table(suite: Suite, transport: str, names: list[str], curves: Curves, highest: Mapping[str, float]) -> None:
-    table = suite.table(f'{transport}: requests of one record of 100 bytes at a fixed rate, with a consumer for each partition', names)
+    table = suite.table(
+        f'{transport}: requests of one record of 100 bytes at a fixed rate, with a consumer for each partition', names
+    )
     for rate in sorted({*curves, *ALWAYS_REPORTED}):
         runs = curves.get(rate, {})
         for kind, prefix in KINDS.items():
             for percentile, key in PERCENTILES.items():
-                table.row(f'{rate:,}/s: {kind} {percentile}, µs', {name: [run[prefix + key] for run in of] for name, of in runs.items()})
-        table.row(f'{rate:,}/s: broker CPU, µs/request', {name: [run['cpu_s'] / run['requests'] * 1e6 for run in of] for name, of in runs.items()})
-        table.row(f"{rate:,}/s: the JIT compiler's share, %", {name: [run['compiler_share'] * 100 for run in of] for name, of in runs.items()}, 1)
+                table.row(
+                    f'{rate:,}/s: {kind} {percentile}, µs',
+                    {name: [run[prefix + key] for run in of] for name, of in runs.items()},
+                )
+        table.row(
+            f'{rate:,}/s: broker CPU, µs/request',
+            {name: [run['cpu_s'] / run['requests'] * 1e6 for run in of] for name, of in runs.items()},
+        )
+        table.row(
+            f"{rate:,}/s: the JIT compiler's share, %",
+            {name: [run['compiler_share'] * 100 for run in of] for name, of in runs.items()},
+            1,
+        )
     table.row('highest rate achieved, requests/s', {name: [rate] for name, rate in highest.items()})
 
 
 def panel(title: str, prefix: str, names: list[str], curves: Curves) -> dict[str, object]:
     """As plot.py reads it."""
-    def points(name: str, key: str) -> list[tuple[int, float]]:
-        return [(rate, statistics.median(run[prefix + key] for run in runs[name]) / 1000) for rate, runs in curves.items() if name in runs]
 
-    return {'title': title, 'lines': {name: {percentile: points(name, key) for percentile, key in PERCENTILES.items()} for name in names}}
+    def points(name: str, key: str) -> list[tuple[int, float]]:
+        return [
+            (rate, statistics.median(run[prefix + key] for run in runs[name]) / 1000)
+            for rate, runs in curves.items()
+            if name in runs
+        ]
+
+    return {
+        'title': title,
+        'lines': {name: {percentile: points(name, key) for percentile, key in PERCENTILES.items()} for name in names},
+    }
 
 
 def plot(suite: Suite, names: list[str], by_transport: Mapping[str, Curves]) -> None:
-    panels = [[panel(f'{kind}, {transport if transport == "TLS" else transport.lower()}', prefix, names, curves) for kind, prefix in KINDS.items()]
-              for transport, curves in by_transport.items()]
+    panels = [
+        [
+            panel(f'{kind}, {transport if transport == "TLS" else transport.lower()}', prefix, names, curves)
+            for kind, prefix in KINDS.items()
+        ]
+        for transport, curves in by_transport.items()
+    ]
     image, data = RESULTS / 'latency.svg', RESULTS / 'latency.plot'
     RESULTS.mkdir(parents=True, exist_ok=True)
     image.unlink(missing_ok=True)

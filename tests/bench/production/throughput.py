@@ -1,9 +1,20 @@
 """Closed loops of single records and of large batches: with each product's defaults, with both flushing, and with neither."""
+
 import functools
 import statistics
 from collections.abc import Callable, Mapping, Sequence
 
-from deployment import DEFAULT_TOPIC, LARGE_BATCHES, OTHER_TOPIC, PARTITIONS, SINGLE_RECORDS, Deployment, Result, Variant, measure
+from deployment import (
+    DEFAULT_TOPIC,
+    LARGE_BATCHES,
+    OTHER_TOPIC,
+    PARTITIONS,
+    SINGLE_RECORDS,
+    Deployment,
+    Result,
+    Variant,
+    measure,
+)
 from harness import disk
 from harness.cluster import IDS, SpreadCluster
 from harness.suite import FULL, PAIRS, SECONDS, Mark
@@ -21,8 +32,14 @@ THROUGHPUT, BROKER_CPU, P99 = 'throughput', 'broker CPU', 'p99'
 HALF = {BROKER_CPU: Mark(0.5), P99: Mark(0.5)}
 # For each table: the variants in its two columns, and the targets by load.
 TABLES: dict[str, tuple[str, str, dict[str, dict[str, Mark]]]] = {
-    'Defaults: Dohle flushes before it acknowledges, and Kafka does not':
-        ('Dohle', 'Kafka', {SMALL: {BROKER_CPU: Mark(0.15), P99: Mark(0.3)}, BULK: {THROUGHPUT: Mark(1.5, at_least=True), BROKER_CPU: Mark(0.3)}}),
+    'Defaults: Dohle flushes before it acknowledges, and Kafka does not': (
+        'Dohle',
+        'Kafka',
+        {
+            SMALL: {BROKER_CPU: Mark(0.15), P99: Mark(0.3)},
+            BULK: {THROUGHPUT: Mark(1.5, at_least=True), BROKER_CPU: Mark(0.3)},
+        },
+    ),
     'Both flush before they acknowledge': ('Dohle', KAFKA_FLUSHING, {}),
     'Neither flushes': (DOHLE_UNFLUSHED, 'Kafka', {SMALL: HALF, BULK: HALF}),
 }
@@ -37,7 +54,10 @@ def with_defaults(deployment: Deployment, load: Mapping[str, float]) -> list[Var
 
 
 def with_and_without_flushing(deployment: Deployment, load: Mapping[str, float]) -> list[Variant]:
-    others = [variant(name, cluster, OTHER_TOPIC, load) for name, cluster in zip((DOHLE_UNFLUSHED, KAFKA_FLUSHING), deployment.clusters)]
+    others = [
+        variant(name, cluster, OTHER_TOPIC, load)
+        for name, cluster in zip((DOHLE_UNFLUSHED, KAFKA_FLUSHING), deployment.clusters)
+    ]
     return with_defaults(deployment, load) + others
 
 
@@ -61,10 +81,19 @@ def measure_small(deployment: Deployment) -> Runs:
 def measure_bulk(deployment: Deployment) -> tuple[Runs, Runs]:
     """Without consumers, and with them."""
     load = {**LARGE_BATCHES, 'requests': BATCHES}
-    floors = [Variant(name, deployment.dohle, functools.partial(disk.write_and_flush, deployment.directory, len(IDS), BYTES, is_direct))
-              for name, is_direct in DISK_IS_DIRECT.items()]
+    floors = [
+        Variant(
+            name,
+            deployment.dohle,
+            functools.partial(disk.write_and_flush, deployment.directory, len(IDS), BYTES, is_direct),
+        )
+        for name, is_direct in DISK_IS_DIRECT.items()
+    ]
     deployment.suite.expect_writes(1.2 * len(IDS) * BYTES / 2**30)
-    results = compare(deployment, [*floors, *with_and_without_flushing(deployment, load)]), compare(deployment, with_defaults(deployment, {**load, 'consume': 1}))
+    results = (
+        compare(deployment, [*floors, *with_and_without_flushing(deployment, load)]),
+        compare(deployment, with_defaults(deployment, {**load, 'consume': 1})),
+    )
     deployment.suite.expect_writes(None)
     return results
 
@@ -75,7 +104,12 @@ def mib_per_s(run: Result, seconds: str = 'seconds') -> float:
 
 def add_rows(table: Table, load: str, runs: Runs, marks: Mapping[str, Mark]) -> None:
     def row(title: str, figure: Callable[[Result], float], digits: int = 0, target: str = '') -> None:
-        table.row(f'{load}: {title}', {name: [figure(run) for run in of] for name, of in runs.items()}, digits, [marks[target]] if target in marks else [])
+        table.row(
+            f'{load}: {title}',
+            {name: [figure(run) for run in of] for name, of in runs.items()},
+            digits,
+            [marks[target]] if target in marks else [],
+        )
 
     if load == SMALL:
         unit, per, scale, digits = 'µs/request', 'requests', 1e6, 1
@@ -98,19 +132,33 @@ def run_part(deployment: Deployment) -> None:
     suite = deployment.suite
     small = measure_small(deployment)
     bulk, tailed = measure_bulk(deployment)
-    suite.say(f'\nProduce to {PARTITIONS} partitions with acks=all. Single records have 100 bytes and come from {SINGLE_RECORDS["connections"]} connections; '
-              f'large batches have 128 records of 1,000 bytes and come from {PARTITIONS}. CPU and memory are the sums over three brokers.')
+    suite.say(
+        f'\nProduce to {PARTITIONS} partitions with acks=all. Single records have 100 bytes and come from {SINGLE_RECORDS["connections"]} connections; '
+        f'large batches have 128 records of 1,000 bytes and come from {PARTITIONS}. CPU and memory are the sums over three brokers.'
+    )
     for title, (ours, theirs, marks) in TABLES.items():
         table = suite.table(title, [cluster.name for cluster in deployment.clusters])
         has_defaults = (ours, theirs) == ('Dohle', 'Kafka')
         for load, runs in [(SMALL, small), (BULK, bulk)] + [(TAILED, tailed)] * has_defaults:
-            add_rows(table, load, {column: runs[name] for column, name in (('Dohle', ours), ('Kafka', theirs)) if name in runs}, marks.get(load, {}))
+            add_rows(
+                table,
+                load,
+                {column: runs[name] for column, name in (('Dohle', ours), ('Kafka', theirs)) if name in runs},
+                marks.get(load, {}),
+            )
         if not has_defaults:
             continue
-        ratios = [many['cpu_s'] / many['requests'] / (few['cpu_s'] / few['requests']) for many, few in zip(small[FOUR_SHARDS], small[ONE_SHARD], strict=True)]
+        ratios = [
+            many['cpu_s'] / many['requests'] / (few['cpu_s'] / few['requests'])
+            for many, few in zip(small[FOUR_SHARDS], small[ONE_SHARD], strict=True)
+        ]
         table.row(f'{SMALL}: broker CPU with four shards, over that with one', {'Dohle': ratios}, 2, [Mark(1.3, '')])
         if warm_up := deployment.warm_up:
-            table.row("Kafka's warm-up, s", {'Kafka': [warm_up.seconds]}, notes={'Kafka': '(converged)' if warm_up.has_converged else '(DID NOT CONVERGE)'})
+            table.row(
+                "Kafka's warm-up, s",
+                {'Kafka': [warm_up.seconds]},
+                notes={'Kafka': '(converged)' if warm_up.has_converged else '(DID NOT CONVERGE)'},
+            )
     table = suite.table('The disk without a broker, in turn with the large batches', ['disk'])
     rates = {name: [mib_per_s(run) for run in bulk[name]] for name in DISK_IS_DIRECT}
     for name, figures in (*rates.items(), ('the faster', max(rates.values(), key=statistics.median))):

@@ -1,4 +1,5 @@
 """request.py FROM PORT create|find NAME: sends CreateTopics or FindCoordinator to 127.0.0.1 from a loopback address; prints the error code."""
+
 import socket
 import struct
 import sys

@@ -44,7 +44,9 @@ def test_server_responds_and_becomes_idle(private_broker, component, folder, pat
 def with_maximums(worker, config):
     """Adds each time setting that the worker lists for the connector."""
     path = f'connector-plugins/{config["connector.class"]}/config/validate'
-    definitions = [each['definition'] for each in worker.request('PUT', path, {'name': 'any', **config}).json()['configs']]
+    definitions = [
+        each['definition'] for each in worker.request('PUT', path, {'name': 'any', **config}).json()['configs']
+    ]
     maximums = {
         each['name']: str(INT_MAX if each['type'] == 'INT' else NEVER)
         for each in definitions
@@ -57,15 +59,29 @@ def with_maximums(worker, config):
 def test_connectors_copy_and_become_idle(start_worker, private_broker, tmp_path):
     worker = start_worker({'task.shutdown.graceful.timeout.ms': NEVER, 'producer.max.block.ms': NEVER})
     with contextlib.closing(sqlite3.connect(tmp_path / 'shop.db')) as database:
-        database.executescript("create table orders (id integer primary key not null, item text); insert into orders values (1, 'apple')")
+        database.executescript(
+            "create table orders (id integer primary key not null, item text); insert into orders values (1, 'apple')"
+        )
     private_broker.run('topics', '--create', '--topic', 'orders')
     private_broker.run('topics', '--create', '--topic', 'a.orders')
     output, servers = tmp_path / 'output', private_broker.bootstrap_servers
     pipeline = {
-        'JdbcSource': {'connection.url': f'jdbc:sqlite:{tmp_path}/shop.db', 'mode': 'incrementing', 'incrementing.column.name': 'id'},
-        'MirrorSource': {'topics': 'orders', 'source.cluster.alias': 'a', 'target.cluster.alias': 'b', 'source.cluster.bootstrap.servers': servers,
-                         'target.cluster.bootstrap.servers': servers, 'replication.factor': '1', 'offset-syncs.topic.replication.factor': '1',
-                         'key.converter': BYTES, 'value.converter': BYTES},
+        'JdbcSource': {
+            'connection.url': f'jdbc:sqlite:{tmp_path}/shop.db',
+            'mode': 'incrementing',
+            'incrementing.column.name': 'id',
+        },
+        'MirrorSource': {
+            'topics': 'orders',
+            'source.cluster.alias': 'a',
+            'target.cluster.alias': 'b',
+            'source.cluster.bootstrap.servers': servers,
+            'target.cluster.bootstrap.servers': servers,
+            'replication.factor': '1',
+            'offset-syncs.topic.replication.factor': '1',
+            'key.converter': BYTES,
+            'value.converter': BYTES,
+        },
         'FileStreamSink': {'topics': 'a.orders', 'file': str(output)},
     }
     for name, config in pipeline.items():

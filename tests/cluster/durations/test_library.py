@@ -14,14 +14,18 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')
 def calls_with_a_timeout():
     """As HEADER.FUNCTION. The other durations of Streams are in event time, and never become nanoseconds."""
     for header in [*sorted(ROOT.glob('include/dohle/*.h')), ROOT / 'include/dohle/streams/kafka_streams.h']:
-        for name in re.findall(r'(\w+)\([^()]*\b(?:milliseconds|Duration)>? \w+', re.sub('//.*', '', header.read_text())):
+        for name in re.findall(
+            r'(\w+)\([^()]*\b(?:milliseconds|Duration)>? \w+', re.sub('//.*', '', header.read_text())
+        ):
             if name not in ('wait', 'get_within') or header.stem != 'future':  # the implementation of get()
                 yield f'{header.stem}.{name}'
 
 
 @pytest.fixture(scope='module')
 def node(shards):
-    with dohle.Broker(shards=shards, settings={'group.share.min.heartbeat.interval.ms': 200, 'group.share.heartbeat.interval.ms': 200}) as broker:
+    with dohle.Broker(
+        shards=shards, settings={'group.share.min.heartbeat.interval.ms': 200, 'group.share.heartbeat.interval.ms': 200}
+    ) as broker:
         yield broker
 
 

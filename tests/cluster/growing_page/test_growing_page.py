@@ -1,4 +1,5 @@
 """The commands and settings of docs/ADDING-AND-REMOVING-NODES.md, on nodes with the shipped settings. Only addresses, paths and ids are replaced."""
+
 import re
 import shlex
 import shutil
@@ -11,8 +12,18 @@ from fixtures.manual_nodes import CLUSTER_ID, ManualNode, restart, start_nodes, 
 from fixtures.probes import metadata, outcome_of, partitions, retried
 
 PAGE = 'ADDING-AND-REMOVING-NODES.md'
-SECTIONS = ADD, REMOVE, GROW, REPLACE_DISK = 'Add a broker', 'Remove a node', 'Grow a single node into a cluster', 'Replace a disk'
-QUICK = {'balancer.restart.wait.ms': 0, 'offsets.topic.num.partitions': 2, 'transaction.state.log.num.partitions': 2, 'group.initial.rebalance.delay.ms': 0}
+SECTIONS = ADD, REMOVE, GROW, REPLACE_DISK = (
+    'Add a broker',
+    'Remove a node',
+    'Grow a single node into a cluster',
+    'Replace a disk',
+)
+QUICK = {
+    'balancer.restart.wait.ms': 0,
+    'offsets.topic.num.partitions': 2,
+    'transaction.state.log.num.partitions': 2,
+    'group.initial.rebalance.delay.ms': 0,
+}
 
 
 def read_properties(file):
@@ -27,7 +38,9 @@ class Machine(ManualNode):
 
     def choose_addresses(self):
         self.broker, self.controller = (f'localhost:{self.sandbox.reserve_port()}' for _ in range(2))
-        listeners = [f'PLAINTEXT://{self.broker}'] + [f'CONTROLLER://{self.controller}'] * ('controller' in self.settings['process.roles'])
+        listeners = [f'PLAINTEXT://{self.broker}'] + [f'CONTROLLER://{self.controller}'] * (
+            'controller' in self.settings['process.roles']
+        )
         self.settings |= {'listeners': listeners, 'advertised.listeners': listeners}
 
     def inherit(self, settings):
@@ -51,7 +64,11 @@ class Site:
     def placeholders(self):
         values = {'7S9lHyMEQlmAVZKi7h1jVQ': CLUSTER_ID}
         for name, node in zip('abcd', [*self.controllers, self.d]):
-            values |= {f'{name}:9092': node.broker, f'{name}:9093': node.controller, f'{name}.properties': node.config_file}
+            values |= {
+                f'{name}:9092': node.broker,
+                f'{name}:9093': node.controller,
+                f'{name}.properties': node.config_file,
+            }
         return values
 
     def section(self, heading):
@@ -65,7 +82,10 @@ class Site:
         return self.sandbox.run([dohle.binary(), tool, '--bootstrap-server', self.a.broker, *arguments.split()])
 
     def transact(self):
-        self.run('producer-perf-test', '--topic t --num-records 10 --record-size 10 --throughput -1 --transactional-id first --transaction-duration-ms 100')
+        self.run(
+            'producer-perf-test',
+            '--topic t --num-records 10 --record-size 10 --throughput -1 --transactional-id first --transaction-duration-ms 100',
+        )
 
     def voters(self):
         return re.search(r'CurrentVoters:.*', retried(self.run, 'metadata-quorum', 'describe --status'))[0]
@@ -77,11 +97,21 @@ class Site:
         return {replica for partition in partitions(self.a.broker) for replica in partition.replicas}
 
     def wait_until_replicated(self):
-        eventually(lambda: [(len(each.replicas), len(each.isrs)) for each in partitions(self.a.broker)], lambda sizes: len(sizes) >= 5 and set(sizes) == {(3, 3)})
+        eventually(
+            lambda: [(len(each.replicas), len(each.isrs)) for each in partitions(self.a.broker)],
+            lambda sizes: len(sizes) >= 5 and set(sizes) == {(3, 3)},
+        )
 
 
 def start_single_node(site, shards):
-    site.a.inherit({**read_properties(ROOT / 'config/server.properties'), **QUICK, 'shards': shards, 'controller.quorum.bootstrap.servers': site.a.controller})
+    site.a.inherit(
+        {
+            **read_properties(ROOT / 'config/server.properties'),
+            **QUICK,
+            'shards': shards,
+            'controller.quorum.bootstrap.servers': site.a.controller,
+        }
+    )
     site.a.format('--standalone')
     site.a.start()
     site.run('topics', '--create --topic t')
@@ -91,7 +121,9 @@ def start_single_node(site, shards):
 
 def make_first_node_reachable(site, page):
     page.run('kraft.version=1')
-    site.a.settings |= site.page_setting('advertised.listeners') | site.page_setting('controller.quorum.bootstrap.servers')
+    site.a.settings |= site.page_setting('advertised.listeners') | site.page_setting(
+        'controller.quorum.bootstrap.servers'
+    )
     restart(site.a)
 
 
@@ -145,7 +177,11 @@ def test_grown_cluster_replicates_new_and_internal_topics(site):
     eventually(lambda: 'min.insync.replicas=2' in site.run('topics', '--describe --topic __transaction_state'))
     # The internal topics exist already, so look at the settings that would create them.
     settings = set(site.run('configs', '--describe --entity-type brokers --entity-name 1 --all').split())
-    assert {'offsets.topic.replication.factor=3', 'transaction.state.log.replication.factor=3', 'transaction.state.log.min.isr=2'} <= settings
+    assert {
+        'offsets.topic.replication.factor=3',
+        'transaction.state.log.replication.factor=3',
+        'transaction.state.log.min.isr=2',
+    } <= settings
 
 
 def test_disk_is_replaced(site):

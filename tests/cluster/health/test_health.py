@@ -1,4 +1,5 @@
 """The health endpoints and `dohle safe-to-stop`, from the first start of a cluster to a restart of all its nodes."""
+
 import concurrent.futures
 import contextlib
 import http.client
@@ -45,12 +46,31 @@ def fourth_broker(shards, settings):
 
 
 def create_topic(cluster, name, assignment, *settings):
-    cluster.run('topics', '--create', '--topic', name, '--replica-assignment', assignment, *(f'--config={each}' for each in settings))
+    cluster.run(
+        'topics',
+        '--create',
+        '--topic',
+        name,
+        '--replica-assignment',
+        assignment,
+        *(f'--config={each}' for each in settings),
+    )
     wait_until_in_sync(cluster, name)
 
 
 def produce(cluster, topic, count, size, *options):
-    cluster.run('producer-perf-test', '--topic', topic, '--num-records', count, '--record-size', size, '--throughput', -1, *options)
+    cluster.run(
+        'producer-perf-test',
+        '--topic',
+        topic,
+        '--num-records',
+        count,
+        '--record-size',
+        size,
+        '--throughput',
+        -1,
+        *options,
+    )
 
 
 def health(node, path):
@@ -69,6 +89,7 @@ def safe_to_stop(cluster, node_id, *options):
 
 def wait_until_unsafe(cluster, node_id, reason):
     """The endpoint and the command both reject the stop, and give the same reasons, which are returned."""
+
     def agree(verdicts):
         body, (status, output) = verdicts
         return reason in body and status == UNSAFE and sorted(body.splitlines()) == sorted(output.splitlines())
@@ -93,7 +114,9 @@ def test_only_the_two_probes_are_open_without_the_password(shards, tmp_path):
         start_nodes(*cluster.nodes)
         node = cluster.nodes[0]
         eventually(lambda: health(node, 'ready').ok)
-        urls = [node.url + path for path in ('/health/alive', '/health/ready', '/health/safe-to-stop?wait=60', '/metrics')]
+        urls = [
+            node.url + path for path in ('/health/alive', '/health/ready', '/health/safe-to-stop?wait=60', '/metrics')
+        ]
         assert [request(url).status_code for url in urls] == [200, 200, 401, 401]
         assert [request(url, auth=('ops', 'secret')).status_code for url in urls] == [200] * 4
 
@@ -144,7 +167,9 @@ def test_replica_that_is_being_added_is_not_under_replication(cluster, tmp_path)
     plan.write_text(json.dumps({'version': 1, 'partitions': [{'topic': 'moving', 'partition': 0, 'replicas': [0, 1]}]}))
     create_topic(cluster, 'moving', '0')
     produce(cluster, 'moving', 150, 100_000)
-    cluster.run('reassign-partitions', '--execute', '--reassignment-json-file', plan, '--throttle', 1000)  # too slow to finish
+    cluster.run(
+        'reassign-partitions', '--execute', '--reassignment-json-file', plan, '--throttle', 1000
+    )  # too slow to finish
     eventually(lambda: metric(leader, 'kafka_server_replicamanager_reassigningpartitions') == 1)
     assert metric(leader, 'kafka_server_replicamanager_underreplicatedpartitions') == 0
     cluster.run('topics', '--delete', '--topic', 'moving')
@@ -154,7 +179,15 @@ def test_restarted_node_is_ready_once_it_is_back_in_the_isr(cluster):
     node = cluster.nodes[2]
     assert node.stop() == 0
     cluster.run('configs', '--alter', '--topic', 't', '--add-config', 'follower.replication.throttled.replicas=*')
-    cluster.run('configs', '--alter', '--entity-type', 'brokers', '--entity-default', '--add-config', 'follower.replication.throttled.rate=1000')
+    cluster.run(
+        'configs',
+        '--alter',
+        '--entity-type',
+        'brokers',
+        '--entity-default',
+        '--add-config',
+        'follower.replication.throttled.rate=1000',
+    )
     produce(cluster, 't', 300, 100_000)
     start_nodes(node)
     eventually(lambda: 'not in the ISR yet' in objections(node, 'ready'))
@@ -197,7 +230,9 @@ def test_hung_broker_does_not_count(shards):
     """It keeps its connections, its session and its place in the ISR, like a broker whose host has lost power."""
     with fourth_broker(shards, {}) as cluster:
         cluster.nodes[3].pause()
-        time.sleep(1.5)  # The first check after this much silence must object. Polling would also accept the later fencing.
+        time.sleep(
+            1.5
+        )  # The first check after this much silence must object. Polling would also accept the later fencing.
         assert objections(cluster.nodes[1])
         cluster.nodes[3].resume()
         assert cluster.nodes[3].stop() == 0
@@ -206,15 +241,22 @@ def test_hung_broker_does_not_count(shards):
 def test_unreachable_broker_does_not_count(shards, sandbox):
     """It follows the metadata log and stays in the ISR, but nothing listens at its address."""
     with fourth_broker(shards, {'advertised.listeners': f'PLAINTEXT://127.0.0.1:{sandbox.reserve_port()}'}) as cluster:
-        wait_until_unsafe(cluster, 1, 'shared-0 would fall below min.insync.replicas=2: its ISR is 0,1,3; not responding: 3')
+        wait_until_unsafe(
+            cluster, 1, 'shared-0 would fall below min.insync.replicas=2: its ISR is 0,1,3; not responding: 3'
+        )
         assert cluster.nodes[3].stop() == 0
 
 
 def test_lagging_follower_does_not_count(shards):
     """It is alive and in the ISR, but its fetches wait for more bytes than are ever written."""
     reason = 'shared-0 would fall below min.insync.replicas=2: its ISR is 0,1,3; lagging: 3'
-    settings = {'replica.fetch.min.bytes': 1_000_000, 'replica.fetch.wait.max.ms': 600_000, 'replica.socket.timeout.ms': 600_000}
+    settings = {
+        'replica.fetch.min.bytes': 1_000_000,
+        'replica.fetch.wait.max.ms': 600_000,
+        'replica.socket.timeout.ms': 600_000,
+    }
     with fourth_broker(shards, settings) as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
+
         def both_report_the_lag():
             # Each attempt writes, because the follower's first fetch returns at once.
             produce(cluster, 'shared', 1, 10, '--command-property', 'acks=1', 'enable.idempotence=false')

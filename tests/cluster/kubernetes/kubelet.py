@@ -4,6 +4,7 @@ A container gets the command, environment and volumes of its pod, and the script
 rewritten: paths move below a directory of the pod, host names become localhost, and every port of a pod or Service gets a local port of its own.
 Probes and the preStop hook are sent as the pod declares them, and their results go to the API server, where the real controllers act on them.
 """
+
 import base64
 import contextlib
 import math
@@ -30,7 +31,10 @@ OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def http_get(port, path, timeout=10, login=None):
-    request = urllib.request.Request(f'http://127.0.0.1:{port}{path}', headers={'Authorization': b'Basic ' + base64.b64encode(login)} if login else {})
+    request = urllib.request.Request(
+        f'http://127.0.0.1:{port}{path}',
+        headers={'Authorization': b'Basic ' + base64.b64encode(login)} if login else {},
+    )
     try:
         with OPENER.open(request, timeout=timeout) as response:
             return response.status, response.read().decode()
@@ -84,7 +88,9 @@ class Kubelet:
                 if 'nodeName' not in description['spec']:
                     ordinal = int(description['metadata']['labels'].get('apps.kubernetes.io/pod-index', 0))
                     host = {'kind': 'Node', 'name': ZONES[ordinal % len(ZONES)]}
-                    self.plane.call('POST', f'{self.api}/pods/{name}/binding', {'metadata': {'name': name}, 'target': host})
+                    self.plane.call(
+                        'POST', f'{self.api}/pods/{name}/binding', {'metadata': {'name': name}, 'target': host}
+                    )
                     description = self.plane.call('GET', f'{self.api}/pods/{name}')  # now with the labels of its host
                 if uid not in self.pods:
                     self.pods[uid] = Pod(self, description)
@@ -93,7 +99,11 @@ class Kubelet:
                     self.pods[uid].deleted.set()
 
     def running(self, component):
-        pods = [pod for pod in list(self.pods.values()) if not pod.is_gone and pod.labels['app.kubernetes.io/component'] == component]
+        pods = [
+            pod
+            for pod in list(self.pods.values())
+            if not pod.is_gone and pod.labels['app.kubernetes.io/component'] == component
+        ]
         return sorted(pods, key=lambda pod: pod.name)
 
     def pod_port(self, name, port):
@@ -108,16 +118,27 @@ class Kubelet:
             if (name, node_port) not in self.ports:
                 spec = self.plane.call('GET', f'{self.api}/services/{name}')['spec']
                 self.ports[name, node_port] = spec['ports'][0]['nodePort'] if node_port else free_port()
-                threading.Thread(target=self.proxy, args=[socket.create_server(('127.0.0.1', self.ports[name, node_port])), spec], daemon=True).start()
+                threading.Thread(
+                    target=self.proxy,
+                    args=[socket.create_server(('127.0.0.1', self.ports[name, node_port])), spec],
+                    daemon=True,
+                ).start()
             return self.ports[name, node_port]
 
     def proxy(self, listener, spec):
         while True:
             client, _ = listener.accept()
-            endpoints = [pod for pod in list(self.pods.values()) if not pod.deleted.is_set() and spec['selector'].items() <= pod.labels.items()
-                         and (pod.is_ready or spec.get('publishNotReadyAddresses'))]
+            endpoints = [
+                pod
+                for pod in list(self.pods.values())
+                if not pod.deleted.is_set()
+                and spec['selector'].items() <= pod.labels.items()
+                and (pod.is_ready or spec.get('publishNotReadyAddresses'))
+            ]
             if endpoints:
-                threading.Thread(target=forward, args=[client, endpoints[0].port(spec['ports'][0]['targetPort'])], daemon=True).start()
+                threading.Thread(
+                    target=forward, args=[client, endpoints[0].port(spec['ports'][0]['targetPort'])], daemon=True
+                ).start()
             else:
                 client.close()
 
@@ -127,7 +148,9 @@ class Kubelet:
         if not pod:
             assert spec['ports'][0]['port'] == port, found[0]
             return f'localhost:{self.service_port(service)}'
-        assert spec['clusterIP'] == 'None' and spec['publishNotReadyAddresses'], f'{found[0]} would not resolve before its pod is ready'
+        assert spec['clusterIP'] == 'None' and spec['publishNotReadyAddresses'], (
+            f'{found[0]} would not resolve before its pod is ready'
+        )
         return f'localhost:{self.pod_port(pod, port)}'
 
 
@@ -145,15 +168,25 @@ class Pod:
         self.is_ready = self.is_gone = self.is_lost = self.passed_pre_stop = False
 
     def port(self, name):
-        return self.kubelet.pod_port(self.name, {port['name']: port['containerPort'] for port in self.container['ports']}[name])
+        return self.kubelet.pod_port(
+            self.name, {port['name']: port['containerPort'] for port in self.container['ports']}[name]
+        )
 
     def localize(self, text):
-        text = re.sub(rf'(?:([\w-]+)\.)?([\w-]+)\.{self.kubelet.namespace}\.svc\.cluster\.local:(\d+)', self.kubelet.resolve, text)
-        text = re.sub(r'(?:0\.0\.0\.0|(?<=://)|(?<==)):(\d{4})\b', lambda found: f'127.0.0.1:{self.kubelet.pod_port(self.name, int(found[1]))}', text)
+        text = re.sub(
+            rf'(?:([\w-]+)\.)?([\w-]+)\.{self.kubelet.namespace}\.svc\.cluster\.local:(\d+)', self.kubelet.resolve, text
+        )
+        text = re.sub(
+            r'(?:0\.0\.0\.0|(?<=://)|(?<==)):(\d{4})\b',
+            lambda found: f'127.0.0.1:{self.kubelet.pod_port(self.name, int(found[1]))}',
+            text,
+        )
         return IMAGE_PATHS.sub(rf'{self.root}\1', text)
 
     def expand(self, text):
-        return re.sub(r'\$\$|\$\((\w+)\)', lambda found: self.environment.get(found[1], found[0]) if found[1] else '$', text)
+        return re.sub(
+            r'\$\$|\$\((\w+)\)', lambda found: self.environment.get(found[1], found[0]) if found[1] else '$', text
+        )
 
     def value_of(self, variable):
         source = variable.get('valueFrom')
@@ -215,10 +248,14 @@ class Pod:
         self.process = self.run()
 
     def run(self):
-        environment = {name: self.localize(value) for name, value in self.environment.items()} | {'PATH': f'{self.root}/opt/kafka/bin:/usr/bin:/bin'}
+        environment = {name: self.localize(value) for name, value in self.environment.items()} | {
+            'PATH': f'{self.root}/opt/kafka/bin:/usr/bin:/bin'
+        }
         command = [self.localize(self.expand(word)) for word in self.container.get('command', IMAGE_COMMAND)]
         with open(self.log, 'a') as log:
-            return subprocess.Popen(command, env=environment, cwd=self.root, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            return subprocess.Popen(
+                command, env=environment, cwd=self.root, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
 
     def kill(self):
         if self.process:
@@ -233,14 +270,26 @@ class Pod:
 
     def passes(self, action, timeout=None):
         if 'tcpSocket' in action:
-            with contextlib.suppress(OSError), socket.create_connection(('127.0.0.1', self.port(action['tcpSocket']['port']))):
+            with (
+                contextlib.suppress(OSError),
+                socket.create_connection(('127.0.0.1', self.port(action['tcpSocket']['port']))),
+            ):
                 return True
             return False
-        return http_get(self.port(action['httpGet']['port']), action['httpGet']['path'], timeout or action['timeoutSeconds'])[0] == 200
+        return (
+            http_get(
+                self.port(action['httpGet']['port']), action['httpGet']['path'], timeout or action['timeoutSeconds']
+            )[0]
+            == 200
+        )
 
     def report(self, phase, is_ready):
         self.is_ready = is_ready
-        condition = {'type': 'Ready', 'status': str(is_ready), 'lastTransitionTime': time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())}
+        condition = {
+            'type': 'Ready',
+            'status': str(is_ready),
+            'lastTransitionTime': time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime()),
+        }
         self.plane.call('PATCH', f'{self.path}/status', {'status': {'phase': phase, 'conditions': [condition]}})
 
     def live(self):
@@ -258,8 +307,12 @@ class Pod:
                     self.kubelet.problems.append(f'{self.name} exited: {self.log.read_text()[-1000:]}')
                 if not self.kubelet.stopped.wait(2):
                     self.start()
-            probes = [self.container[name] for name in ('startupProbe', 'livenessProbe', 'readinessProbe') if name in self.container]
-            is_ready = bool(probes) and all(self.passes(probe) for probe in probes[-1 if self.is_ready else 0:])
+            probes = [
+                self.container[name]
+                for name in ('startupProbe', 'livenessProbe', 'readinessProbe')
+                if name in self.container
+            ]
+            is_ready = bool(probes) and all(self.passes(probe) for probe in probes[-1 if self.is_ready else 0 :])
             if is_ready != self.is_ready:
                 self.report('Running', is_ready)
         if not self.kubelet.stopped.is_set():
@@ -268,7 +321,9 @@ class Pod:
     def terminate(self):
         self.report('Running', False)
         grace = self.spec['terminationGracePeriodSeconds']
-        self.passed_pre_stop = 'lifecycle' in self.container and self.passes(self.container['lifecycle']['preStop'], grace)
+        self.passed_pre_stop = 'lifecycle' in self.container and self.passes(
+            self.container['lifecycle']['preStop'], grace
+        )
         self.kubelet.before_sigterm(self)
         self.process.terminate()
         self.process.wait(grace)

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """bad_clients.py TLS_PORT PLAINTEXT_PORT: until it is killed, speaks plaintext to a TLS listener, and leaves large requests unfinished on another."""
+
 import collections
 import contextlib
 import socket
@@ -16,7 +17,9 @@ while True:
     for _ in range(8):
         unfinished.append(socket.create_connection(('localhost', plaintext_port), timeout=5))
         with contextlib.suppress(OSError):
-            unfinished[-1].sendall(struct.pack('>ihhih', 1 << 20, 0, 3, 1, -1) + bytes(32 << 10))  # the start of a Produce of 1 MiB
+            unfinished[-1].sendall(
+                struct.pack('>ihhih', 1 << 20, 0, 3, 1, -1) + bytes(32 << 10)
+            )  # the start of a Produce of 1 MiB
     while len(unfinished) > 64:
         unfinished.popleft().close()
     time.sleep(0.3)

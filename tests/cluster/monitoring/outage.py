@@ -1,4 +1,5 @@
 """Three nodes, a Connect worker, a registry and Prometheus, and faults that build on each other."""
+
 import contextlib
 import os
 import resource
@@ -24,14 +25,18 @@ def add_connector(worker, name, config):
 
 
 def add_sink(worker, name, topic, config=None):
-    add_connector(worker, name, {'connector.class': 'FileStreamSink', 'topics': topic, 'file': '/dev/null', **(config or {})})
+    add_connector(
+        worker, name, {'connector.class': 'FileStreamSink', 'topics': topic, 'file': '/dev/null', **(config or {})}
+    )
 
 
 class SmallDisksCluster(dohle.Cluster):
     """Each node has a small file system in a mount namespace, so that one can fill up and the machine's own raises no alert."""
 
     def start_in_namespace(self, sandbox):
-        holder = sandbox.spawn('namespace', ['unshare', '--map-root-user', '--mount', 'sh', '-c', 'echo ready; exec sleep infinity'])
+        holder = sandbox.spawn(
+            'namespace', ['unshare', '--map-root-user', '--mount', 'sh', '-c', 'echo ready; exec sleep infinity']
+        )
         holder.wait_until(lambda: 'ready' in holder.log)
         self.root = f'/proc/{holder.pid}/root'
         self.enter = ['nsenter', f'--target={holder.pid}', '--user', '--mount', '--preserve-credentials']
@@ -68,19 +73,39 @@ class Outage(contextlib.ExitStack):
         self.injected_at = {}
         (store := self.sandbox.directory / 'store').mkdir()
         self.cluster = SmallDisksCluster(
-            shards=shards, listeners={'CLIENT': 'PLAINTEXT', 'TLS': 'SSL', 'INTERNAL': 'PLAINTEXT'},
-            settings={'metrics.naming': naming, 'memory.limit': 128 << 20, 'auto.create.topics.enable': 'false', 'log.dir.reserve.bytes': None,
-                      'log.dir.journal.bytes': None, 'transaction.state.log.num.partitions': 1, 'log.cleaner.backoff.ms': 500,
-                      'unclean.leader.election.interval.ms': 1000, 'remote.log.storage.url': store.as_uri(),
-                      'remote.log.manager.task.interval.ms': 1000, 'rlmm.config.remote.log.metadata.topic.num.partitions': 1},
-            node_settings={0: {'listener.name.tls.ssl.keystore.location': self.issue_certificate(days=365)}})
+            shards=shards,
+            listeners={'CLIENT': 'PLAINTEXT', 'TLS': 'SSL', 'INTERNAL': 'PLAINTEXT'},
+            settings={
+                'metrics.naming': naming,
+                'memory.limit': 128 << 20,
+                'auto.create.topics.enable': 'false',
+                'log.dir.reserve.bytes': None,
+                'log.dir.journal.bytes': None,
+                'transaction.state.log.num.partitions': 1,
+                'log.cleaner.backoff.ms': 500,
+                'unclean.leader.election.interval.ms': 1000,
+                'remote.log.storage.url': store.as_uri(),
+                'remote.log.manager.task.interval.ms': 1000,
+                'rlmm.config.remote.log.metadata.topic.num.partitions': 1,
+            },
+            node_settings={0: {'listener.name.tls.ssl.keystore.location': self.issue_certificate(days=365)}},
+        )
         self.nodes = self.push(self.cluster.start_in_namespace(self.sandbox)).nodes
         self.create('t', '0:1:2,1:2:0,2:0:1,0:2:1,1:0:2,2:1:0')
-        self.create('_schemas', '1:0:2', 'cleanup.policy=compact')  # Its leader is the node whose death also ends the quorum.
+        self.create(
+            '_schemas', '1:0:2', 'cleanup.policy=compact'
+        )  # Its leader is the node whose death also ends the quorum.
         self.registry = self.cluster.start_registry({'kafkastore.timeout.ms': 1000})
         self.worker = self.cluster.start_connect({**WORKER, 'metrics.naming': naming})
-        config = (SHIPPED / 'prometheus.yml').read_text().replace('15s', '2s').replace('[alerts.yml]', '[alerts.yml, kafka_alerts.yml]')
-        targets = {'connect:8083': self.worker, 'registry:8081': self.registry} | {f'kafka-{node.id + 1}:9404': node for node in self.nodes}
+        config = (
+            (SHIPPED / 'prometheus.yml')
+            .read_text()
+            .replace('15s', '2s')
+            .replace('[alerts.yml]', '[alerts.yml, kafka_alerts.yml]')
+        )
+        targets = {'connect:8083': self.worker, 'registry:8081': self.registry} | {
+            f'kafka-{node.id + 1}:9404': node for node in self.nodes
+        }
         for example, server in targets.items():
             config = config.replace(example, address(server))
         rules = {path.name: scaled(path.read_text()) for path in (SHIPPED / 'alerts.yml', HERE / 'kafka_alerts.yml')}
@@ -102,22 +127,71 @@ class Outage(contextlib.ExitStack):
             self.cluster.run('topics', '--describe', '--topic', 'missing')
 
     def create(self, topic, assignment, *configs):
-        self.cluster.run('topics', '--create', '--topic', topic, '--replica-assignment', assignment, *(f'--config={config}' for config in configs))
+        self.cluster.run(
+            'topics',
+            '--create',
+            '--topic',
+            topic,
+            '--replica-assignment',
+            assignment,
+            *(f'--config={config}' for config in configs),
+        )
 
     def write(self, topic, *lines, keyed=False):
         keys = ['--reader-property', 'parse.key=true', '--reader-property', 'key.separator=:'] if keyed else []
-        self.cluster.run('console-producer', '--topic', topic, '--message-send-max-retries', 100, *keys, input='\n'.join(lines) + '\n')
+        self.cluster.run(
+            'console-producer',
+            '--topic',
+            topic,
+            '--message-send-max-retries',
+            100,
+            *keys,
+            input='\n'.join(lines) + '\n',
+        )
 
     def produce(self, topic, size, per_second, *options):
-        self.cluster.spawn('producer-perf-test', '--topic', topic, '--num-records', 10_000_000 // size, '--record-size', size, '--throughput', per_second, *options)
+        self.cluster.spawn(
+            'producer-perf-test',
+            '--topic',
+            topic,
+            '--num-records',
+            10_000_000 // size,
+            '--record-size',
+            size,
+            '--throughput',
+            per_second,
+            *options,
+        )
 
     def register(self, subject, kind):
-        return http.post(f'{self.registry.url}/subjects/{subject}/versions', json={'schema': f'"{kind}"'}, timeout=100).json()
+        return http.post(
+            f'{self.registry.url}/subjects/{subject}/versions', json={'schema': f'"{kind}"'}, timeout=100
+        ).json()
 
     def issue_certificate(self, days):
         issued = self.sandbox.directory / 'next.pem'
-        issued.write_text(self.sandbox.run(['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', days,
-                                            '-subj', '/CN=localhost', '-keyout', '-', '-out', '-']))
+        issued.write_text(
+            self.sandbox.run(
+                [
+                    'openssl',
+                    'req',
+                    '-x509',
+                    '-newkey',
+                    'ec',
+                    '-pkeyopt',
+                    'ec_paramgen_curve:P-256',
+                    '-nodes',
+                    '-days',
+                    days,
+                    '-subj',
+                    '/CN=localhost',
+                    '-keyout',
+                    '-',
+                    '-out',
+                    '-',
+                ]
+            )
+        )
         return issued.replace(issued.with_name('node.pem'))
 
     def inject(self, fault):
@@ -129,15 +203,34 @@ class Outage(contextlib.ExitStack):
     def clients_misbehave(self):
         self.create('unread', '0,1,2')  # For two of these partitions, the group's coordinator has no replica.
         eventually(lambda: all(values(page(node), 'kafka_log_log_size', topic='unread') for node in self.nodes))
-        self.cluster.run('consumer-groups', '--group', 'stopped', '--topic', 'unread', '--topic', 't', '--reset-offsets', '--to-earliest', '--execute')
+        self.cluster.run(
+            'consumer-groups',
+            '--group',
+            'stopped',
+            '--topic',
+            'unread',
+            '--topic',
+            't',
+            '--reset-offsets',
+            '--to-earliest',
+            '--execute',
+        )
         self.write('unread', *(f'{key}:x' for key in range(60)), keyed=True)
         self.produce('unread', 10, 1, '--transactional-id', 'slow', '--transaction-duration-ms', 600_000)
         self.issue_certificate(days=3)
         self.write('json', 'not JSON')
         (lines := self.sandbox.directory / 'lines').write_text('line\n')
-        add_connector(self.worker, 'stranded', {
-            'connector.class': 'FileStreamSource', 'file': str(lines), 'topic': 'lines', 'value.converter': 'io.confluent.connect.avro.AvroConverter',
-            'value.converter.schema.registry.url': f'http://127.0.0.1:{self.sandbox.reserve_port()}'})
+        add_connector(
+            self.worker,
+            'stranded',
+            {
+                'connector.class': 'FileStreamSource',
+                'file': str(lines),
+                'topic': 'lines',
+                'value.converter': 'io.confluent.connect.avro.AvroConverter',
+                'value.converter.schema.registry.url': f'http://127.0.0.1:{self.sandbox.reserve_port()}',
+            },
+        )
         ports = [one.partition(':')[2] for one in (self.nodes[0].addresses['TLS'], self.nodes[1].addresses['CLIENT'])]
         self.bad_clients = self.sandbox.spawn('bad-clients', [sys.executable, '-S', HERE / 'bad_clients.py', *ports])
         self.corrupt_segment()
@@ -150,7 +243,14 @@ class Outage(contextlib.ExitStack):
         with next(self.cluster.disk(0).glob(f'*/corrupt-0/{0:020}.log')).open('r+b') as segment:
             segment.seek(72)
             segment.write(b'X')
-        self.cluster.run('configs', '--alter', '--topic', 'corrupt', '--add-config', 'cleanup.policy=compact,min.cleanable.dirty.ratio=0.01')
+        self.cluster.run(
+            'configs',
+            '--alter',
+            '--topic',
+            'corrupt',
+            '--add-config',
+            'cleanup.policy=compact,min.cleanable.dirty.ratio=0.01',
+        )
 
     def node_2_dies(self):
         self.bad_clients.kill()
@@ -162,7 +262,12 @@ class Outage(contextlib.ExitStack):
 
     def node_1_dies_too(self):
         self.write('unclean', 'lost')
-        eventually(lambda: any('\nunclean 0 1\n' in path.read_text() for path in self.cluster.disk(1).glob('*/replication-offset-checkpoint')))
+        eventually(
+            lambda: any(
+                '\nunclean 0 1\n' in path.read_text()
+                for path in self.cluster.disk(1).glob('*/replication-offset-checkpoint')
+            )
+        )
         self.nodes[1].kill()
         self.register('second', 'int')
 

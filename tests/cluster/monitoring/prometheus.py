@@ -1,4 +1,5 @@
 """A Prometheus server with the shipped configuration, and with all times scaled down."""
+
 import json
 import math
 import re
@@ -33,8 +34,11 @@ def page(server):
 
 def values(text, name, **labels):
     """The samples of a page that have this name and at least these labels."""
-    return [float(value) for found, value in re.findall(rf'(?m)^{name}(?:{{(.*)}})? (\S+)$', text)
-            if all(f',{key}={json.dumps(str(wanted), ensure_ascii=False)}' in f',{found}' for key, wanted in labels.items())]
+    return [
+        float(value)
+        for found, value in re.findall(rf'(?m)^{name}(?:{{(.*)}})? (\S+)$', text)
+        if all(f',{key}={json.dumps(str(wanted), ensure_ascii=False)}' in f',{found}' for key, wanted in labels.items())
+    ]
 
 
 class Prometheus:
@@ -46,8 +50,15 @@ class Prometheus:
         directory.mkdir()
         for name, text in files.items():
             (directory / name).write_text(text)
-        process = sandbox.spawn('prometheus', ['prometheus', f'--config.file={directory}/prometheus.yml', f'--storage.tsdb.path={directory}/tsdb',
-                                               f'--web.listen-address={address(self)}'])
+        process = sandbox.spawn(
+            'prometheus',
+            [
+                'prometheus',
+                f'--config.file={directory}/prometheus.yml',
+                f'--storage.tsdb.path={directory}/tsdb',
+                f'--web.listen-address={address(self)}',
+            ],
+        )
         process.wait_until(lambda: http.get(f'{self.url}/-/ready', timeout=60).ok)
 
     def query(self, expression):

@@ -1,4 +1,5 @@
 """The balancer, which runs in a dedicated controller."""
+
 import collections
 import json
 
@@ -19,7 +20,9 @@ def test_the_balancer_spreads_a_skewed_topic(production):
     production.cluster.run('balance', '--apply', '--wait', user=user)
 
     production.wait_for_metadata()
-    replicas = collections.Counter(broker for partition in production.partitions(topic) for broker in partition.replicas)
+    replicas = collections.Counter(
+        broker for partition in production.partitions(topic) for broker in partition.replicas
+    )
     assert sorted(replicas) == [0, 1, 2] and replicas.total() == 12
     assert sorted(production.values(topic)) == values
     eventually(lambda: not production.settings('topic', topic)['follower.replication.throttled.replicas'])
@@ -29,6 +32,8 @@ def test_the_balancer_spreads_a_skewed_topic(production):
 def test_a_controller_needs_no_credentials_for_the_brokers():
     """In the shared deployment, the login of the controllers' listener happens to be valid for the brokers too."""
     settings = TIMEOUTS | {'balancer.disk.limit.percent': 100}  # The machine's disk may be fuller than the default.
-    with dohle.Broker(controllers=1, security='SASL_SSL', listeners={'CONTROLLER': 'SSL'}, settings=settings) as cluster:
+    with dohle.Broker(
+        controllers=1, security='SASL_SSL', listeners={'CONTROLLER': 'SSL'}, settings=settings
+    ) as cluster:
         status = json.loads(cluster.run('balance', '--json'))
     assert status['state'] == 'balanced', status['summary']

@@ -1,4 +1,5 @@
 """The console's API behind nginx, as a browser calls it."""
+
 import json
 
 import pytest
@@ -18,26 +19,46 @@ def viewer(production):
 def test_a_viewer_sees_the_whole_deployment_and_changes_nothing(production, viewer):
     console = production.log_in(viewer)
     # The machine's disk may really be almost full.
-    eventually(lambda: [(page := console.get('/overview'))['gaps'], [each for each in page['problems'] if each['kind'] != 'disk_almost_full']],
-               lambda found: found == [[], []])
+    eventually(
+        lambda: [
+            (page := console.get('/overview'))['gaps'],
+            [each for each in page['problems'] if each['kind'] != 'disk_almost_full'],
+        ],
+        lambda found: found == [[], []],
+    )
     assert sorted(broker['rack'] for broker in console.get('/brokers')['brokers']) == production.cluster.racks
-    eventually(lambda: console.get(f'/groups/{GROUP}')['offsets'], lambda offsets: len(offsets) == 3 and all(each['lag'] is not None for each in offsets))
+    eventually(
+        lambda: console.get(f'/groups/{GROUP}')['offsets'],
+        lambda offsets: len(offsets) == 3 and all(each['lag'] is not None for each in offsets),
+    )
     assert console.get('/connect/connector-plugins') == production.connect.get('/connector-plugins')
 
-    records = eventually(lambda: console.call('POST', f'/topics/{ORDERS}/records/search', {'filter': 'value.고객 = "김민준"', 'limit': 3})['records'])
+    records = eventually(
+        lambda: console.call(
+            'POST', f'/topics/{ORDERS}/records/search', {'filter': 'value.고객 = "김민준"', 'limit': 3}
+        )['records']
+    )
     assert {json.loads(record['value']['text'])['고객'] for record in records} == {'김민준'}
     assert console.request('POST', f'/topics/{CLICKS}/records/search', {}).status_code == 403
     assert console.request('POST', '/topics', {'name': 'denied', 'partitions': 1}).status_code == 403
 
 
 def test_an_editor_creates_a_topic_and_produces_with_a_schema(production):
-    user = production.add_user('하준', [*acls.console_viewer('coupons'), *acls.on_cluster('ALTER'), ('topic', 'coupons', 'CREATE WRITE')])
+    user = production.add_user(
+        '하준', [*acls.console_viewer('coupons'), *acls.on_cluster('ALTER'), ('topic', 'coupons', 'CREATE WRITE')]
+    )
     console = production.log_in(user)
     console.call('POST', '/topics', {'name': 'coupons', 'partitions': 1})
     production.wait_for_metadata()
     schema = json.dumps({'type': 'object', 'properties': {'할인': {'type': 'integer'}}})
-    schema_id = console.call('POST', '/registry/subjects/coupons-value/versions', {'schemaType': 'JSON', 'schema': schema})['id']
-    console.call('POST', '/topics/coupons/records', {'value': {'format': 'schema', 'subject': 'coupons-value', 'text': '{"할인": 10}'}})
+    schema_id = console.call(
+        'POST', '/registry/subjects/coupons-value/versions', {'schemaType': 'JSON', 'schema': schema}
+    )['id']
+    console.call(
+        'POST',
+        '/topics/coupons/records',
+        {'value': {'format': 'schema', 'subject': 'coupons-value', 'text': '{"할인": 10}'}},
+    )
     [record] = production.read('coupons')
     assert (int.from_bytes(record.value()[:5]), json.loads(record.value()[5:])) == (schema_id, {'할인': 10})
 

@@ -1,4 +1,5 @@
 """The deployment has the properties on which the other tests rely."""
+
 import json
 import re
 
@@ -27,14 +28,20 @@ def test_topics_inherit_the_brokers_settings(production):
 
 def test_access_is_denied_by_default(production):
     with pytest.raises(KafkaException, match='AUTHORIZATION_FAILED'):
-        production.produce(production.create_topic('private'), ['x'], user=production.add_user('손님', acls.producer('public')))
+        production.produce(
+            production.create_topic('private'), ['x'], user=production.add_user('손님', acls.producer('public'))
+        )
 
 
 def test_a_consumer_reads_from_the_follower_in_its_rack(production):
     topic = production.create_topic('nearby', replica_assignment=[[0, 1, 2]])
     production.produce(topic, ['x'])
     statistics = {}
-    settings = {'client.rack': production.cluster.racks[2], 'statistics.interval.ms': 200, 'stats_cb': lambda text: statistics.update(json.loads(text)['topics'])}
+    settings = {
+        'client.rack': production.cluster.racks[2],
+        'statistics.interval.ms': 200,
+        'stats_cb': lambda text: statistics.update(json.loads(text)['topics']),
+    }
     with production.consumer(settings=settings) as consumer:
         consumer.assign([TopicPartition(topic, 0, OFFSET_BEGINNING)])
         assert consumer.poll(WAIT_S).value() == b'x'
@@ -48,7 +55,16 @@ def test_a_consumer_reads_from_the_follower_in_its_rack(production):
 
 def test_a_quota_throttles_its_user(production):
     topic = production.create_topic('limited')
-    production.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', '일괄', '--add-config', 'producer_byte_rate=1000')
+    production.cluster.run(
+        'configs',
+        '--alter',
+        '--entity-type',
+        'users',
+        '--entity-name',
+        '일괄',
+        '--add-config',
+        'producer_byte_rate=1000',
+    )
     user = production.add_user('일괄', acls.producer(topic))
     throttles = []
     producer = Producer({**production.cluster.client_config(user), 'throttle_cb': throttles.append})

@@ -1,4 +1,5 @@
 """Moves between a broker's log directories, which the balancer also makes."""
+
 import json
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -27,8 +28,19 @@ def test_writes_with_log_append_time_succeed_while_the_log_moves(production, tmp
         writer = threads.submit(produce_until, done, production.cluster.client_config(), topic)
         try:
             for log_dir in production.brokers[0].log_dirs * 4:
-                plan.write_text(json.dumps({'version': 1, 'partitions': [{'topic': topic, 'partition': 0, 'replicas': [0], 'log_dirs': [str(log_dir)]}]}))
-                production.cluster.run('reassign-partitions', '--reassignment-json-file', plan, '--execute', '--additional')
+                plan.write_text(
+                    json.dumps(
+                        {
+                            'version': 1,
+                            'partitions': [
+                                {'topic': topic, 'partition': 0, 'replicas': [0], 'log_dirs': [str(log_dir)]}
+                            ],
+                        }
+                    )
+                )
+                production.cluster.run(
+                    'reassign-partitions', '--reassignment-json-file', plan, '--execute', '--additional'
+                )
                 eventually((log_dir / f'{topic}-0').exists)
         finally:
             done.set()

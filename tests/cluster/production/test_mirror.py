@@ -1,4 +1,5 @@
 """A migration of the shop's live topics to another secured cluster, by the steps of MIRRORING.md."""
+
 import dohle
 import pytest
 from deployment import AUTHORIZER, TIMEOUTS, Clients, acls
@@ -17,14 +18,21 @@ def mirror_command(source, target):
     target.add_user('mirror', acls.mirror_target(TOPICS, [GROUP], source.cluster.cluster_id))
     command = [dohle.binary(), 'mirror', '--topics', ','.join(TOPICS), '--groups', GROUP]
     for option, cluster in {'--from': source.cluster, '--to': target.cluster}.items():
-        command += [option, cluster.bootstrap_servers, f'{option}-config', cluster.properties_file(cluster.java_config('mirror'))]
+        command += [
+            option,
+            cluster.bootstrap_servers,
+            f'{option}-config',
+            cluster.properties_file(cluster.java_config('mirror')),
+        ]
     return command
 
 
 @pytest.fixture(scope='module')
 def target(production):
     """The new cluster, once --promote has reported that it is safe to switch. The traffic stays stopped for the comparisons."""
-    with dohle.Cluster(security='SASL_SSL', settings={**AUTHORIZER, **TIMEOUTS, 'auto.create.topics.enable': False}, timeout_s=WAIT_S) as cluster:
+    with dohle.Cluster(
+        security='SASL_SSL', settings={**AUTHORIZER, **TIMEOUTS, 'auto.create.topics.enable': False}, timeout_s=WAIT_S
+    ) as cluster:
         target = Clients(cluster)
         target.add_user(CONSUMER, [])
         production.create_topic(LAST_WRITE)
@@ -57,14 +65,18 @@ def test_the_copy_has_the_committed_records(production, target, topic):
 
 
 def test_the_compacted_copy_has_the_latest_values(production, target):
-    assert {record.key(): record.value() for record in target.read(STOCK)} == {record.key: record.value for record in production.traffic.acknowledged[STOCK]}
+    assert {record.key(): record.value() for record in target.read(STOCK)} == {
+        record.key: record.value for record in production.traffic.acknowledged[STOCK]
+    }
 
 
 def test_the_group_continues_where_it_stopped(production, target):
     def unread(clients):
         offsets = clients.committed_offsets(GROUP)
         assert offsets
-        return contents(record for record in clients.read(ORDERS) if record.offset() >= offsets.get((ORDERS, record.partition()), 0))
+        return contents(
+            record for record in clients.read(ORDERS) if record.offset() >= offsets.get((ORDERS, record.partition()), 0)
+        )
 
     assert unread(target) == unread(production)
 

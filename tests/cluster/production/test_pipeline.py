@@ -1,4 +1,5 @@
 """Kafka's own producer benchmark through the replication pipeline."""
+
 import re
 
 import pytest
@@ -14,9 +15,21 @@ def test_killed_broker_loses_no_record_of_the_benchmark(production):
     cluster, victim = production.cluster, production.brokers[1]
     topic = production.create_topic('benchmark', 6)
     user = production.add_user('benchmark', acls.producer(topic))
-    command = [*JAVA, '-cp', jars('tools') / '*', 'org.apache.kafka.tools.ProducerPerformance', '--topic', topic,
-               '--num-records', RECORDS, '--throughput', 3000, '--payload-monotonic',
-               '--command-config', cluster.properties_file(cluster.java_config(user))]
+    command = [
+        *JAVA,
+        '-cp',
+        jars('tools') / '*',
+        'org.apache.kafka.tools.ProducerPerformance',
+        '--topic',
+        topic,
+        '--num-records',
+        RECORDS,
+        '--throughput',
+        3000,
+        '--payload-monotonic',
+        '--command-config',
+        cluster.properties_file(cluster.java_config(user)),
+    ]
 
     def committed():
         return sum(map(int, re.findall(r'(?m):(\d+)$', cluster.run('get-offsets', '--topic', topic))))

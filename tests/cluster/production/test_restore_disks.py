@@ -1,4 +1,5 @@
 """The runbook "Restoring disks", with copies that were taken under load."""
+
 import shutil
 
 import dohle
@@ -26,7 +27,12 @@ def archive(production, start, stop):
     """Returns the values once most of them are only in the object store."""
     values = [f'기록-{number:01000}' for number in range(start, stop)]
     production.produce('archive', values)
-    eventually(lambda: int(production.cluster.run('get-offsets', '--topic', 'archive', '--time', 'earliest-local').split(':')[2]) > start + 500)
+    eventually(
+        lambda: (
+            int(production.cluster.run('get-offsets', '--topic', 'archive', '--time', 'earliest-local').split(':')[2])
+            > start + 500
+        )
+    )
     return values
 
 
@@ -34,10 +40,13 @@ def archive(production, start, stop):
 def test_cluster_continues_from_copies_of_different_times():
     with production_deployment() as production:
         cluster, brokers = production.cluster, production.brokers
-        controllers = cluster.nodes[len(brokers):]
+        controllers = cluster.nodes[len(brokers) :]
         login = f'{cluster.bootstrap_servers} --command-config {cluster.properties_file(cluster.java_config())}'
         with Section('RUNBOOKS.md', 'Restoring disks', cluster.sandbox, {'HOST:9092': login}) as page:
-            production.create_topic('archive', config={'remote.storage.enable': 'true', 'local.retention.bytes': 1, 'segment.bytes': 1 << 20})
+            production.create_topic(
+                'archive',
+                config={'remote.storage.enable': 'true', 'local.retention.bytes': 1, 'segment.bytes': 1 << 20},
+            )
             production.create_topic('single', replica_assignment=[[0]])
             archived = archive(production, 0, 2500)
             production.produce('single', ['copied'])
@@ -57,7 +66,18 @@ def test_cluster_continues_from_copies_of_different_times():
                 shutil.rmtree(directory)
                 directory.with_suffix('.copy').rename(directory)
             shutil.rmtree(brokers[1].log_dirs[1])
-            cluster.sandbox.run([dohle.binary(), 'storage', 'format', '-t', cluster.cluster_id, '-c', brokers[1].config_file, '--ignore-formatted'])
+            cluster.sandbox.run(
+                [
+                    dohle.binary(),
+                    'storage',
+                    'format',
+                    '-t',
+                    cluster.cluster_id,
+                    '-c',
+                    brokers[1].config_file,
+                    '--ignore-formatted',
+                ]
+            )
             assert '--accept-damage' in failure_of(page.run, 'restore-disks', {'my.properties': brokers[1].config_file})
             page.run('restore-disks', {'my.properties': f'{brokers[1].config_file} --accept-damage'})
             for node in [brokers[0], brokers[2], *controllers] * 2:  # it may be repeated
@@ -68,7 +88,9 @@ def test_cluster_continues_from_copies_of_different_times():
 
             for node in brokers:
                 assert len(page.run('find-hanging', {'BROKER_ID': node.id}).splitlines()) == 1
-            assert ['ahead', 'single', '0', '2', '1', '-1'] in [line.split()[:6] for line in page.run('--all-groups').splitlines()]
+            assert ['ahead', 'single', '0', '2', '1', '-1'] in [
+                line.split()[:6] for line in page.run('--all-groups').splitlines()
+            ]
             page.run('--shift-by', {'GROUP': 'ahead'})
             assert production.committed_offsets('ahead') == {('single', 0): 1}
         production.traffic.start()

@@ -1,4 +1,5 @@
 """The word count example, linked with the Streams library next to the binary."""
+
 import collections
 import random
 
@@ -29,6 +30,9 @@ def test_counts_stay_exact_when_an_instance_is_replaced(production, tmp_path):
         production.produce(INPUT, words)
         arguments = [f'{key}={value}' for key, value in {**settings, 'state.dir': tmp_path / name}.items()]
         instance = cluster.sandbox.spawn(f'streams-{name}', [word_count, cluster.bootstrap_servers, *arguments])
-        eventually(lambda: {record.key().decode(): int.from_bytes(record.value()) for record in production.read(OUTPUT)}, lambda counts: counts == expected)
+        eventually(
+            lambda: {record.key().decode(): int.from_bytes(record.value()) for record in production.read(OUTPUT)},
+            lambda counts: counts == expected,
+        )
         assert instance.stop() == 0
     assert len(production.partitions('words-counts-changelog')[0].replicas) == 3

@@ -1,4 +1,5 @@
 """Teams that share the deployment, with the settings of TEAMS.md."""
+
 import json
 
 import pytest
@@ -9,15 +10,24 @@ from fixtures import eventually
 
 pytestmark = pytest.mark.builds('dohle_streams_library')
 
-GRANT = {'authorization.payments.members': '서준', 'authorization.payments.role': 'administrator', 'authorization.payments.resources': '*:payments-*'}
+GRANT = {
+    'authorization.payments.members': '서준',
+    'authorization.payments.role': 'administrator',
+    'authorization.payments.resources': '*:payments-*',
+}
 
 
 def test_a_team_manages_only_its_own_names(production, tmp_path):
     network, audit_file = production.network, tmp_path / 'console.audit'
     user = production.add_user('서준', [*acls.console_viewer('*'), ('topic', '*', 'CREATE DELETE')])
     store = {'kafkastore.topic': 'team-schemas', 'kafkastore.timeout.ms': 50_000}
-    servers = [production.cluster.start_registry(GRANT | store, https=True, logins={user: 'secret'}),
-               production.cluster.start_console({**GRANT, 'audit.log.file': audit_file, 'request.timeout.ms': 50_000, 'default.api.timeout.ms': 50_000}, https=True)]
+    servers = [
+        production.cluster.start_registry(GRANT | store, https=True, logins={user: 'secret'}),
+        production.cluster.start_console(
+            {**GRANT, 'audit.log.file': audit_file, 'request.timeout.ms': 50_000, 'default.api.timeout.ms': 50_000},
+            https=True,
+        ),
+    ]
     production.cluster.registries = production.cluster.registries[:-1]
     registry = Api(network, network.publish(servers[0].url), (user, 'secret'))
     console = production.log_in(user, network.publish(servers[1].url, KEEP_HOST))
@@ -31,6 +41,13 @@ def test_a_team_manages_only_its_own_names(production, tmp_path):
 
     for server in servers:
         server.stop()
-    events = [event for event in map(json.loads, audit_file.read_text().splitlines()) if event.get('resource', {}).get('type') == 'TOPIC']
+    events = [
+        event
+        for event in map(json.loads, audit_file.read_text().splitlines())
+        if event.get('resource', {}).get('type') == 'TOPIC'
+    ]
     assert [(event['principal'], event['resource']['name'], event['outcome']) for event in events] == [
-        ('User:서준', 'payments-ledger', 'success'), ('User:서준', ORDERS, 'denied'), ('User:서준', 'payments-ledger', 'success')]
+        ('User:서준', 'payments-ledger', 'success'),
+        ('User:서준', ORDERS, 'denied'),
+        ('User:서준', 'payments-ledger', 'success'),
+    ]

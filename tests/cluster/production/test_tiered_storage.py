@@ -1,4 +1,5 @@
 """Tiered storage, which reaches its store through the proxy."""
+
 import functools
 
 import pytest
@@ -9,7 +10,9 @@ pytestmark = pytest.mark.builds('dohle_streams_library')
 
 
 def test_segments_are_uploaded_read_and_deleted(production):
-    topic = production.create_topic('archive', config={'remote.storage.enable': 'true', 'local.retention.bytes': 1, 'segment.bytes': 1 << 20})
+    topic = production.create_topic(
+        'archive', config={'remote.storage.enable': 'true', 'local.retention.bytes': 1, 'segment.bytes': 1 << 20}
+    )
     user = production.add_user('보관', [*acls.producer(topic), *acls.consumer(topic, '보관팀')])
     run = functools.partial(production.cluster.run, user=user)
     values = [f'기록-{number:01000}' for number in range(2500)]
@@ -18,8 +21,22 @@ def test_segments_are_uploaded_read_and_deleted(production):
     eventually(lambda: int(run('get-offsets', '--topic', topic, '--time', 'earliest-local').split(':')[2]) > 1000)
     assert production.store.keys(f'tiered/{topic}-')
     for rack in production.cluster.racks:
-        assert run('console-consumer', '--topic', topic, '--partition', 0, '--offset', 0, '--max-messages', len(values),
-                   '--command-property', f'client.rack={rack}').split() == values
+        assert (
+            run(
+                'console-consumer',
+                '--topic',
+                topic,
+                '--partition',
+                0,
+                '--offset',
+                0,
+                '--max-messages',
+                len(values),
+                '--command-property',
+                f'client.rack={rack}',
+            ).split()
+            == values
+        )
 
     production.delete_topic(topic)
     eventually(lambda: production.store.keys(f'tiered/{topic}-'), lambda keys: not keys)

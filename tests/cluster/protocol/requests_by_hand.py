@@ -1,4 +1,5 @@
 """Requests that no client library lets a test spell out, for the topic `t`."""
+
 import struct
 import typing
 
@@ -24,6 +25,7 @@ def topic_t(partitions):
 
 class Row(typing.NamedTuple):
     """One partition of a Fetch response."""
+
     error: int
     high_watermark: int
     last_stable_offset: int
@@ -36,7 +38,9 @@ class Row(typing.NamedTuple):
 def fetch(connection, offsets, rack, isolation, session=(0, -1)):
     """Version 11. Returns the session's id, and the rows by partition."""
     partitions = [struct.pack('>iiqqi', partition, -1, offset, -1, wire.MIB) for partition, offset in offsets.items()]
-    body = struct.pack('>iiiibii', -1, 1, 1, 50 * wire.MIB, isolation, *session) + (topic_t(partitions) if offsets else wire.array([]))
+    body = struct.pack('>iiiibii', -1, 1, 1, 50 * wire.MIB, isolation, *session) + (
+        topic_t(partitions) if offsets else wire.array([])
+    )
     response = memoryview(connection.ask(wire.request(wire.FETCH, 11, body + wire.array([]) + wire.text(rack))))
 
     def take(size):

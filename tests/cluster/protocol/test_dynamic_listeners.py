@@ -1,4 +1,5 @@
 """Listeners are added and removed without a restart."""
+
 import contextlib
 import http.client
 import socket
@@ -22,8 +23,16 @@ def alter(broker, settings):
 def with_listeners(broker, **added):
     """The settings for the listeners of the file, and for others given as NAME=(protocol, port)."""
     addresses = broker.nodes[0].addresses
-    return {'listeners': [*(f'{name}://{address}' for name, address in addresses.items()), *(f'{name}://127.0.0.1:{port}' for name, (_, port) in added.items())],
-            'listener.security.protocol.map': [*(f'{name}:PLAINTEXT' for name in addresses), *(f'{name}:{protocol}' for name, (protocol, _) in added.items())]}
+    return {
+        'listeners': [
+            *(f'{name}://{address}' for name, address in addresses.items()),
+            *(f'{name}://127.0.0.1:{port}' for name, (_, port) in added.items()),
+        ],
+        'listener.security.protocol.map': [
+            *(f'{name}:PLAINTEXT' for name in addresses),
+            *(f'{name}:{protocol}' for name, (protocol, _) in added.items()),
+        ],
+    }
 
 
 def is_open(port):
@@ -43,7 +52,9 @@ def login_error(port, password):
     token = f'\0alice\0{password}'.encode()
     with served(port) as connection:
         connection.ask(wire.request(SASL_HANDSHAKE, 1, wire.text('PLAIN')))
-        return struct.unpack_from('>h', connection.ask(wire.request(SASL_AUTHENTICATE, 0, struct.pack('>i', len(token)) + token)))[0]
+        return struct.unpack_from(
+            '>h', connection.ask(wire.request(SASL_AUTHENTICATE, 0, struct.pack('>i', len(token)) + token))
+        )[0]
 
 
 def test_removal_closes_only_the_listeners_connections(private_broker):
@@ -62,14 +73,22 @@ def test_removal_closes_only_the_listeners_connections(private_broker):
 
 def test_secured_listeners_are_added_to_a_plain_node_and_survive_a_restart(private_broker, pki):
     tls, sasl = private_broker.sandbox.reserve_port(), private_broker.sandbox.reserve_port()
-    alter(private_broker, {**with_listeners(private_broker, TLS=('SSL', tls), LOGIN=('SASL_PLAINTEXT', sasl)),
-                           **prefixed('listener.name.tls.', keystore(pki / 'node.p12')),
-                           **prefixed('listener.name.login.', {'sasl.enabled.mechanisms': 'PLAIN', 'plain.sasl.jaas.config': PLAIN_USERS})})
+    alter(
+        private_broker,
+        {
+            **with_listeners(private_broker, TLS=('SSL', tls), LOGIN=('SASL_PLAINTEXT', sasl)),
+            **prefixed('listener.name.tls.', keystore(pki / 'node.p12')),
+            **prefixed(
+                'listener.name.login.', {'sasl.enabled.mechanisms': 'PLAIN', 'plain.sasl.jaas.config': PLAIN_USERS}
+            ),
+        },
+    )
 
     def check():
         eventually(lambda: is_open(tls) and is_open(sasl))
         assert pki.is_served('node', tls)
         assert [login_error(sasl, password) for password in ('secret', 'wrong')] == [0, SASL_AUTHENTICATION_FAILED]
+
     check()
     assert private_broker.nodes[0].stop() == 0
     private_broker.nodes[0].start()
@@ -95,13 +114,27 @@ def test_file_decides_about_advertised_listeners_although_others_are_stored(shar
             name, port = 'added', added
             protocols.append('ADDED:SASL_PLAINTEXT')
             node.settings['listeners'].append(f'ADDED://127.0.0.1:{port}')
-        node.settings |= {'advertised.listeners': node.settings['listeners'], 'sasl.enabled.mechanisms': 'PLAIN',
-                          f'listener.name.{name}.plain.sasl.jaas.config': PLAIN_USERS}
+        node.settings |= {
+            'advertised.listeners': node.settings['listeners'],
+            'sasl.enabled.mechanisms': 'PLAIN',
+            f'listener.name.{name}.plain.sasl.jaas.config': PLAIN_USERS,
+        }
         node.start()
         assert [login_error(port, password) for password in ('secret', 'wrong')] == [0, SASL_AUTHENTICATION_FAILED]
         served(proxy).socket.close()
-        broker.sandbox.run([dohle.binary(), 'configs', '--bootstrap-server', node.addresses['INTERNAL'], '--alter', '--broker', 0,
-                            '--add-config', 'max.connections=1000'])
+        broker.sandbox.run(
+            [
+                dohle.binary(),
+                'configs',
+                '--bootstrap-server',
+                node.addresses['INTERNAL'],
+                '--alter',
+                '--broker',
+                0,
+                '--add-config',
+                'max.connections=1000',
+            ]
+        )
 
 
 def test_invalid_changes_are_rejected(private_broker):
@@ -129,6 +162,7 @@ def test_port_that_is_taken_after_a_restart_is_reported_and_retried(private_brok
         with contextlib.closing(http.client.HTTPConnection(node.url.removeprefix('http://'))) as connection:
             connection.request('GET', '/health/ready')
             return connection.getresponse().read().decode()
+
     alter(private_broker, with_listeners(private_broker, EXTRA=('PLAINTEXT', port)))
     assert node.stop() == 0
     with socket.create_server(('127.0.0.1', port)):

@@ -1,4 +1,5 @@
 """The view that a client builds from incremental fetches equals a full fetch in every field."""
+
 import itertools
 import os
 import random
@@ -21,7 +22,14 @@ NOT_LEADER_OR_FOLLOWER, UNKNOWN_LEADER_EPOCH = 6, 75
 def cluster(shards):
     settings = {'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector'}
     with dohle.Cluster(brokers=2, racks=['a', 'b'], shards=shards, settings=settings) as started:
-        started.run('topics', '--create', '--topic', 't', '--replica-assignment', ','.join(f'{LEADER}:{FOLLOWER}' for _ in PARTITIONS))
+        started.run(
+            'topics',
+            '--create',
+            '--topic',
+            't',
+            '--replica-assignment',
+            ','.join(f'{LEADER}:{FOLLOWER}' for _ in PARTITIONS),
+        )
         yield started
 
 
@@ -41,7 +49,10 @@ class Session:
         _, news = fetch(self.connection, self.moved, self.rack, self.isolation, (self.id, next(self.epochs)))
         self.moved = {}
         # A client keeps the offsets of a partition that the response omits, and nothing else.
-        self.view = {partition: row._replace(error=0, aborted=b'', preferred_replica=-1, records=b'') for partition, row in self.view.items()} | news
+        self.view = {
+            partition: row._replace(error=0, aborted=b'', preferred_replica=-1, records=b'')
+            for partition, row in self.view.items()
+        } | news
         _, full = fetch(self.connection, self.offsets, self.rack, self.isolation)
         return [(self.view[partition], row) for partition, row in full.items() if self.view[partition] != row]
 
@@ -54,8 +65,17 @@ def test_incremental_view_equals_full_fetch(cluster):
     producer.init_transactions(WAIT_S)
     producer.begin_transaction()
     with connect(leader) as connection:
-        eventually(lambda: all(row.preferred_replica == FOLLOWER for row in fetch(connection, dict.fromkeys(PARTITIONS, 0), 'b', 0)[1].values()))
-    sessions = [Session(node, rack, isolation) for node, rack in ((leader, 'a'), (leader, 'b'), (cluster.nodes[FOLLOWER], 'b')) for isolation in (0, 1)]
+        eventually(
+            lambda: all(
+                row.preferred_replica == FOLLOWER
+                for row in fetch(connection, dict.fromkeys(PARTITIONS, 0), 'b', 0)[1].values()
+            )
+        )
+    sessions = [
+        Session(node, rack, isolation)
+        for node, rack in ((leader, 'a'), (leader, 'b'), (cluster.nodes[FOLLOWER], 'b'))
+        for isolation in (0, 1)
+    ]
 
     def produce(partition):
         producer.produce('t', generator.randbytes(20), partition=partition)
@@ -75,15 +95,27 @@ def test_incremental_view_equals_full_fetch(cluster):
             row = fetch(connection, {partition: ends[partition]}, 'a', 0)[1][partition]
         ends[partition] = max(row.high_watermark, ends[partition])
         for session in sessions:
-            session.seek(partition, generator.choice([ends[partition], max(row.last_stable_offset, 0), generator.randint(0, ends[partition])]))
+            session.seek(
+                partition,
+                generator.choice(
+                    [ends[partition], max(row.last_stable_offset, 0), generator.randint(0, ends[partition])]
+                ),
+            )
 
     ends = dict.fromkeys(PARTITIONS, 0)
     seen = set()
     for _ in range(80):
-        generator.choice([produce, produce, produce, seek, seek, end_transaction, delete_records])(generator.choice(PARTITIONS))
+        generator.choice([produce, produce, produce, seek, seek, end_transaction, delete_records])(
+            generator.choice(PARTITIONS)
+        )
         for session in sessions:
             eventually_equal(session.differences, [])
-            seen |= {field for row in session.view.values() for field, value in row._asdict().items() if value not in (0, -1, b'')}
+            seen |= {
+                field
+                for row in session.view.values()
+                for field, value in row._asdict().items()
+                if value not in (0, -1, b'')
+            }
     assert seen == set(sessions[0].view[0]._fields), f'seed {seed} did not cover every field'
 
 
@@ -92,7 +124,10 @@ def test_follower_checks_the_leader_epoch_first(cluster, epoch, error):
     follower, partition = cluster.nodes[FOLLOWER], struct.pack('>ii', 0, epoch)
 
     def errors():
-        offsets = call(follower, LIST_OFFSETS, 4, struct.pack('>ib', -1, 0) + topic_t([partition + struct.pack('>q', -1)]))
+        offsets = call(
+            follower, LIST_OFFSETS, 4, struct.pack('>ib', -1, 0) + topic_t([partition + struct.pack('>q', -1)])
+        )
         epochs = call(follower, OFFSET_FOR_LEADER_EPOCH, 2, topic_t([partition + struct.pack('>i', 0)]))
         return struct.unpack_from('>h', offsets, 19) + struct.unpack_from('>h', epochs, 15)
+
     eventually_equal(errors, (error, error))

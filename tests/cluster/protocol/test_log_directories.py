@@ -1,4 +1,5 @@
 """Which log directory a replica gets, and how requests name the directories."""
+
 import json
 import os
 import struct
@@ -34,7 +35,13 @@ def move(node, directory, partitions):
 
 
 def cordon(broker, value):
-    broker.run('configs', '--alter', '--broker', 0, *(['--add-config', f'cordoned.log.dirs={value}'] if value else ['--delete-config', 'cordoned.log.dirs']))
+    broker.run(
+        'configs',
+        '--alter',
+        '--broker',
+        0,
+        *(['--add-config', f'cordoned.log.dirs={value}'] if value else ['--delete-config', 'cordoned.log.dirs']),
+    )
 
 
 def test_directory_chosen_before_the_topic_exists(broker):
@@ -76,10 +83,24 @@ def test_cordon_is_not_reported_before_the_metadata_version_has_it(broker, tmp_p
     def is_cordoned():
         """The last field of the only directory, before the tagged fields of it and of the response."""
         return call(node, DESCRIBE_LOG_DIRS, 5, bytes([0, 1, 0]))[-3] == 1
+
     node.stop()
     node.settings |= {'log.dirs': tmp_path, 'cordoned.log.dirs': '*'}
     file = broker.properties_file(node.settings)
-    broker.sandbox.run([dohle.binary(), 'storage', 'format', '--release-version', '4.2', '--standalone', '-t', broker.cluster_id, '-c', file])
+    broker.sandbox.run(
+        [
+            dohle.binary(),
+            'storage',
+            'format',
+            '--release-version',
+            '4.2',
+            '--standalone',
+            '-t',
+            broker.cluster_id,
+            '-c',
+            file,
+        ]
+    )
     node.start()
     assert not is_cordoned()
     broker.run('features', 'upgrade', '--release-version', '4.3')
@@ -103,6 +124,7 @@ def test_cordoned_directory_gets_no_replicas(broker):
             return str(error)
         attempts.append('created')
         return ''
+
     attempts = []
     cordon(broker, '*')
     assert 'cordoned' in eventually(creation_error)

@@ -1,4 +1,5 @@
 """Settings and requests of a node that need its process: log levels, name resolution and the way it stops."""
+
 import re
 import socket
 import struct
@@ -18,8 +19,11 @@ def test_root_logger_sets_the_modules_without_a_level(broker):
         broker.run('configs', '--alter', '--broker-logger', 0, *change)
 
     def levels():
-        described = dict(re.findall(r'(?m)^ *(\w+)=([A-Z]+)', broker.run('configs', '--describe', '--broker-logger', 0)))
+        described = dict(
+            re.findall(r'(?m)^ *(\w+)=([A-Z]+)', broker.run('configs', '--describe', '--broker-logger', 0))
+        )
         return [described[name] for name in ('root', 'raft', 'storage')]
+
     assert levels() == ['INFO', 'INFO', 'INFO']
     alter('--add-config', 'storage=ERROR')
     alter('--add-config', 'root=WARN')
@@ -38,14 +42,20 @@ def test_connection_override_for_a_host_name(private_broker):
     node = private_broker.nodes[0]
 
     def is_served():
-        with connect(node) as probe, socket.create_connection(probe.socket.getpeername(), source_address=(address, 0)) as connection:
+        with (
+            connect(node) as probe,
+            socket.create_connection(probe.socket.getpeername(), source_address=(address, 0)) as connection,
+        ):
             try:
                 connection.sendall(wire.request(wire.API_VERSIONS, 0, b''))
                 return connection.recv(1) != b''
             except ConnectionError:
                 return False
+
     assert is_served()
-    private_broker.run('configs', '--alter', '--broker', 0, '--add-config', f'max.connections.per.ip.overrides={host}:0')
+    private_broker.run(
+        'configs', '--alter', '--broker', 0, '--add-config', f'max.connections.per.ip.overrides={host}:0'
+    )
     eventually(lambda: not is_served())
     private_broker.run('configs', '--alter', '--broker', 0, '--delete-config', 'max.connections.per.ip.overrides')
     eventually(is_served)
@@ -63,11 +73,14 @@ def test_controller_without_registrations_rejects_clients(private_broker, tmp_pa
 
     def error():
         return struct.unpack_from('>h', call(node, DESCRIBE_CLUSTER, 1, bytes([0, 0, 2, 0]), 'CONTROLLER'), 5)[0]
+
     assert error() == 0
     node.stop()
     del node.settings['controller.quorum.bootstrap.servers']
     node.settings |= {'log.dirs': tmp_path, 'controller.quorum.voters': f'0@{node.addresses["CONTROLLER"]}'}
     file = private_broker.properties_file(node.settings)
-    private_broker.sandbox.run([dohle.binary(), 'storage', 'format', '--release-version', '3.6', '-t', private_broker.cluster_id, '-c', file])
+    private_broker.sandbox.run(
+        [dohle.binary(), 'storage', 'format', '--release-version', '3.6', '-t', private_broker.cluster_id, '-c', file]
+    )
     node.start()
     eventually_equal(error, UNSUPPORTED_VERSION)

@@ -1,4 +1,5 @@
 """One restored broker: incomplete copies, a skipped `dohle restore-disks`, and Apache Kafka on its directory."""
+
 import shutil
 
 import dohle
@@ -20,8 +21,19 @@ def commit(broker, value):
 
 
 def committed(broker, count):
-    return broker.run('console-consumer', '--topic', 'payments', '--partition', 0, '--offset', 0, '--max-messages', count,
-                      '--isolation-level', 'read_committed').split()
+    return broker.run(
+        'console-consumer',
+        '--topic',
+        'payments',
+        '--partition',
+        0,
+        '--offset',
+        0,
+        '--max-messages',
+        count,
+        '--isolation-level',
+        'read_committed',
+    ).split()
 
 
 @pytest.fixture
@@ -60,7 +72,18 @@ def test_directory_without_a_copy_must_be_formatted(lost):
         node.log_dirs[lost].mkdir()
         command = [dohle.binary(), 'restore-disks', '--config', node.config_file]
         assert 'holds no copy' in failure_of(cluster.sandbox.run, command)
-        cluster.sandbox.run([dohle.binary(), 'storage', 'format', '-t', cluster.cluster_id, '-c', node.config_file, '--ignore-formatted'])
+        cluster.sandbox.run(
+            [
+                dohle.binary(),
+                'storage',
+                'format',
+                '-t',
+                cluster.cluster_id,
+                '-c',
+                node.config_file,
+                '--ignore-formatted',
+            ]
+        )
         cluster.sandbox.run([*command, '--accept-damage'])
         node.start()
 
@@ -73,11 +96,25 @@ def test_kafka_starts_on_a_restored_directory(payments, is_applied):
     payments.sandbox.run([dohle.binary(), 'restore-disks', '--config', node.config_file])
     if is_applied:
         node.start()
-        assert 'transaction.min.producer.id' in payments.run('configs', '--describe', '--entity-type', 'brokers', '--entity-default')
+        assert 'transaction.min.producer.id' in payments.run(
+            'configs', '--describe', '--entity-type', 'brokers', '--entity-default'
+        )
         stop_nodes(node)
-    kafka = payments.sandbox.spawn('kafka', [*JAVA, '-Xmx400m', '-cp', jars('libs') / '*', 'kafka.Kafka', node.config_file], cwd=payments.sandbox.directory)
+    kafka = payments.sandbox.spawn(
+        'kafka',
+        [*JAVA, '-Xmx400m', '-cp', jars('libs') / '*', 'kafka.Kafka', node.config_file],
+        cwd=payments.sandbox.directory,
+    )
     kafka.wait_until(lambda: payments.run('topics', '--list'))
-    payments.run('configs', '--alter', '--entity-type', 'brokers', '--entity-default', '--add-config', 'log.retention.ms=86400000')
+    payments.run(
+        'configs',
+        '--alter',
+        '--entity-type',
+        'brokers',
+        '--entity-default',
+        '--add-config',
+        'log.retention.ms=86400000',
+    )
     commit(payments, 'second')
     assert committed(payments, 2) == ['first', 'second']
     kafka.stop()

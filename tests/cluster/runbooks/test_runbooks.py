@@ -1,4 +1,5 @@
 """Causes each incident of docs/RUNBOOKS.md, runs the page's commands as they are written there, and checks their effects."""
+
 import re
 import shutil
 import subprocess
@@ -15,15 +16,23 @@ from fixtures.probes import failure_of, metric, partitions, retried, wait_until_
 
 PAGE = 'RUNBOOKS.md'
 SECTIONS = LOST_QUORUM, BACKUP, TRUNCATION, LAG, DESCRIPTORS, CRASH = (
-    'The quorum is lost', 'Restoring disks', 'Committed records were truncated', 'Consumer lag and rebalance storms',
-    'File descriptors and kernel limits', 'After a crash')
+    'The quorum is lost',
+    'Restoring disks',
+    'Committed records were truncated',
+    'Consumer lag and rebalance storms',
+    'File descriptors and kernel limits',
+    'After a crash',
+)
 TRUNCATED_FILES = 'dohle_log_truncated_committed_files'
 
 
 @pytest.fixture
 def cluster(shards):
     """Node 1 leads the topic `orders`, which has ten records."""
-    with dohle.Cluster(shards=shards, settings={'replica.high.watermark.checkpoint.interval.ms': 200, 'auto.create.topics.enable': False}) as started:
+    with dohle.Cluster(
+        shards=shards,
+        settings={'replica.high.watermark.checkpoint.interval.ms': 200, 'auto.create.topics.enable': False},
+    ) as started:
         started.run('topics', '--create', '--topic', 'orders', '--replica-assignment', '1:2:0')
         started.run('topics', '--create', '--topic', 'idle', '--partitions', 3)
         wait_until_in_sync(started, 'idle')
@@ -32,7 +41,9 @@ def cluster(shards):
 
 
 def runbook(cluster, heading):
-    return Section(PAGE, heading, cluster.sandbox, {'HOST:9092': cluster.bootstrap_servers, 'CLUSTER_ID': cluster.cluster_id})
+    return Section(
+        PAGE, heading, cluster.sandbox, {'HOST:9092': cluster.bootstrap_servers, 'CLUSTER_ID': cluster.cluster_id}
+    )
 
 
 def on(node):
@@ -44,19 +55,41 @@ def orders(start, stop):
 
 
 def write_orders(cluster, start, stop):
-    cluster.run('console-producer', '--topic', 'orders', '--message-send-max-retries', 100,
-                '--reader-property', 'parse.key=true', '--reader-property', 'parse.headers=true', input=orders(start, stop))
+    cluster.run(
+        'console-producer',
+        '--topic',
+        'orders',
+        '--message-send-max-retries',
+        100,
+        '--reader-property',
+        'parse.key=true',
+        '--reader-property',
+        'parse.headers=true',
+        input=orders(start, stop),
+    )
 
 
 def assert_has_orders(cluster, count):
-    assert cluster.run('console-consumer', '--topic', 'orders', '--from-beginning', '--max-messages', count,
-                       '--formatter-property', 'print.key=true', '--formatter-property', 'print.headers=true') == orders(0, count)
+    assert cluster.run(
+        'console-consumer',
+        '--topic',
+        'orders',
+        '--from-beginning',
+        '--max-messages',
+        count,
+        '--formatter-property',
+        'print.key=true',
+        '--formatter-property',
+        'print.headers=true',
+    ) == orders(0, count)
     assert cluster.run('get-offsets', '--topic', 'orders') == f'orders:0:{count}\n'
 
 
 def wait_for_checkpoint(offset, *nodes):
     for node in nodes:
-        node.wait_until(lambda: f'\norders 0 {offset}\n' in (node.log_dirs[0] / 'replication-offset-checkpoint').read_text())
+        node.wait_until(
+            lambda: f'\norders 0 {offset}\n' in (node.log_dirs[0] / 'replication-offset-checkpoint').read_text()
+        )
 
 
 def restore(copy, directory):
@@ -67,7 +100,10 @@ def restore(copy, directory):
 def empty_controller(cluster, page, node, intact):
     directories = re.findall(r'"voterDirectoryId": *"([^"]*)"', page.run('KRaftVoters', on(intact)))
     controllers = [each for each in cluster.nodes if 'controller' in each.roles]
-    voters = ','.join(f'{each.id}@{each.addresses["CONTROLLER"]}:{directory}' for each, directory in zip(controllers, directories, strict=True))
+    voters = ','.join(
+        f'{each.id}@{each.addresses["CONTROLLER"]}:{directory}'
+        for each, directory in zip(controllers, directories, strict=True)
+    )
     shutil.rmtree(node.log_dirs[0])
     page.run('storage.sh format', {**on(node), 'VOTERS': voters})
 
@@ -87,7 +123,12 @@ def test_records_that_an_unclean_election_truncated_are_restored(cluster):
     leader.kill()
     shutil.rmtree(voter.log_dirs[0] / 'orders-0')  # It must vote, but its replica must not be elected.
     start_nodes(stale, voter)
-    eventually(lambda: [(each.leader, len(each.isrs)) for each in partitions(stale.addresses['PLAINTEXT'], 'orders')] == [(stale.id, 2)])
+    eventually(
+        lambda: (
+            [(each.leader, len(each.isrs)) for each in partitions(stale.addresses['PLAINTEXT'], 'orders')]
+            == [(stale.id, 2)]
+        )
+    )
     leader.start()
     wait_until_in_sync(cluster)
     eventually(lambda: metric(leader, TRUNCATED_FILES) == 1)
@@ -119,9 +160,15 @@ def test_descriptors_are_counted_and_connections_limited(cluster):
     leader = cluster.nodes[1]
     with runbook(cluster, DESCRIPTORS) as page:
         assert 'Max open files' in page.run('open files', {'PID': leader.pid})
-        assert re.search(r'(?m)^ *\d+ .*127.0.0.1', page.run('ss -', {'9092': leader.addresses['PLAINTEXT'].split(':')[1]}))
+        assert re.search(
+            r'(?m)^ *\d+ .*127.0.0.1', page.run('ss -', {'9092': leader.addresses['PLAINTEXT'].split(':')[1]})
+        )
         page.run('max.connections')
-        eventually(lambda: 'max.connections.per.ip=1000 ' in cluster.run('configs', '--describe', '--broker', leader.id, '--all'))
+        eventually(
+            lambda: (
+                'max.connections.per.ip=1000 ' in cluster.run('configs', '--describe', '--broker', leader.id, '--all')
+            )
+        )
         page.run('somaxconn')
 
 
@@ -141,9 +188,22 @@ def test_evidence_is_collected_after_a_crash(cluster):
 def test_internal_records_are_copied_only_on_request(cluster):
     stop_nodes(node := cluster.nodes[0])
     file = cluster.sandbox.directory / '__consumer_offsets-0.0-10.0.1.truncated'
-    file.write_bytes(b'dohle-truncated 1 __consumer_offsets 0 0 10 10\n' + (node.log_dirs[0] / 'orders-0' / f'{0:020}.log').read_bytes())
+    file.write_bytes(
+        b'dohle-truncated 1 __consumer_offsets 0 0 10 10\n'
+        + (node.log_dirs[0] / 'orders-0' / f'{0:020}.log').read_bytes()
+    )
     node.start()
-    with_file = [dohle.binary(), 'restore-records', '--file', file, '--execute', '--bootstrap-server', cluster.bootstrap_servers, '--topic', 'orders']
+    with_file = [
+        dohle.binary(),
+        'restore-records',
+        '--file',
+        file,
+        '--execute',
+        '--bootstrap-server',
+        cluster.bootstrap_servers,
+        '--topic',
+        'orders',
+    ]
     assert '--internal-records' in failure_of(cluster.sandbox.run, with_file)
     assert_has_orders(cluster, 10)
     assert 'Restored 10 records' in cluster.sandbox.run([*with_file, '--internal-records'])
@@ -157,8 +217,13 @@ def write_transaction(cluster, value):
     producer.commit_transaction(WAIT_S)
 
 
-@pytest.mark.parametrize('copy_order', [pytest.param((3, 4, 5, 0, 1, 2), id='controllers_first'),
-                                        pytest.param((2, 5, 1, 0, 3, 4), id='mixed', marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    'copy_order',
+    [
+        pytest.param((3, 4, 5, 0, 1, 2), id='controllers_first'),
+        pytest.param((2, 5, 1, 0, 3, 4), id='mixed', marks=pytest.mark.long),
+    ],
+)
 def test_copies_from_different_times_are_restored_up_to_the_newest(shards, copy_order):
     """Nodes 0 to 2 are brokers. The nodes with the oldest copies start first, and the second controller has no copy."""
     with dohle.Cluster(controllers=3, shards=shards) as cluster, runbook(cluster, BACKUP) as page:
@@ -198,21 +263,35 @@ def test_copies_from_different_times_are_restored_up_to_the_newest(shards, copy_
         cluster.wait_until_ready()
         for node in brokers:
             page.run('find-hanging', {'BROKER_ID': node.id})
-        cluster.run('consumer-groups', '--group', 'shop', '--topic', 'orders', '--reset-offsets', '--to-offset', 5, '--execute')
+        cluster.run(
+            'consumer-groups', '--group', 'shop', '--topic', 'orders', '--reset-offsets', '--to-offset', 5, '--execute'
+        )
         page.run('--all-groups')
         page.run('--shift-by', {'GROUP': 'shop'})
         assert f'before-copy-{controllers[-1].id}' in cluster.run('topics', '--list').split()
         write_orders(cluster, 30, 40)
         write_transaction(cluster, '30')
         assert_has_orders(cluster, 40)
-        assert cluster.run('console-consumer', '--topic', 'payments', '--from-beginning', '--max-messages', 4,
-                           '--isolation-level', 'read_committed').split() == ['0', '10', '20', '30']
+        assert cluster.run(
+            'console-consumer',
+            '--topic',
+            'payments',
+            '--from-beginning',
+            '--max-messages',
+            4,
+            '--isolation-level',
+            'read_committed',
+        ).split() == ['0', '10', '20', '30']
 
 
 @pytest.mark.long
 @pytest.mark.builds('tools_test')
 def test_all_orders_of_copying_and_starting():
-    command = [built('apps/tools_test'), '--gtest_also_run_disabled_tests', '--gtest_filter=RestoreDisks.DISABLED_AllPairsOfOrders']
+    command = [
+        built('apps/tools_test'),
+        '--gtest_also_run_disabled_tests',
+        '--gtest_filter=RestoreDisks.DISABLED_AllPairsOfOrders',
+    ]
     assert '[  PASSED  ] 1 test' in subprocess.run(command, capture_output=True, text=True, check=True).stdout
 
 

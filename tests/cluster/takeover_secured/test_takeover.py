@@ -2,6 +2,7 @@
 
 In CI, one of the three nodes starts as Kafka. It is the active controller, so that Kafka writes the metadata that Dohle takes over.
 """
+
 import contextlib
 import re
 import shlex
@@ -29,23 +30,31 @@ SETTINGS = {
     'sasl.mechanism.controller.protocol': 'PLAIN',
     'listener.name.controller.sasl.enabled.mechanisms': 'PLAIN',
     'listener.name.controller.scram-sha-512.sasl.jaas.config': None,
-    'listener.name.controller.plain.sasl.jaas.config':
-        'org.apache.kafka.common.security.plain.PlainLoginModule required username=node password="secret" user_node="secret";',
+    'listener.name.controller.plain.sasl.jaas.config': 'org.apache.kafka.common.security.plain.PlainLoginModule required username=node password="secret" user_node="secret";',
     'initial.broker.registration.timeout.ms': 600_000,
     'auto.create.topics.enable': False,
     'log.cleaner.dedupe.buffer.size': 2 << 20,
 }
-ACLS = ['User:alice --producer --topic orders', 'User:alice --operation Create --topic alice. --resource-pattern-type prefixed',
-        'User:ANONYMOUS --producer --consumer --topic load --group load', 'User:ANONYMOUS --operation Describe --topic *',
-        'User:bob --consumer --topic orders --group readers']
+ACLS = [
+    'User:alice --producer --topic orders',
+    'User:alice --operation Create --topic alice. --resource-pattern-type prefixed',
+    'User:ANONYMOUS --producer --consumer --topic load --group load',
+    'User:ANONYMOUS --operation Describe --topic *',
+    'User:bob --consumer --topic orders --group readers',
+]
 DENIED = re.compile('authoriz|permission', re.IGNORECASE)
 
 
 class User:
     def __init__(self, cluster, name, password, options=''):
         self.cluster, self.password = cluster, password
-        self._config = cluster.properties_file({**cluster.java_config(), 'sasl.mechanism': 'SCRAM-SHA-256',
-                                                'sasl.jaas.config': f'{SCRAM} username="{name}" password="{password}" {options};'})
+        self._config = cluster.properties_file(
+            {
+                **cluster.java_config(),
+                'sasl.mechanism': 'SCRAM-SHA-256',
+                'sasl.jaas.config': f'{SCRAM} username="{name}" password="{password}" {options};',
+            }
+        )
 
     def run(self, command, *, at=None, input=''):
         connection = ['--bootstrap-server', at or self.cluster.bootstrap_servers, '--command-config', self._config]
@@ -70,7 +79,7 @@ def cluster(request, shards):
     """The verified load and the checks of the ISRs use the plaintext listener."""
     listeners = {'SECURE': 'SASL_SSL', 'PLAINTEXT': 'PLAINTEXT', 'CONTROLLER': 'SASL_SSL'}
     with FormattedCluster(shards=shards, listeners=listeners, settings=SETTINGS, timeout_s=600) as formatted:
-        for node in formatted.nodes[:request.param]:
+        for node in formatted.nodes[: request.param]:
             node.command = [*JAVA, '-Xmx400m', '-cp', jars() / '*', 'kafka.Kafka', node.config_file]
         for node in formatted.nodes:
             node.start(wait=False)
@@ -101,8 +110,12 @@ def users(cluster):
 
 
 def replace_with_dohle(cluster, node):
-    placeholders = {'HOST:9092': f'{cluster.bootstrap_servers} --command-config {cluster.properties_file(cluster.java_config())}',
-                    'ID': node.id, '/var/lib/kafka/data': node.log_dirs[0], '/etc/kafka/server.properties': node.config_file}
+    placeholders = {
+        'HOST:9092': f'{cluster.bootstrap_servers} --command-config {cluster.properties_file(cluster.java_config())}',
+        'ID': node.id,
+        '/var/lib/kafka/data': node.log_dirs[0],
+        '/etc/kafka/server.properties': node.config_file,
+    }
     with Section(PAGE, SECTION, cluster.sandbox, placeholders) as page:
         page.run('safe-to-stop')
         node.stop()
@@ -124,7 +137,10 @@ def assert_rights_hold(step, alice, token, bob):
 
 
 def assert_only_its_owner_manages_the_token(alice, token, bob):
-    describe, renew = 'delegation-tokens --describe', f'delegation-tokens --renew --hmac {token.password} --renew-time-period -1'
+    describe, renew = (
+        'delegation-tokens --describe',
+        f'delegation-tokens --renew --hmac {token.password} --renew-time-period -1',
+    )
     assert token.password in alice.run(describe)
     assert 'tokens : 0' in bob.run(describe)
     assert 'owner' in failure_of(bob.run, renew).lower()

@@ -1,4 +1,5 @@
 """A cluster as librdkafka sees it, the commands on one backup location, and a bank whose balances add up to zero."""
+
 import contextlib
 import itertools
 import os
@@ -47,7 +48,13 @@ class Site:
     def read(self, topic, isolation='read_committed'):
         """(partition, offset, key, value, timestamp) of each record, in order."""
         records, unfinished = [], set(self.topics()[topic].partitions)
-        settings = {'group.id': 'reader', 'enable.auto.commit': False, 'enable.partition.eof': True, 'fetch.wait.max.ms': 5, 'isolation.level': isolation}
+        settings = {
+            'group.id': 'reader',
+            'enable.auto.commit': False,
+            'enable.partition.eof': True,
+            'fetch.wait.max.ms': 5,
+            'isolation.level': isolation,
+        }
         with contextlib.closing(Consumer({**self.config, **settings})) as consumer:
             consumer.assign([TopicPartition(topic, partition, -2) for partition in unfinished])
             while unfinished:
@@ -56,7 +63,9 @@ class Site:
                     assert record.error().code() == KafkaError._PARTITION_EOF
                     unfinished.discard(record.partition())
                 else:
-                    records.append((record.partition(), record.offset(), record.key(), record.value(), record.timestamp()))
+                    records.append(
+                        (record.partition(), record.offset(), record.key(), record.value(), record.timestamp())
+                    )
         return sorted(records)
 
     def values(self, topic):
@@ -78,8 +87,15 @@ class Backup:
         self._names = (f'command-{number}' for number in itertools.count())
 
     def _run(self, arguments, code):
-        done = subprocess.run([dohle.binary(), *map(str, arguments)], env=self.env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              timeout=3 * WAIT_S, check=False)
+        done = subprocess.run(
+            [dohle.binary(), *map(str, arguments)],
+            env=self.env,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=3 * WAIT_S,
+            check=False,
+        )
         assert code in (None, done.returncode), done.stdout
         return done.stdout
 
@@ -104,13 +120,21 @@ class Backup:
 
 class Bank:
     """Tellers that never pause. Each transfer writes two balances and a journal entry, and commits the teller's count as a group offset."""
+
     TELLERS, ACCOUNTS = 2, 6
 
     def __init__(self, site):
         self.site, self.transfers = site, 0
         self._stopping = threading.Event()
         # Without the lag, the cleaner overtakes a backup on a loaded machine, which is a doubt.
-        site.create('balances', 3, cleanup_policy='compact', segment_ms=300, min_cleanable_dirty_ratio=0.01, min_compaction_lag_ms=3000)
+        site.create(
+            'balances',
+            3,
+            cleanup_policy='compact',
+            segment_ms=300,
+            min_cleanable_dirty_ratio=0.01,
+            min_compaction_lag_ms=3000,
+        )
         # A backup reads a topic with such a name in another way than the others.
         site.create('journal-repartition', self.TELLERS)
         site.create('orders', self.TELLERS)
@@ -134,7 +158,9 @@ class Bank:
 
     def _serve(self, teller):
         draw, balances, count = random.Random(teller), [0] * self.ACCOUNTS, 0
-        producer = Producer({**self.site.config, 'transactional.id': f'teller-{teller}', 'compression.type': 'lz4', 'linger.ms': 0})
+        producer = Producer(
+            {**self.site.config, 'transactional.id': f'teller-{teller}', 'compression.type': 'lz4', 'linger.ms': 0}
+        )
         producer.init_transactions(WAIT_S)
         with contextlib.closing(Consumer({**self.site.config, 'group.id': 'tellers'})) as consumer:
             group = consumer.consumer_group_metadata()
@@ -162,13 +188,21 @@ class Bank:
         assert set(journal) <= set(self.site.read('journal-repartition'))
         offsets = target.offsets('tellers')
         for teller in range(self.TELLERS):
-            assert [int(record[3]) for record in journal if record[0] == teller] == list(range(offsets.get((f'{prefix}orders', teller), 0)))
+            assert [int(record[3]) for record in journal if record[0] == teller] == list(
+                range(offsets.get((f'{prefix}orders', teller), 0))
+            )
         return len(journal)
 
     def restore_and_check_all(self, backup, target):
         sizes = []
         for number, point in enumerate(backup.points()):
-            backup.restore(target, '--at', point, '--topics', 'balances,journal-repartition,orders',
-                           *(f'--rename={topic}={number}.{topic}' for topic in ('balances', 'journal-repartition', 'orders')))
+            backup.restore(
+                target,
+                '--at',
+                point,
+                '--topics',
+                'balances,journal-repartition,orders',
+                *(f'--rename={topic}={number}.{topic}' for topic in ('balances', 'journal-repartition', 'orders')),
+            )
             sizes.append(self.check(target, f'{number}.'))
         return sizes

@@ -1,4 +1,5 @@
 """`dohle backup` and `dohle restore` between nodes of Dohle, through a directory and MinIO."""
+
 import collections
 import contextlib
 import datetime
@@ -40,9 +41,36 @@ def test_a_restore_has_the_offsets_settings_and_groups_and_is_writable(source, t
     source.trim('orders', 7)
     source.trim('emptied', 5)
     source.commit('배송', 'orders', 42)
-    source.cluster.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', '배송', '--add-config', 'consumer.session.timeout.ms=50000')
-    source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'ann', '--add-config', 'producer_byte_rate=12345')
-    source.cluster.run('configs', '--alter', '--entity-type', 'users', '--entity-name', 'bob', '--add-config', 'SCRAM-SHA-256=[password=secret]')
+    source.cluster.run(
+        'configs',
+        '--alter',
+        '--entity-type',
+        'groups',
+        '--entity-name',
+        '배송',
+        '--add-config',
+        'consumer.session.timeout.ms=50000',
+    )
+    source.cluster.run(
+        'configs',
+        '--alter',
+        '--entity-type',
+        'users',
+        '--entity-name',
+        'ann',
+        '--add-config',
+        'producer_byte_rate=12345',
+    )
+    source.cluster.run(
+        'configs',
+        '--alter',
+        '--entity-type',
+        'users',
+        '--entity-name',
+        'bob',
+        '--add-config',
+        'SCRAM-SHA-256=[password=secret]',
+    )
     source.cluster.run('configs', '--alter', '--group', 'idle', '--add-config', 'consumer.session.timeout.ms=51000')
     printed = backup.take(source)
     assert 'It lacks the passwords of 1 SCRAM users: bob' in printed and 'groups without offsets' not in printed
@@ -79,7 +107,10 @@ def test_producers_that_never_pause_on_a_wide_topic_leave_no_doubts(source, targ
     stopping, committed = threading.Event(), collections.Counter()
 
     def transact(name):
-        draw, producer = random.Random(name), Producer({**source.config, 'transactional.id': f'wide-{name}', 'linger.ms': 0})
+        draw, producer = (
+            random.Random(name),
+            Producer({**source.config, 'transactional.id': f'wide-{name}', 'linger.ms': 0}),
+        )
         producer.init_transactions(WAIT_S)
         producer.list_topics('wide', WAIT_S)
         while not stopping.is_set():
@@ -109,7 +140,9 @@ def test_a_point_has_no_record_from_after_its_time(source, target, backup):
     with Bank(source).running() as bank:
         bank.await_transfers(5)
         source.create('clock', message_timestamp_type='LogAppendTime')
-        writer = source.cluster.spawn('producer-perf-test', '--topic', 'clock', '--num-records', 10**6, '--record-size', 1, '--throughput', 500)
+        writer = source.cluster.spawn(
+            'producer-perf-test', '--topic', 'clock', '--num-records', 10**6, '--record-size', 1, '--throughput', 500
+        )
         writer.wait_until(lambda: source.read('clock'))
         backup.take(source)
         writer.kill()
@@ -172,7 +205,9 @@ def test_a_registry_on_the_target_resolves_the_schema_of_a_restored_record(sourc
         return request(f'{registry.url}/subjects/{subject}/versions', 'POST', json={'schema': schema}).json()['id']
 
     registry = source.cluster.start_registry()
-    ids = [register(registry, subject, schema) for subject, schema in (('other-value', '"long"'), ('t-value', '"string"'))]
+    ids = [
+        register(registry, subject, schema) for subject, schema in (('other-value', '"long"'), ('t-value', '"string"'))
+    ]
     source.create('t')
     source.write('t', [b'\0' + ids[1].to_bytes(4) + b'\2x'])
     backup.take(source)
@@ -217,7 +252,9 @@ def test_a_deleted_topic_comes_back_beside_its_successor(source, backup):
     with contextlib.closing(Consumer({**source.config, 'group.id': 'g', 'enable.auto.commit': False})) as member:
         member.subscribe(['t'])
         eventually(lambda: member.poll(0.1) or member.assignment())
-        assert 'The group g has members' in backup.restore(source, '--topics', 't', '--at', first, '--rename', 't=old', code=1)
+        assert 'The group g has members' in backup.restore(
+            source, '--topics', 't', '--at', first, '--rename', 't=old', code=1
+        )
     assert 'old' not in source.topics()
     assert 'Warning' not in backup.restore(source, '--topics', 't', '--at', first, '--rename', 't=old')
     backup.restore(source, '--topics', 't', '--at', second, '--rename', 't=new')
@@ -283,7 +320,9 @@ def test_runs_copy_what_is_new_and_a_prune_frees_what_has_expired(source, target
 
 
 def test_a_key_stays_deleted_when_its_tombstone_was_compacted_between_two_runs(source, target, backup):
-    source.create('t', cleanup_policy='compact', segment_ms=50, min_cleanable_dirty_ratio=0.01, delete_retention_ms=1500)
+    source.create(
+        't', cleanup_policy='compact', segment_ms=50, min_cleanable_dirty_ratio=0.01, delete_retention_ms=1500
+    )
     source.write('t', ['value'], key='deleted')
     backup.take(source)
     source.write('t', [None], key='deleted')
@@ -366,10 +405,18 @@ def test_two_running_backups_that_prune_leave_intact_points(source, target, back
         first, second = backup.spawn(*command, '--metrics-listener', f'127.0.0.1:{port}'), backup.spawn(*command)
         for process in (first, second):
             process.wait_until(lambda process=process: process.log.count('Removed') >= 3)
-        page = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f'http://127.0.0.1:{port}/metrics').read().decode()
+        page = (
+            urllib.request.build_opener(urllib.request.ProxyHandler({}))
+            .open(f'http://127.0.0.1:{port}/metrics')
+            .read()
+            .decode()
+        )
         first.kill()
         second.kill()
-    assert abs(float(re.search(r'(?m)^dohle_backup_consistent_point_timestamp_seconds (.*)', page)[1]) - time.time()) < WAIT_S
+    assert (
+        abs(float(re.search(r'(?m)^dohle_backup_consistent_point_timestamp_seconds (.*)', page)[1]) - time.time())
+        < WAIT_S
+    )
     assert bank.restore_and_check_all(backup, target)
 
 
@@ -393,8 +440,17 @@ def test_a_partition_without_a_leader_is_a_doubt(target, backup, shards):
     assert target.values('t') == [b'x', b'y']
 
 
-@pytest.mark.parametrize(('arguments', 'message'), [
-    (['--prune'], 'keep'), (['--prune', '--keep', '7'], 'unit'), (['--verify', '--at', 'yesterday'], 'zone'), (['--list', '--every', '1m'], "can't be used"),
-    (['--list'], 'does not exist'), (['--prune', '--keep-daily', '0'], 'at least 1'), (['--list', '--key-file', 'none'], 'Failed to read --key-file')])
+@pytest.mark.parametrize(
+    ('arguments', 'message'),
+    [
+        (['--prune'], 'keep'),
+        (['--prune', '--keep', '7'], 'unit'),
+        (['--verify', '--at', 'yesterday'], 'zone'),
+        (['--list', '--every', '1m'], "can't be used"),
+        (['--list'], 'does not exist'),
+        (['--prune', '--keep-daily', '0'], 'at least 1'),
+        (['--list', '--key-file', 'none'], 'Failed to read --key-file'),
+    ],
+)
 def test_wrong_arguments_are_explained(backup, arguments, message):
     assert message in backup.run(*arguments, code=1)

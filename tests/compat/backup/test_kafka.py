@@ -1,4 +1,5 @@
 """Apache Kafka as the source, and an exactly-once Streams application that continues from a restore point."""
+
 import collections
 import random
 import threading
@@ -23,7 +24,9 @@ def test_transfers_on_apache_kafka_are_whole_in_every_point(target, backup):
                 backup.take(source)
         sizes = bank.restore_and_check_all(backup, target)
         assert len(sizes) == 4 and sizes == sorted(set(sizes))
-        assert 'it is not Dohle' in backup.restore(source, '--topics', 'journal-repartition', '--rename', 'journal-repartition=copy', code=1)
+        assert 'it is not Dohle' in backup.restore(
+            source, '--topics', 'journal-repartition', '--rename', 'journal-repartition=copy', code=1
+        )
 
 
 @pytest.mark.builds('dohle_streams_library')
@@ -31,8 +34,17 @@ def test_a_streams_application_counts_each_word_once(source, target, backup, lib
     program = library.compile(ROOT / 'examples/streams/word_count.cc')
 
     def start(site, name):
-        return sandbox.spawn(name, [program, site.address, 'application.id=words', 'processing.guarantee=exactly_once_v2', 'commit.interval.ms=20',
-                                    f'state.dir={sandbox.directory / name}'])
+        return sandbox.spawn(
+            name,
+            [
+                program,
+                site.address,
+                'application.id=words',
+                'processing.guarantee=exactly_once_v2',
+                'commit.interval.ms=20',
+                f'state.dir={sandbox.directory / name}',
+            ],
+        )
 
     def counts(site):
         return {key: int.from_bytes(value) for _, _, key, value, _ in site.read(OUTPUT)}

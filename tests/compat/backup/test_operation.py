@@ -1,4 +1,5 @@
 """What a backup meets in the months around a run: losses, keys, other stores, damage, plans, and the points of an earlier release."""
+
 import base64
 import hashlib
 import http.server
@@ -35,10 +36,24 @@ def test_an_emptied_cluster_suspends_pruning_until_the_loss_is_accepted(source, 
     assert loss in backup.take(source, '--keep', '1ms', code=3)
     assert loss in backup.run('--list')
     assert 'Removed 0 restore points' in backup.run('--prune', '--keep', '1ms', code=3)
-    assert re.fullmatch(rf'{real} 100 records in 1 partitions, topic id \S+\n\S+ absent\n', backup.run('--history', 'orders'))
+    assert re.fullmatch(
+        rf'{real} 100 records in 1 partitions, topic id \S+\n\S+ absent\n', backup.run('--history', 'orders')
+    )
 
     address = f'127.0.0.1:{sandbox.reserve_port()}'
-    schedule = backup.spawn('backup', '--from', source.address, '--to', backup.location, '--every', '300ms', '--keep', '1ms', '--metrics-listener', address)
+    schedule = backup.spawn(
+        'backup',
+        '--from',
+        source.address,
+        '--to',
+        backup.location,
+        '--every',
+        '300ms',
+        '--keep',
+        '1ms',
+        '--metrics-listener',
+        address,
+    )
     schedule.wait_until(lambda: 'Pruning is suspended' in schedule.log)
 
     def metric(name):
@@ -64,9 +79,19 @@ def test_an_encrypted_backup_is_private_and_needs_its_key(source, target, backup
     stored = b''.join(file.read_bytes() for file in files)
     assert b'confidential' not in stored and b'orders' not in stored and len(stored) < 20_000
     assert not any(path.stat().st_mode & 0o077 for path in [backup.location, *backup.files('**/*')])
-    for option, message in (([], 'give its key'), (['--key-file', other], 'another key'), (['--key-file', short], '32 random bytes')):
-        for command in (['--from', source.address], ['--from', source.address, '--full'], ['--from', source.address, '--every', '1h'],
-                        ['--prune', '--keep', '1ms'], ['--accept-loss'], ['--list']):
+    for option, message in (
+        ([], 'give its key'),
+        (['--key-file', other], 'another key'),
+        (['--key-file', short], '32 random bytes'),
+    ):
+        for command in (
+            ['--from', source.address],
+            ['--from', source.address, '--full'],
+            ['--from', source.address, '--every', '1h'],
+            ['--prune', '--keep', '1ms'],
+            ['--accept-loss'],
+            ['--list'],
+        ):
             assert message in backup.run(*command, *option, code=1)
         assert message in backup.restore(target, *option, code=1)
     assert backup.files('*/*') == files and not target.topics()
@@ -85,8 +110,11 @@ def test_a_plan_has_all_refusals_and_a_refused_restore_changes_nothing(source, t
     assert '\n'.join(refusals) in backup.restore(target, '--replication-factor', 2, code=1)
     assert "leaves out the point's 0 ACLs and 1 quotas" in backup.restore(target, '--plan', '--topics', 'orders')
     assert re.findall('(?:Create|Leave out): .*', backup.restore(target, '--plan', '--exclude-topics', 'audit')) == [
-        'Create: topic orders: 1 partitions, 1 replicas, 100 offsets', 'Create: group billing: 1 offsets, 0 settings',
-        'Create: 0 ACLs and 1 quotas, unless the target has them', 'Leave out: topic audit: not selected']
+        'Create: topic orders: 1 partitions, 1 replicas, 100 offsets',
+        'Create: group billing: 1 offsets, 0 settings',
+        'Create: 0 ACLs and 1 quotas, unless the target has them',
+        'Leave out: topic audit: not selected',
+    ]
     assert list(target.topics()) == ['audit']
     backup.restore(target, '--exclude-topics', 'audit')
     assert target.values('orders') == VALUES
@@ -96,7 +124,10 @@ def test_a_plan_has_all_refusals_and_a_refused_restore_changes_nothing(source, t
 def test_missing_rights_are_found_before_the_first_write(source, backup, orders):
     source.commit('billing', 'orders', 7)
     backup.take(source)
-    settings = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'allow.everyone.if.no.acl.found': True}
+    settings = {
+        'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'allow.everyone.if.no.acl.found': True,
+    }
     with dohle.Broker(settings=settings) as broker:
         target = Site(broker)
         broker.run('acls', '--add', '--allow-principal', 'User:*', '--producer', '--topic', 'orders')
@@ -134,7 +165,7 @@ def test_a_backup_of_release_1_1_is_restored_and_continued(target, backup, sandb
     for number, (point, topics) in enumerate(zip(backup.points(), expected, strict=True)):
         backup.restore(target, '--at', point, *(f'--rename={topic}={number}.{topic}' for topic in topics))
         assert {topic: content(f'{number}.{topic}') for topic in topics} == topics
-        assert f"{point} {len(topics['orders'])} records" in backup.run('--history', 'orders')
+        assert f'{point} {len(topics["orders"])} records' in backup.run('--history', 'orders')
     assert target.offsets('billing') == {('0.orders', 0): 5, ('1.orders', 0): 5}
 
     with dohle.Broker() as broker:
@@ -175,7 +206,12 @@ def test_an_upload_has_the_digest_that_object_lock_requires(source, sandbox):
 
     with http.server.HTTPServer(('127.0.0.1', 0), EmptyBucket) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        env = {'AWS_ENDPOINT_URL_S3': f'http://127.0.0.1:{server.server_port}', 'AWS_ACCESS_KEY_ID': 'test', 'AWS_SECRET_ACCESS_KEY': 'test', 'no_proxy': '127.0.0.1'}
+        env = {
+            'AWS_ENDPOINT_URL_S3': f'http://127.0.0.1:{server.server_port}',
+            'AWS_ACCESS_KEY_ID': 'test',
+            'AWS_SECRET_ACCESS_KEY': 'test',
+            'no_proxy': '127.0.0.1',
+        }
         Backup(sandbox, 's3://vault', env).take(source, code=1)
         server.shutdown()
     assert matches and all(matches)
@@ -183,8 +219,13 @@ def test_an_upload_has_the_digest_that_object_lock_requires(source, sandbox):
 
 def test_the_command_of_the_systemd_unit_takes_points(source, backup, orders, sandbox):
     unit, defaults = ((ROOT / 'packaging/debian' / name).read_text() for name in ('dohle-backup.service', 'backup.env'))
-    settings = dict(re.findall(r'(?m)^(\w+)="?(.*?)"?$', defaults)) | {'BACKUP_FROM': source.address, 'BACKUP_TO': str(backup.location)}
-    command = re.sub(r'\$\{?(\w+)\}?', lambda found: settings[found[1]], re.search('ExecStart=/usr/bin/dohle (.*)', unit)[1])
+    settings = dict(re.findall(r'(?m)^(\w+)="?(.*?)"?$', defaults)) | {
+        'BACKUP_FROM': source.address,
+        'BACKUP_TO': str(backup.location),
+    }
+    command = re.sub(
+        r'\$\{?(\w+)\}?', lambda found: settings[found[1]], re.search('ExecStart=/usr/bin/dohle (.*)', unit)[1]
+    )
     service = backup.spawn(*command.replace(':9405', f':{sandbox.reserve_port()}').split())
     service.wait_until(lambda: ' consistent: 1 topics' in service.log and 'Removed 0' in service.log)
 
@@ -193,8 +234,14 @@ def test_the_command_of_the_systemd_unit_takes_points(source, backup, orders, sa
 @pytest.mark.parametrize(('emulator', 'scheme'), [(FakeGcs, 'gs'), (Azurite, 'azure')])
 def test_other_clouds(source, target, sandbox, orders, emulator, scheme):
     server = emulator(sandbox, 'vault')
-    backup = Backup(sandbox, f'{scheme}://vault/shop',
-                    {'STORAGE_EMULATOR_HOST': server.url, 'AZURE_STORAGE_CONNECTION_STRING': server.plugin_settings.get('azure.connection.string')})
+    backup = Backup(
+        sandbox,
+        f'{scheme}://vault/shop',
+        {
+            'STORAGE_EMULATOR_HOST': server.url,
+            'AZURE_STORAGE_CONNECTION_STRING': server.plugin_settings.get('azure.connection.string'),
+        },
+    )
     backup.take(source)
     source.trim('orders', 90)
     assert 'Removed 1 restore points' in backup.take(source, '--keep', '1ms')

@@ -1,4 +1,5 @@
 """A topic with more partitions than a controller creates for one request."""
+
 import pytest
 from fixtures import eventually
 

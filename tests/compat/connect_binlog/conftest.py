@@ -1,4 +1,5 @@
 """Debezium's MariaDB and MySQL connectors against real servers. Without @releases, a test runs on both, and in CI only on MariaDB."""
+
 import pytest
 
 

@@ -1,4 +1,5 @@
 """A task that would lose a change fails, and names the setting with which it can continue."""
+
 import pytest
 from fixtures import eventually
 
@@ -56,15 +57,17 @@ def test_change_logged_as_a_statement_fails_the_task(server, cdc):
 
 
 def test_statements_that_write_indirectly_fail_the_task_until_ignored(server, capture):
-    server.run('''
+    server.run("""
         create table t (id int primary key);
         create table with_trigger (id int);
         create trigger copies after insert on with_trigger for each row insert into t values (new.id);
         create view a_view as select * from t;
-        create function a_function() returns int deterministic begin insert into t values (3); return 1; end''')
+        create function a_function() returns int deterministic begin insert into t values (3); return 1; end""")
     cdc = capture(server, {'table.include.list': 'shop.t'})
     cdc.wait_for_snapshot()
-    server.run("set binlog_format = 'STATEMENT'; insert into with_trigger values (1); insert into a_view values (2); do a_function()")
+    server.run(
+        "set binlog_format = 'STATEMENT'; insert into with_trigger values (1); insert into a_view values (2); do a_function()"
+    )
     server.run('insert into t values (4)')
 
     ignored = []

@@ -1,4 +1,5 @@
 """Our records, offsets and schema history are those of Debezium's Java connectors."""
+
 import json
 import re
 import sys
@@ -14,10 +15,15 @@ GOLDEN = ROOT / 'tests/golden'
 INPUTS = GOLDEN / 'generate_binlog'
 
 
-@pytest.mark.parametrize(('release', 'name'), [('mariadb', 'default'), *(('mysql-9', name) for name in ('default', 'modes', 'ddl', 'outbox', 'routed'))])
+@pytest.mark.parametrize(
+    ('release', 'name'),
+    [('mariadb', 'default'), *(('mysql-9', name) for name in ('default', 'modes', 'ddl', 'outbox', 'routed'))],
+)
 def test_records_equal_debeziums(server, name, capture, topics, sandbox):
     expected = (GOLDEN / f'binlog/{server.flavor}-{name}.txt').read_text()
-    settings = dict(line.replace('\\\\', '\\').split('=', 1) for line in (INPUTS / f'{name}.properties').read_text().splitlines())
+    settings = dict(
+        line.replace('\\\\', '\\').split('=', 1) for line in (INPUTS / f'{name}.properties').read_text().splitlines()
+    )
     server.run((INPUTS / 'before.sql').read_text())
     cdc = capture(server, settings, name=name, plain=False)
     cdc.wait_for_snapshot()
@@ -25,9 +31,16 @@ def test_records_equal_debeziums(server, name, capture, topics, sandbox):
     topics[re.search(r'(?m)^== (.*\.done)$', expected)[1]].wait_for('Done')
     cdc.stop()
 
-    records = ''.join(f'{topic.name}\t{record.key or "null"}\t{record.value or "null"}\n'
-                      for topic in topics if topic.name.split('.')[0] == name for record in topic.records())
-    assert sandbox.run([sys.executable, GOLDEN / 'generate_debezium/compare_form.py'], input=records).splitlines() == expected.splitlines()
+    records = ''.join(
+        f'{topic.name}\t{record.key or "null"}\t{record.value or "null"}\n'
+        for topic in topics
+        if topic.name.split('.')[0] == name
+        for record in topic.records()
+    )
+    assert (
+        sandbox.run([sys.executable, GOLDEN / 'generate_debezium/compare_form.py'], input=records).splitlines()
+        == expected.splitlines()
+    )
 
 
 @releases('mariadb')
@@ -50,16 +63,22 @@ def test_connector_resumes_from_an_offset_in_debeziums_format(server, capture):
 def test_debezium_resumes_from_our_offset_and_we_from_its(server, capture, private_broker, sandbox):
     classpath = f'{jars("binlog")}/*:{jars("tools")}/*'
     server.run((INPUTS / 'before.sql').read_text())  # Debezium must parse all tables of the schema history.
-    server.run('create database moves; create table moves.t (id int primary key); create table moves.done (id int primary key)')
+    server.run(
+        'create database moves; create table moves.t (id int primary key); create table moves.done (id int primary key)'
+    )
     cdc = capture(server, {'database.include.list': 'moves'})
     cdc.wait_for_snapshot()
     server.run('use moves; alter table t add ours int; insert into t values (1, 1)')
     cdc.topic('moves.t').wait_for('"ours":1')
     cdc.stop()
 
-    server.run('use moves; insert into t values (2, 2); alter table t add theirs int first; insert into t values (3, 3, 3); insert into done values (1)')
+    server.run(
+        'use moves; insert into t values (2, 2); alter table t add theirs int first; insert into t values (3, 3, 3); insert into done values (1)'
+    )
     settings = private_broker.properties_file({**cdc.config, 'task.id': 0, 'offset': json.dumps(cdc.offset())})
-    theirs = sandbox.run([*JAVA, '-Xmx400m', '-cp', classpath, GOLDEN / 'generate_debezium/CaptureDebezium.java', settings])
+    theirs = sandbox.run(
+        [*JAVA, '-Xmx400m', '-cp', classpath, GOLDEN / 'generate_debezium/CaptureDebezium.java', settings]
+    )
     assert re.findall(r'"after":({[^}]*})', theirs) == ['{"id":2,"ours":2}', '{"theirs":3,"id":3,"ours":3}', '{"id":1}']
 
     their_offset = json.loads(theirs.splitlines()[-1].split('\t')[4])

@@ -1,4 +1,5 @@
 """Column types and DDL: generated, and the rare forms in this folder's SQL files."""
+
 import re
 from pathlib import Path
 
@@ -64,14 +65,16 @@ def test_random_tables_survive_kills(release, start_mysql, capture, worker):
 
 @releases('mariadb', 'mysql-9', long=['mysql-8.4'])
 def test_labels_that_the_catalog_shows_as_question_marks(server, capture, worker):
-    server.run('''
+    server.run("""
         create table labels (id int primary key, e enum('a', '?', '😀', 'b😁?'), s set('x', '😀', '?'));
-        insert into labels values (1, '😀', 'x,😀')''')
+        insert into labels values (1, '😀', 'x,😀')""")
     cdc = capture(server, {'database.include.list': 'shop'})
     cdc.wait_for_snapshot()
     cdc.restart()
     server.run("update labels set e = '?', s = '?'")
-    cdc.topic('labels').wait_for(r'"before":{"id":1,"e":"\uD83D\uDE00","s":"x,\uD83D\uDE00"},"after":{"id":1,"e":"?","s":"?"}')
+    cdc.topic('labels').wait_for(
+        r'"before":{"id":1,"e":"\uD83D\uDE00","s":"x,\uD83D\uDE00"},"after":{"id":1,"e":"?","s":"?"}'
+    )
 
     server.run("insert into labels values (2, 'b😁?', ''); delete from labels where id = 2")
     if not server.is_mariadb:  # MySQL 8 reveals a label that no row has only through a temporary table.
@@ -100,9 +103,9 @@ def test_unusual_statements_for_a_user_without_the_global_lock(server, capture):
     cdc.wait_for_snapshot()
     run_and_expect(cdc, f'unusual_{server.flavor}.sql')
 
-    server.run('''
+    server.run("""
         xa start 'x'; insert into t (id) values (1); xa end 'x'; xa prepare 'x'; xa commit 'x';
-        create table copied select id, 'a' as word from t''')
+        create table copied select id, 'a' as word from t""")
     for row, checksum in (2, 'NONE'), (3, 'CRC32'):
         server.set_global('binlog_checksum', checksum)
         server.run(f'insert into t (id) values ({row})')

@@ -1,4 +1,5 @@
 """Settings that cannot work are rejected with their cause."""
+
 import pytest
 from fixtures.debezium import required_settings
 
@@ -8,7 +9,9 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, p
 def test_invalid_settings_are_named(server, worker):
     valid = required_settings(worker, server)
     assert 'Access denied' in worker.rejection(valid | {'database.password': 'wrong'})
-    assert 'schema.history.internal.kafka.topic is missing' in worker.rejection(valid | {'schema.history.internal.kafka.topic': ''})
+    assert 'schema.history.internal.kafka.topic is missing' in worker.rejection(
+        valid | {'schema.history.internal.kafka.topic': ''}
+    )
     assert 'cannot both be set' in worker.rejection(valid | {'gtid.source.includes': 'a', 'gtid.source.excludes': 'b'})
     assert 'database.requireSSL is a security setting' in worker.rejection(valid | {'database.requireSSL': True})
     server.set_global('binlog_row_image', 'MINIMAL')

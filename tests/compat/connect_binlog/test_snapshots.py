@@ -1,4 +1,5 @@
 """Initial, incremental and blocking snapshots send every row, or report why they cannot."""
+
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -15,16 +16,26 @@ BY_SIGNAL = {'snapshot.mode': 'no_data', 'signal.data.collection': 'shop.signals
 @pytest.fixture
 def numbers(server):
     """The table `numbers`, with the ids 1 to 40."""
-    server.run('create table numbers (id int primary key); insert into numbers values ' + ', '.join(f'({n})' for n in range(1, 41)))
+    server.run(
+        'create table numbers (id int primary key); insert into numbers values '
+        + ', '.join(f'({n})' for n in range(1, 41))
+    )
 
 
 def test_delete_during_an_interrupted_snapshot_arrives(server, capture):
-    server.run('''
+    server.run("""
         create table early (id int primary key); insert into early values (1), (2), (3), (4), (5);
         create table late (id int primary key); insert into late values (1);
-        create table gate (seconds int); insert into gate values (600)''')
-    cdc = capture(server, {'table.include.list': 'shop.early,shop.late', 'max.batch.size': 2, 'snapshot.select.statement.overrides': 'shop.late',
-                           'snapshot.select.statement.overrides.shop.late': 'select late.* from shop.late, shop.gate where sleep(seconds) = 0'})
+        create table gate (seconds int); insert into gate values (600)""")
+    cdc = capture(
+        server,
+        {
+            'table.include.list': 'shop.early,shop.late',
+            'max.batch.size': 2,
+            'snapshot.select.statement.overrides': 'shop.late',
+            'snapshot.select.statement.overrides.shop.late': 'select late.* from shop.late, shop.gate where sleep(seconds) = 0',
+        },
+    )
     cdc.topic('early').wait_for('{"id":1}')
     [snapshot] = eventually(server.sleeping_sessions)
 
@@ -43,7 +54,9 @@ def test_snapshot_ignores_the_servers_select_limit(server, numbers, capture):
 
 def test_table_that_the_user_cannot_read_is_reported(server, capture):
     server.create_user('partial', 'reload, replication slave, replication client')
-    server.run('create table shown (id int primary key); create table hidden like shown; grant select on shown to partial')
+    server.run(
+        'create table shown (id int primary key); create table hidden like shown; grant select on shown to partial'
+    )
     cdc = capture(server, {'database.user': 'partial', 'table.include.list': 'shop.shown,shop.hidden'})
     cdc.wait_for('names shop.hidden, for which the user lacks')
 
@@ -69,14 +82,22 @@ def test_snapshot_without_lock_or_gtids_misses_no_commit(start_mysql, capture):
 
 
 def test_signal_starts_an_incremental_snapshot_between_heartbeats(server, numbers, capture, topics):
-    server.run(f'''
+    server.run(f"""
         {CREATE_SIGNALS};
         create table beats (at int);
         create table items (id int, size enum('z', 'a'), name varchar(5) charset latin1, primary key (size, name, id));
         insert into items select id, id % 2 + 1, if(id = 30, '', concat('ä', id % 3)) from numbers;
-        grant insert, delete on shop.* to debezium''')
-    cdc = capture(server, {**BY_SIGNAL, 'table.include.list': 'shop.items', 'message.key.columns': 'shop.items:id',
-                           'heartbeat.interval.ms': 200, 'heartbeat.action.query': 'delete from shop.beats; insert into shop.beats values (1)'})
+        grant insert, delete on shop.* to debezium""")
+    cdc = capture(
+        server,
+        {
+            **BY_SIGNAL,
+            'table.include.list': 'shop.items',
+            'message.key.columns': 'shop.items:id',
+            'heartbeat.interval.ms': 200,
+            'heartbeat.action.query': 'delete from shop.beats; insert into shop.beats values (1)',
+        },
+    )
     cdc.wait_for_snapshot()
 
     server.run(f'{insert_signal(snapshot_of("shop.items"))}; delete from items where id % 7 = 0')
@@ -86,14 +107,14 @@ def test_signal_starts_an_incremental_snapshot_between_heartbeats(server, number
 
 
 def test_incremental_snapshot_skips_no_invalid_date_tie_or_null(server, numbers, capture):
-    server.run(f'''
+    server.run(f"""
         {CREATE_SIGNALS};
         grant insert on shop.* to debezium;
         set sql_mode = '';
         create table people (id int primary key, born date);
         insert into people select id, if(id = 10, '2021-02-00', '2000-01-01') from numbers;
         create table players (id int primary key, team int not null, shirt int);
-        insert into players select id, id % 3, nullif(id, 20) from numbers where id <= 20''')
+        insert into players select id, id % 3, nullif(id, 20) from numbers where id <= 20""")
     cdc = capture(server, {**BY_SIGNAL, 'database.include.list': 'shop'})
     cdc.wait_for_snapshot()
 
@@ -114,14 +135,20 @@ def test_two_blocking_snapshots_in_one_transaction_and_an_unlogged_alter(server,
     cdc = capture(server, {**BY_SIGNAL, 'database.include.list': 'shop'})
     cdc.wait_for('shop.signals, which does not exist')
 
-    first, second = (insert_signal(snapshot_of('shop.t', f'select * from shop.t where id = {n}', type='blocking')) for n in (1, 3))
+    first, second = (
+        insert_signal(snapshot_of('shop.t', f'select * from shop.t where id = {n}', type='blocking')) for n in (1, 3)
+    )
     server.run(f'{CREATE_SIGNALS}; begin; {first}; {second}; commit')
     cdc.topic('t').wait_for('{"id":3}')
     server.run('insert into t values (4, 4)')
     cdc.topic('t').wait_for('{"id":4}')
 
-    server.run('set sql_log_bin = 0; alter table t modify n int unsigned; set sql_log_bin = 1; insert into t values (5, 4000000000)')
-    eventually_equal(lambda: cdc.after_images('t'), ['{"id":1,"n":1}', '{"id":3,"n":3}', '{"id":4,"n":4}', '{"id":5,"n":4000000000}'])
+    server.run(
+        'set sql_log_bin = 0; alter table t modify n int unsigned; set sql_log_bin = 1; insert into t values (5, 4000000000)'
+    )
+    eventually_equal(
+        lambda: cdc.after_images('t'), ['{"id":1,"n":1}', '{"id":3,"n":3}', '{"id":4,"n":4}', '{"id":5,"n":4000000000}']
+    )
 
 
 def test_blocking_snapshot_keeps_a_boolean_that_the_catalog_calls_tinyint(server, capture):
@@ -139,11 +166,22 @@ def test_kafka_signals_start_read_only_and_blocking_snapshots(server, numbers, c
         topics['signals'].write([{'type': 'execute-snapshot', 'data': data}], key=key)
 
     server.run('create table t (id int primary key); insert into t values (1), (2), (3)')
-    cdc = capture(server, {
-        'database.include.list': 'shop', 'snapshot.mode': 'no_data', 'read.only': True, 'incremental.snapshot.chunk.size': 3,
-        'signal.enabled.channels': 'kafka', 'signal.kafka.topic': 'signals', 'signal.kafka.bootstrap.servers': private_broker.bootstrap_servers,
-        'transforms': 'row', 'transforms.row.type': 'io.debezium.transforms.UnwrapFromEnvelope', 'transforms.row.add.fields': 'op',
-        'transforms.row.delete.tombstone.handling.mode': 'delete-to-tombstone'})
+    cdc = capture(
+        server,
+        {
+            'database.include.list': 'shop',
+            'snapshot.mode': 'no_data',
+            'read.only': True,
+            'incremental.snapshot.chunk.size': 3,
+            'signal.enabled.channels': 'kafka',
+            'signal.kafka.topic': 'signals',
+            'signal.kafka.bootstrap.servers': private_broker.bootstrap_servers,
+            'transforms': 'row',
+            'transforms.row.type': 'io.debezium.transforms.UnwrapFromEnvelope',
+            'transforms.row.add.fields': 'op',
+            'transforms.row.delete.tombstone.handling.mode': 'delete-to-tombstone',
+        },
+    )
     cdc.wait_for_snapshot()
 
     signal('another-connector', snapshot_of('shop.t'))

@@ -1,4 +1,5 @@
 """The binlog has prepared and rolled-back rows too. Exactly the committed ones arrive."""
+
 import pytest
 from fixtures import eventually, eventually_equal
 
@@ -32,16 +33,18 @@ def finish_xa(server, xid, outcome='commit'):
 @releases('mariadb', 'mysql-9')
 def test_rolled_back_rows_never_arrive(server, capture):
     server.run('create table plain (id int) engine = MyISAM')
-    cdc = capture(server, ONLY_T | {'max.queue.size.in.bytes': 2000})  # The large transactions do not fit, and are read twice.
+    cdc = capture(
+        server, ONLY_T | {'max.queue.size.in.bytes': 2000}
+    )  # The large transactions do not fit, and are read twice.
     cdc.wait_for_snapshot()
 
     many_writes = '; '.join(f'insert into t values ({n})' for n in range(100, 401))
     if server.is_mariadb:  # MySQL's GTIDs forbid it.
         many_writes += '; insert into plain values (1)'
-    server.run(f'''
+    server.run(f"""
         begin; insert into t values (90); create temporary table scratch (n int); rollback;
         begin; {many_writes}; drop temporary table scratch; create temporary table scratch (n int); rollback;
-        begin; insert into t values (1); savepoint p; {many_writes}; rollback to p; insert into t values (2); commit''')
+        begin; insert into t values (1); savepoint p; {many_writes}; rollback to p; insert into t values (2); commit""")
     prepare_xa(server, 'kept', 'insert into t values (5)')
     prepare_xa(server, 'undone', 'insert into t values (91)')
     server.run('insert into t values (3)')
@@ -66,9 +69,9 @@ def test_snapshot_waits_for_a_prepared_xa_transaction(server, may_list_xa_transa
     # None of these may be mistaken for a transaction from before the snapshot.
     prepare_xa(server, 'uncaptured', 'insert into other values (1)')
     finish_xa(server, 'uncaptured')
-    server.run('''
+    server.run("""
         xa start 'reader'; do (select 1 from t); xa end 'reader'; xa prepare 'reader'; xa commit 'reader';
-        xa start 'direct'; insert into t values (2); xa end 'direct'; xa commit 'direct' one phase''')
+        xa start 'direct'; insert into t values (2); xa end 'direct'; xa commit 'direct' one phase""")
     cdc.wait_until_in_sync('t')
 
 

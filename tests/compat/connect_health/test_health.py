@@ -1,4 +1,5 @@
 """The health of tasks in the status and the metrics, as their own worker and another one report it."""
+
 import json
 import time
 
@@ -14,8 +15,15 @@ DISCARD = {'connector.class': 'FileStreamSink', 'file': '/dev/null', 'task.stall
 @pytest.fixture
 def add_worker(start_worker, tmp_path):
     """The tests count records, which a task would read again after an expired session."""
-    return lambda: start_worker({'plugin.path': 'connect-file', 'program.path': tmp_path, 'session.timeout.ms': 50_000, 'consumer.session.timeout.ms': 50_000},
-                                distributed=True)
+    return lambda: start_worker(
+        {
+            'plugin.path': 'connect-file',
+            'program.path': tmp_path,
+            'session.timeout.ms': 50_000,
+            'consumer.session.timeout.ms': 50_000,
+        },
+        distributed=True,
+    )
 
 
 @pytest.fixture
@@ -42,8 +50,13 @@ def file_source(path):
 @pytest.fixture
 def blocked_sink(worker, lines, tmp_path):
     """Its first put outlasts the interval at which lag is measured. The task then holds the second record, and has not read the third."""
-    program = program_sink(tmp_path / 'block', 'read -r start; echo {}; read -r put; sleep 0.5; echo {}; cat >/dev/null')
-    return worker.create('blocked', {**program, 'topics': 'lines', 'task.stall.timeout.ms': 1000, 'consumer.override.max.poll.records': 1})
+    program = program_sink(
+        tmp_path / 'block', 'read -r start; echo {}; read -r put; sleep 0.5; echo {}; cat >/dev/null'
+    )
+    return worker.create(
+        'blocked',
+        {**program, 'topics': 'lines', 'task.stall.timeout.ms': 1000, 'consumer.override.max.poll.records': 1},
+    )
 
 
 def test_idle_tasks_are_healthy_once_they_have_copied_everything(worker, tmp_path):
@@ -51,7 +64,9 @@ def test_idle_tasks_are_healthy_once_they_have_copied_everything(worker, tmp_pat
     source.wait_for('cannot be opened', health='WAITING')
     (tmp_path / 'in').write_text('1\n2\n3\n')
     source.wait_for(health='HEALTHY', records=3, lag_bytes=0)
-    worker.create('sink', {**DISCARD, 'topics': 'from-file', 'file': str(tmp_path / 'out')}).wait_for(health='HEALTHY', records=3, lag=0)
+    worker.create('sink', {**DISCARD, 'topics': 'from-file', 'file': str(tmp_path / 'out')}).wait_for(
+        health='HEALTHY', records=3, lag=0
+    )
 
 
 def test_health_is_unknown_if_the_pattern_matches_no_topic(worker):
@@ -59,31 +74,61 @@ def test_health_is_unknown_if_the_pattern_matches_no_topic(worker):
 
 
 def test_spare_task_of_a_pattern_is_healthy(worker, lines, tmp_path):
-    sink = worker.create('sink', {**program_sink(tmp_path / 'accept', 'while read -r request; do echo {}; done'), 'topics.regex': 'lin.*', 'tasks.max': 2})
-    eventually_equal(lambda: [task.get('progress', {}).get('health') for task in sink.status()['tasks']], ['HEALTHY', 'HEALTHY'])
+    sink = worker.create(
+        'sink',
+        {
+            **program_sink(tmp_path / 'accept', 'while read -r request; do echo {}; done'),
+            'topics.regex': 'lin.*',
+            'tasks.max': 2,
+        },
+    )
+    eventually_equal(
+        lambda: [task.get('progress', {}).get('health') for task in sink.status()['tasks']], ['HEALTHY', 'HEALTHY']
+    )
 
 
 def test_task_that_skips_every_record_is_failing(worker, topics):
     topics['numbers'].write(range(20))
-    sink = worker.create('sink', {**DISCARD, 'topics': 'numbers', 'value.converter': 'LongConverter', 'errors.tolerance': 'all'})
+    sink = worker.create(
+        'sink', {**DISCARD, 'topics': 'numbers', 'value.converter': 'LongConverter', 'errors.tolerance': 'all'}
+    )
     sink.wait_for('skipped its last 20', state='RUNNING', health='FAILING')
 
 
 def test_missing_topic_and_deleted_records_are_reported(worker, topics, tmp_path):
     topics['aging'].write(range(20))
-    sink = worker.create('sink', {**DISCARD, 'topics': 'aging,typo', 'value.converter': 'StringConverter', 'consumer.override.allow.auto.create.topics': False})
+    sink = worker.create(
+        'sink',
+        {
+            **DISCARD,
+            'topics': 'aging,typo',
+            'value.converter': 'StringConverter',
+            'consumer.override.allow.auto.create.topics': False,
+        },
+    )
     assert 'deleted' not in str(sink.wait_for('The topic typo does not exist', records=20))
 
     assert worker.stop() == 0
     topics['aging'].write(range(10))
-    (tmp_path / 'deletion').write_text(json.dumps({'version': 1, 'partitions': [{'topic': 'aging', 'partition': 0, 'offset': 25}]}))
+    (tmp_path / 'deletion').write_text(
+        json.dumps({'version': 1, 'partitions': [{'topic': 'aging', 'partition': 0, 'offset': 25}]})
+    )
     worker.broker.run('delete-records', '--offset-json-file', tmp_path / 'deletion')
     worker.start()
     sink.wait_for('The offsets 20 to 24 of aging-0 were deleted')
 
 
 def test_task_that_restarts_on_a_bad_record_is_never_healthy(worker, lines):
-    sink = worker.create('sink', {**DISCARD, 'topics': 'lines', 'value.converter': 'LongConverter', 'task.restart.delay.max.ms': 100, 'task.restart.max': 9999})
+    sink = worker.create(
+        'sink',
+        {
+            **DISCARD,
+            'topics': 'lines',
+            'value.converter': 'LongConverter',
+            'task.restart.delay.max.ms': 100,
+            'task.restart.max': 9999,
+        },
+    )
     sink.wait_for(health='FAILING')
     # A restart shows the stored status. The status topic has one partition, so the worker has read that status once a later task appears.
     marker = worker.create('marker', {**DISCARD, 'topics.regex': 'none'})

@@ -1,4 +1,5 @@
 """The databases of the real connectors."""
+
 import os
 import tempfile
 from pathlib import Path
@@ -12,9 +13,27 @@ from fixtures import WAIT_S, conda, eventually, requires
 def mongodb(sandbox):
     """A client of a replica set with one member, and its URI."""
     port = sandbox.reserve_port()
-    sandbox.spawn('mongod', [conda('mongodb', 'mongodb') / 'bin/mongod', '--dbpath', tempfile.mkdtemp(dir=sandbox.directory), '--bind_ip', '127.0.0.1',
-                             '--port', port, '--nounixsocket', '--replSet', 'rs', '--quiet', '--logpath', sandbox.directory / 'mongod.json'])
-    with pymongo.MongoClient('127.0.0.1', port, directConnection=True, serverSelectionTimeoutMS=WAIT_S * 1000) as client:
+    sandbox.spawn(
+        'mongod',
+        [
+            conda('mongodb', 'mongodb') / 'bin/mongod',
+            '--dbpath',
+            tempfile.mkdtemp(dir=sandbox.directory),
+            '--bind_ip',
+            '127.0.0.1',
+            '--port',
+            port,
+            '--nounixsocket',
+            '--replSet',
+            'rs',
+            '--quiet',
+            '--logpath',
+            sandbox.directory / 'mongod.json',
+        ],
+    )
+    with pymongo.MongoClient(
+        '127.0.0.1', port, directConnection=True, serverSelectionTimeoutMS=WAIT_S * 1000
+    ) as client:
         client.admin.command('replSetInitiate', {'_id': 'rs', 'members': [{'_id': 0, 'host': f'127.0.0.1:{port}'}]})
         eventually(lambda: client.admin.command('hello')['isWritablePrimary'])
         yield client, f'mongodb://127.0.0.1:{port}/?replicaSet=rs'
@@ -28,8 +47,26 @@ def postgres_address(sandbox):
     with tempfile.TemporaryDirectory() as directory:
         os.chmod(directory, 0o777)
         options = {'cwd': directory, 'user': 'postgres' if os.getuid() == 0 else None}
-        sandbox.run([programs / 'initdb', '-D', 'data', '-U', 'dohle', '--auth', 'trust', '--no-sync', '--encoding', 'UTF8', '--locale', 'C'], **options)
-        server = sandbox.spawn('postgres', [programs / 'postgres', '-D', 'data', '-F', '-h', '127.0.0.1', '-p', port, '-k', ''], **options)
+        sandbox.run(
+            [
+                programs / 'initdb',
+                '-D',
+                'data',
+                '-U',
+                'dohle',
+                '--auth',
+                'trust',
+                '--no-sync',
+                '--encoding',
+                'UTF8',
+                '--locale',
+                'C',
+            ],
+            **options,
+        )
+        server = sandbox.spawn(
+            'postgres', [programs / 'postgres', '-D', 'data', '-F', '-h', '127.0.0.1', '-p', port, '-k', ''], **options
+        )
         server.wait_until(lambda: 'ready to accept' in server.log)
         yield f'127.0.0.1:{port}/postgres'
         sandbox.run([programs / 'pg_ctl', '-D', 'data', '-m', 'immediate', 'stop'], **options)

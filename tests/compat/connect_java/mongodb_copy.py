@@ -1,4 +1,5 @@
 """Copies a changing collection with Debezium's source and MongoDB's own sink."""
+
 import random
 
 from fixtures import eventually
@@ -14,11 +15,27 @@ class MongoCopy:
         self.random, self.changes = random.Random(1), 20
         self.source.insert_many({'_id': key, 'name': '처음', 'version': 0} for key in range(self.changes))
         broker.run('topics', '--create', '--topic', TOPIC)
-        worker.put('from-mongodb', 'io.debezium.connector.mongodb.MongoDbConnector', {
-            'mongodb.connection.string': uri, 'topic.prefix': 'mongo', 'collection.include.list': 'shop.items', 'tombstones.on.delete': 'false'})
-        worker.put('to-mongodb', 'com.mongodb.kafka.connect.MongoSinkConnector', {
-            'connection.uri': uri, 'topics': TOPIC, 'database': 'copy', 'collection': 'items',
-            'change.data.capture.handler': 'com.mongodb.kafka.connect.sink.cdc.debezium.mongodb.ChangeStreamHandler'})
+        worker.put(
+            'from-mongodb',
+            'io.debezium.connector.mongodb.MongoDbConnector',
+            {
+                'mongodb.connection.string': uri,
+                'topic.prefix': 'mongo',
+                'collection.include.list': 'shop.items',
+                'tombstones.on.delete': 'false',
+            },
+        )
+        worker.put(
+            'to-mongodb',
+            'com.mongodb.kafka.connect.MongoSinkConnector',
+            {
+                'connection.uri': uri,
+                'topics': TOPIC,
+                'database': 'copy',
+                'collection': 'items',
+                'change.data.capture.handler': 'com.mongodb.kafka.connect.sink.cdc.debezium.mongodb.ChangeStreamHandler',
+            },
+        )
         self.verify()
         self.change()
 

@@ -1,4 +1,5 @@
 """Prints the rows of an Iceberg table as JSON. Arguments: the table, and PyIceberg's catalog properties as JSON."""
+
 import json
 import sys
 

@@ -1,4 +1,5 @@
 """Connect's contract, with the plug-ins of tests/java/Probes.java. The cases share a worker, because a JVM takes seconds to start."""
+
 import json
 import os
 import random
@@ -13,19 +14,44 @@ from fixtures.java_plugins import OLDER_RUNTIMES, java_worker_settings
 
 from .mongodb_copy import MongoCopy
 from .values import random_envelope
-from .worker import EXACTLY_ONCE, PLAIN_JSON, QUICK_FAILOVER, SINK, SOURCE, STRINGS, SUFFIX, Worker, consume, file_lines, produce, source_lines
+from .worker import (
+    EXACTLY_ONCE,
+    PLAIN_JSON,
+    QUICK_FAILOVER,
+    SINK,
+    SOURCE,
+    STRINGS,
+    SUFFIX,
+    Worker,
+    consume,
+    file_lines,
+    produce,
+    source_lines,
+)
 
 pytestmark = pytest.mark.requires('java', 'javac', 'mvn')
 
 
-@pytest.fixture(scope='module', params=['runtime', *(pytest.param(name, marks=pytest.mark.long) for name in OLDER_RUNTIMES)])
+@pytest.fixture(
+    scope='module', params=['runtime', *(pytest.param(name, marks=pytest.mark.long) for name in OLDER_RUNTIMES)]
+)
 def kafka(request):
     with dohle.Broker(registry=True, env={'MARK': '?'}) as broker:
-        settings = java_worker_settings(broker.sandbox.directory / 'plugins', 'probes', 'debezium-mongodb', 'mongodb', runtime=request.param)
+        settings = java_worker_settings(
+            broker.sandbox.directory / 'plugins', 'probes', 'debezium-mongodb', 'mongodb', runtime=request.param
+        )
         settings['java.options'] += ' -Dsome.password=hunter2'
-        broker.start_connect({**settings, **EXACTLY_ONCE, **QUICK_FAILOVER, 'config.providers': 'env,reverse',
-                              'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
-                              'config.providers.reverse.class': 'probe.Probes$Reverse', 'group.id': '${reverse:srekrow}'})
+        broker.start_connect(
+            {
+                **settings,
+                **EXACTLY_ONCE,
+                **QUICK_FAILOVER,
+                'config.providers': 'env,reverse',
+                'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+                'config.providers.reverse.class': 'probe.Probes$Reverse',
+                'group.id': '${reverse:srekrow}',
+            }
+        )
         yield broker
 
 
@@ -46,26 +72,43 @@ def test_lists_and_validates_the_jars(worker):
     assert [info['value']['name'] for info in result['configs'] if info['value']['errors']] == ['directory']
 
 
-@pytest.mark.parametrize(('config', 'cause'), [
-    ({'connector.class': 'com.example.Missing'}, 'plugin.path'),
-    ({'connector.class': 'java.lang.String'}, 'plugin.path'),
-    ({'connector.class': 'FileStreamSource', 'connector.runtime': 'java'}, 'plugin.path'),
-    ({'connector.runtime': 'jar'}, 'connector.runtime'),
-    ({'tasks.max': '${reverse:terces}'}, '${reverse:terces}'),
-    ({'transaction.boundary': 'connector'}, 'cannot define transactions'),
-    ({'value.converter': 'io.confluent.connect.avro.AvroConverter', 'value.converter.schema.registry.url': ''}, 'schema.registry.url'),
-    ({'connector.class': 'FileStreamSource', 'transforms': 't', 'transforms.t.type': 'probe.Probes$Suffix'}, 'suffix'),
-    ({'connector.class': 'FileStreamSource', 'transforms': 't', 'transforms.t.type': 'com.example.Missing'}, 'plugin.path'),
-    ({'connector.class': 'FileStreamSource', 'value.converter': 'com.example.Missing'}, 'plugin.path')])
+@pytest.mark.parametrize(
+    ('config', 'cause'),
+    [
+        ({'connector.class': 'com.example.Missing'}, 'plugin.path'),
+        ({'connector.class': 'java.lang.String'}, 'plugin.path'),
+        ({'connector.class': 'FileStreamSource', 'connector.runtime': 'java'}, 'plugin.path'),
+        ({'connector.runtime': 'jar'}, 'connector.runtime'),
+        ({'tasks.max': '${reverse:terces}'}, '${reverse:terces}'),
+        ({'transaction.boundary': 'connector'}, 'cannot define transactions'),
+        (
+            {'value.converter': 'io.confluent.connect.avro.AvroConverter', 'value.converter.schema.registry.url': ''},
+            'schema.registry.url',
+        ),
+        (
+            {'connector.class': 'FileStreamSource', 'transforms': 't', 'transforms.t.type': 'probe.Probes$Suffix'},
+            'suffix',
+        ),
+        (
+            {'connector.class': 'FileStreamSource', 'transforms': 't', 'transforms.t.type': 'com.example.Missing'},
+            'plugin.path',
+        ),
+        ({'connector.class': 'FileStreamSource', 'value.converter': 'com.example.Missing'}, 'plugin.path'),
+    ],
+)
 def test_rejects_with_the_cause(worker, config, cause):
-    response = worker.request('PUT', '/connectors/wrong/config', {'connector.class': SOURCE, 'directory': '.', 'topic': 't', **config})
+    response = worker.request(
+        'PUT', '/connectors/wrong/config', {'connector.class': SOURCE, 'directory': '.', 'topic': 't', **config}
+    )
     assert response.status_code == 400
     assert cause in response.text
 
 
 def test_source_reconfigures_tasks_and_alters_offsets(kafka, worker, tmp_path):
     (tmp_path / 'a').write_text('1\n2\n')
-    worker.put('lines', SOURCE, {'directory': tmp_path, 'topic': 'lines', 'tasks.max': 2, 'exactly.once.support': 'required'})
+    worker.put(
+        'lines', SOURCE, {'directory': tmp_path, 'topic': 'lines', 'tasks.max': 2, 'exactly.once.support': 'required'}
+    )
     assert source_lines(kafka, 'lines', 2) == ['1', '2']
     assert 'lag' not in worker.wait_for_task('lines', state='RUNNING', records=2, source_verified=False)
     eventually(lambda: worker.call('GET', '/connectors/lines/topics') == {'lines': {'topics': ['lines']}})
@@ -74,7 +117,11 @@ def test_source_reconfigures_tasks_and_alters_offsets(kafka, worker, tmp_path):
     assert len(worker.status('lines')['tasks']) == 2
 
     def alter(line):
-        return worker.request('PATCH', '/connectors/lines/offsets', {'offsets': [{'partition': {'file': str(tmp_path / 'a')}, 'offset': {'line': line}}]})
+        return worker.request(
+            'PATCH',
+            '/connectors/lines/offsets',
+            {'offsets': [{'partition': {'file': str(tmp_path / 'a')}, 'offset': {'line': line}}]},
+        )
 
     worker.call('PUT', '/connectors/lines/stop')
     assert 'negative line' in alter(-1).text
@@ -88,16 +135,35 @@ def test_secrets_are_not_stored_or_shown(kafka, worker, tmp_path):
     (tmp_path / 'a').write_text('1\n')
     worker.put('secret', SOURCE, {'directory': tmp_path, 'topic': 'secret', 'pin': '${reverse:2retnuh}${env:MARK}'})
     assert source_lines(kafka, 'secret', 1) == ['hunter2?1']
-    assert 'hunter2' not in str(consume(kafka, 'connect-configs')) + worker.process.log + Path(f'/proc/{worker.jvm()}/cmdline').read_text()
-    assert worker.call('GET', '/connectors/secret/config')['pin'] == worker.call('GET', '/connectors/secret/tasks')[0]['config']['pin'] == '[hidden]'
+    assert (
+        'hunter2'
+        not in str(consume(kafka, 'connect-configs'))
+        + worker.process.log
+        + Path(f'/proc/{worker.jvm()}/cmdline').read_text()
+    )
+    assert (
+        worker.call('GET', '/connectors/secret/config')['pin']
+        == worker.call('GET', '/connectors/secret/tasks')[0]['config']['pin']
+        == '[hidden]'
+    )
     assert 'workers' in kafka.run('groups', '--list')
 
 
 def test_sink_seeks_pauses_reports_and_commits(kafka, worker, tmp_path):
     journal = tmp_path / 'journal'
     produce(kafka, 'calls', ['skipped', 'first', 'bad', 'pause'])
-    worker.put('calls', SINK, {'topics': 'calls', 'file': journal, **STRINGS, 'errors.tolerance': 'all',
-                               'errors.deadletterqueue.topic.name': 'dead', 'errors.deadletterqueue.topic.replication.factor': 1})
+    worker.put(
+        'calls',
+        SINK,
+        {
+            'topics': 'calls',
+            'file': journal,
+            **STRINGS,
+            'errors.tolerance': 'all',
+            'errors.deadletterqueue.topic.name': 'dead',
+            'errors.deadletterqueue.topic.replication.factor': 1,
+        },
+    )
     worker.wait_for_task('calls', health='WAITING')
     produce(kafka, 'calls', ['second'])
     assert eventually(lambda: consume(kafka, 'dead')) == [b'bad']
@@ -113,20 +179,40 @@ def test_sink_seeks_pauses_reports_and_commits(kafka, worker, tmp_path):
 
 def test_blocked_sink_is_stalled(kafka, worker, tmp_path):
     produce(kafka, 'is.blocked', ['skipped', 'hang', 'a', 'b'])
-    worker.put('blocked', SINK, {'topics': 'is.blocked', 'file': tmp_path / 'journal', **STRINGS, 'task.stall.timeout.ms': 500,
-                                 'consumer.override.max.poll.records': 1})
+    worker.put(
+        'blocked',
+        SINK,
+        {
+            'topics': 'is.blocked',
+            'file': tmp_path / 'journal',
+            **STRINGS,
+            'task.stall.timeout.ms': 500,
+            'consumer.override.max.poll.records': 1,
+        },
+    )
     worker.wait_for_task('blocked', health='STALLED', records=0, lag=3)
 
 
 def test_sink_with_a_missing_topic_is_not_healthy(kafka, worker, tmp_path):
     produce(kafka, 'present', ['skipped', 'first'])
-    worker.put('typo', SINK, {'topics': 'present,missing', 'file': tmp_path / 'journal', **STRINGS, 'consumer.override.allow.auto.create.topics': 'false'})
+    worker.put(
+        'typo',
+        SINK,
+        {
+            'topics': 'present,missing',
+            'file': tmp_path / 'journal',
+            **STRINGS,
+            'consumer.override.allow.auto.create.topics': 'false',
+        },
+    )
     assert 'The topic missing does not exist' in str(worker.wait_for_task('typo', health='UNKNOWN', records=1))
 
 
 def test_sink_reports_deleted_records_and_a_replaced_topic(kafka, worker, tmp_path):
     produce(kafka, 'expired', ['a'] * 5)
-    (tmp_path / 'plan').write_text(json.dumps({'version': 1, 'partitions': [{'topic': 'expired', 'partition': 0, 'offset': 5}]}))
+    (tmp_path / 'plan').write_text(
+        json.dumps({'version': 1, 'partitions': [{'topic': 'expired', 'partition': 0, 'offset': 5}]})
+    )
     kafka.run('delete-records', '--offset-json-file', tmp_path / 'plan')
     worker.put('expired', SINK, {'topics': 'expired', 'file': tmp_path / 'journal', **STRINGS})
     assert 'The offsets 1 to 4 of expired-0 were deleted' in str(worker.wait_for_task('expired', health='FAILING'))
@@ -147,7 +233,17 @@ def test_sink_that_cannot_flush_is_failing(kafka, worker, tmp_path):
 
 def test_sink_that_reports_every_record_is_failing(kafka, worker, tmp_path):
     produce(kafka, 'errant', ['skipped'] + ['bad'] * 10)
-    worker.put('errant', SINK, {'topics': 'errant', 'file': tmp_path / 'journal', **STRINGS, 'errors.tolerance': 'all', 'errors.log.enable': 'true'})
+    worker.put(
+        'errant',
+        SINK,
+        {
+            'topics': 'errant',
+            'file': tmp_path / 'journal',
+            **STRINGS,
+            'errors.tolerance': 'all',
+            'errors.log.enable': 'true',
+        },
+    )
     worker.wait_for_task('errant', health='FAILING', records=0, errors=10)
 
 
@@ -164,12 +260,31 @@ def test_java_connectors_use_the_built_in_avro_converter(kafka, worker, tmp_path
 
 def test_built_in_connector_mixes_java_and_built_in_classes(kafka, worker, tmp_path):
     (tmp_path / 'input').write_text('one\nbad\ndrop\nlonger\n')
-    worker.put('mixed', 'FileStreamSource', {
-        'file': tmp_path / 'input', 'topic': '${reverse:dexim}', **PLAIN_JSON, 'value.converter': 'probe.Probes$Json', 'errors.tolerance': 'all',
-        **SUFFIX, 'transforms': 'java,hoist,mark', 'transforms.hoist.type': 'HoistField$Value', 'transforms.hoist.field': 'f',
-        'transforms.mark.type': 'InsertHeader', 'transforms.mark.header': 'h', 'transforms.mark.value.literal': 'x',
-        'transforms.java.predicate': 'short', 'predicates': 'short', 'predicates.short.type': 'probe.Probes$IsShort'})
-    assert eventually(lambda: consume(kafka, 'mixed'), lambda found: len(found) >= 2) == [b'{"f":"one!"}', b'{"f":"longer"}']
+    worker.put(
+        'mixed',
+        'FileStreamSource',
+        {
+            'file': tmp_path / 'input',
+            'topic': '${reverse:dexim}',
+            **PLAIN_JSON,
+            'value.converter': 'probe.Probes$Json',
+            'errors.tolerance': 'all',
+            **SUFFIX,
+            'transforms': 'java,hoist,mark',
+            'transforms.hoist.type': 'HoistField$Value',
+            'transforms.hoist.field': 'f',
+            'transforms.mark.type': 'InsertHeader',
+            'transforms.mark.header': 'h',
+            'transforms.mark.value.literal': 'x',
+            'transforms.java.predicate': 'short',
+            'predicates': 'short',
+            'predicates.short.type': 'probe.Probes$IsShort',
+        },
+    )
+    assert eventually(lambda: consume(kafka, 'mixed'), lambda found: len(found) >= 2) == [
+        b'{"f":"one!"}',
+        b'{"f":"longer"}',
+    ]
     assert consume(kafka, 'mixed', Message.headers) == [[('h', b'x'), ('format', b'json after 1')]] * 2
     worker.wait_for_task('mixed', errors=1)
 
@@ -181,10 +296,18 @@ def test_generated_values_cross_the_pipe_unchanged(kafka, worker, tmp_path):
         value = json.dumps(random_envelope(random.Random(seed)))
         producer.produce('values', value, headers={'payload': value})
     assert producer.flush(WAIT_S) == 0
-    variants = {'built-in': {}, 'transform': SUFFIX, 'converter': dict.fromkeys(['value.converter', 'header.converter'], 'probe.Probes$Json')}
+    variants = {
+        'built-in': {},
+        'transform': SUFFIX,
+        'converter': dict.fromkeys(['value.converter', 'header.converter'], 'probe.Probes$Json'),
+    }
     for name, config in variants.items():
         worker.put(name, 'FileStreamSink', {'topics': 'values', 'file': tmp_path / name, **config})
-    assert file_lines(tmp_path / 'built-in', count) == file_lines(tmp_path / 'transform', count) == file_lines(tmp_path / 'converter', count)
+    assert (
+        file_lines(tmp_path / 'built-in', count)
+        == file_lines(tmp_path / 'transform', count)
+        == file_lines(tmp_path / 'converter', count)
+    )
 
 
 def test_killed_jvm_fails_only_its_tasks_and_loses_nothing(kafka, worker, mongodb, tmp_path):

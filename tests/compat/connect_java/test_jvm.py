@@ -1,4 +1,5 @@
 """When a JVM exists, and what happens without one."""
+
 import json
 import os
 import re
@@ -28,19 +29,32 @@ def input_file(tmp_path):
     return tmp_path / 'input/a'
 
 
-@pytest.mark.parametrize(('missing', 'remedy'), [('plugin.path', 'plugin.path'), ('java.home', 'install Java'), ('java.libs', 'connect-get-jars.sh')])
+@pytest.mark.parametrize(
+    ('missing', 'remedy'),
+    [('plugin.path', 'plugin.path'), ('java.home', 'install Java'), ('java.libs', 'connect-get-jars.sh')],
+)
 def test_connector_of_kafkas_worker_fails_with_the_remedy(dohle_broker, settings, tmp_path, missing, remedy):
     dohle_broker.run('topics', '--create', '--topic', 'connect-configs', '--config', 'cleanup.policy=compact')
     config = {'name': 'old', 'connector.class': SOURCE}
-    for key, value in {'connector-old': {'properties': config}, 'task-old-0': {'properties': {'task.class': 'x'}}, 'commit-old': {'tasks': 1}}.items():
+    for key, value in {
+        'connector-old': {'properties': config},
+        'task-old-0': {'properties': {'task.class': 'x'}},
+        'commit-old': {'tasks': 1},
+    }.items():
         produce(dohle_broker, 'connect-configs', [json.dumps(value)], key=key)
     worker = Worker(dohle_broker.start_connect(settings | {missing: tmp_path / 'nothing'}))
-    assert remedy in eventually(lambda: worker.status('old')['connector'], lambda found: found['state'] == 'FAILED')['trace']
+    assert (
+        remedy
+        in eventually(lambda: worker.status('old')['connector'], lambda found: found['state'] == 'FAILED')['trace']
+    )
     assert remedy in worker.wait_for_task('old', state='FAILED')['trace']
     assert remedy in worker.request('PUT', '/connectors/old/config', config).text
     assert worker.call('GET', '/connector-plugins')
     # Without a JVM, it is unknown whether the jars have the class.
-    for response in (worker.request('GET', f'/connector-plugins/{SOURCE}/config'), worker.request('PUT', f'/connector-plugins/{SOURCE}/config/validate', config)):
+    for response in (
+        worker.request('GET', f'/connector-plugins/{SOURCE}/config'),
+        worker.request('PUT', f'/connector-plugins/{SOURCE}/config/validate', config),
+    ):
         assert (response.status_code, remedy in response.text) == (404 if missing == 'plugin.path' else 503, True)
 
 
@@ -68,7 +82,11 @@ def test_metrics_report_a_java_connector_as_running(dohle_broker, settings, inpu
     worker = Worker(dohle_broker.start_connect(settings))
     worker.put('lines', SOURCE, {'directory': input_file.parent, 'topic': 'lines'})
     worker.wait_for_task('lines', records=1)
-    for sample in r'connector_status\{.*status="running"', 'connector_type="source"', r'connector_startup_success_total\S* 1\b':
+    for sample in (
+        r'connector_status\{.*status="running"',
+        'connector_type="source"',
+        r'connector_startup_success_total\S* 1\b',
+    ):
         eventually(lambda: worker.request('GET', '/metrics').text, re.compile(sample).search)
 
 
@@ -76,7 +94,16 @@ def test_metrics_report_a_java_connector_as_running(dohle_broker, settings, inpu
 def test_source_whose_records_are_all_rejected_is_failing(dohle_broker, settings, input_file):
     input_file.write_text(f'{"x" * 2000}\n' * 10)
     worker = Worker(dohle_broker.start_connect(settings))
-    worker.put('large', SOURCE, {'directory': input_file.parent, 'topic': 'large', 'errors.tolerance': 'all', 'producer.override.max.request.size': 1000})
+    worker.put(
+        'large',
+        SOURCE,
+        {
+            'directory': input_file.parent,
+            'topic': 'large',
+            'errors.tolerance': 'all',
+            'producer.override.max.request.size': 1000,
+        },
+    )
     worker.wait_for_task('large', health='FAILING', records=0, errors=10)
 
 
@@ -84,8 +111,18 @@ def test_source_whose_records_are_all_rejected_is_failing(dohle_broker, settings
 def test_jvm_ends_when_it_hangs_or_its_worker_does_or_it_is_idle(dohle_broker, settings, input_file):
     worker = Worker(dohle_broker.start_connect(settings | {'java.timeout.ms': 8000}))
     # No jar has this transform.
-    worker.put('lines', SOURCE, {'directory': input_file.parent, 'topic': 'unrouted', 'transforms': 't', 'transforms.t.topic.regex': 'un(.*)',
-                                 'transforms.t.type': 'io.debezium.transforms.ByLogicalTableRouter', 'transforms.t.topic.replacement': '$1'})
+    worker.put(
+        'lines',
+        SOURCE,
+        {
+            'directory': input_file.parent,
+            'topic': 'unrouted',
+            'transforms': 't',
+            'transforms.t.topic.regex': 'un(.*)',
+            'transforms.t.type': 'io.debezium.transforms.ByLogicalTableRouter',
+            'transforms.t.topic.replacement': '$1',
+        },
+    )
     for count, is_worker_frozen in enumerate([False, True], 1):
         eventually(lambda count=count: worker.offsets('lines') == [{'line': count}])
         jvm = worker.jvm()
@@ -106,13 +143,23 @@ def test_standalone_worker_resumes_on_a_jre_without_a_compiler(dohle_broker, set
     sandbox = dohle_broker.sandbox
     java = tmp_path / 'jre/bin/java'
     java.parent.mkdir(parents=True)
-    java.write_text('#!/bin/bash\nexec java --limit-modules java.se,jdk.unsupported,jdk.zipfs "${@/jdk.compiler/no.compiler}"\n')
+    java.write_text(
+        '#!/bin/bash\nexec java --limit-modules java.se,jdk.unsupported,jdk.zipfs "${@/jdk.compiler/no.compiler}"\n'
+    )
     java.chmod(0o755)
-    settings |= {'java.home': tmp_path / 'jre', 'offset.flush.interval.ms': 600_000,
-                 'bootstrap.servers': dohle_broker.bootstrap_servers, 'listeners': f'http://127.0.0.1:{sandbox.reserve_port()}',
-                 'key.converter': 'JsonConverter', 'value.converter': 'JsonConverter', 'offset.storage.file.filename': tmp_path / 'offsets'}
+    settings |= {
+        'java.home': tmp_path / 'jre',
+        'offset.flush.interval.ms': 600_000,
+        'bootstrap.servers': dohle_broker.bootstrap_servers,
+        'listeners': f'http://127.0.0.1:{sandbox.reserve_port()}',
+        'key.converter': 'JsonConverter',
+        'value.converter': 'JsonConverter',
+        'offset.storage.file.filename': tmp_path / 'offsets',
+    }
     connector = {'name': 'lines', 'connector.class': SOURCE, 'directory': input_file.parent, 'topic': 'lines'}
-    process = sandbox.spawn('standalone', [dohle.binary(), 'connect-standalone', *map(dohle_broker.properties_file, (settings, connector))])
+    process = sandbox.spawn(
+        'standalone', [dohle.binary(), 'connect-standalone', *map(dohle_broker.properties_file, (settings, connector))]
+    )
     assert source_lines(dohle_broker, 'lines', 1) == ['1']
     assert process.stop() == 0
     input_file.write_text('1\n2\n')

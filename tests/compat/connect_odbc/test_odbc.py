@@ -1,4 +1,5 @@
 """The JDBC connectors through unixODBC, with PostgreSQL's driver; and the SQL for Oracle and SQL Server in H2's compatibility modes."""
+
 import os
 from pathlib import Path
 
@@ -10,7 +11,12 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
 
 HERE = Path(__file__).parent
 PASSWORD = 's;e}c{r =t'
-ODBC = {'connection.url': 'jdbc:odbc:shop', 'dialect.name': 'PostgreSqlDatabaseDialect', 'connection.user': 'odd', 'connection.password': PASSWORD}
+ODBC = {
+    'connection.url': 'jdbc:odbc:shop',
+    'dialect.name': 'PostgreSqlDatabaseDialect',
+    'connection.user': 'odd',
+    'connection.password': PASSWORD,
+}
 
 
 @pytest.fixture
@@ -29,8 +35,12 @@ def test_password_is_escaped(jdbc):
 
 def test_missing_data_source_or_driver_is_named(jdbc, postgres):
     assert 'Data source name not found' in jdbc.validation_errors(ODBC | {'connection.url': 'jdbc:odbc:missing'})
-    assert 'no ODBC Driver 18 for SQL Server' in jdbc.validation_errors({'connection.url': f'jdbc:sqlserver://127.0.0.1:{postgres.port}'})
-    assert 'no driver whose name begins with Oracle' in jdbc.validation_errors({'connection.url': f'jdbc:oracle:thin:@127.0.0.1:{postgres.port}:X'})
+    assert 'no ODBC Driver 18 for SQL Server' in jdbc.validation_errors(
+        {'connection.url': f'jdbc:sqlserver://127.0.0.1:{postgres.port}'}
+    )
+    assert 'no driver whose name begins with Oracle' in jdbc.validation_errors(
+        {'connection.url': f'jdbc:oracle:thin:@127.0.0.1:{postgres.port}:X'}
+    )
 
 
 def test_memory_is_bounded_by_bytes(jdbc, postgres, topics, worker):
@@ -46,9 +56,9 @@ def test_memory_is_bounded_by_bytes(jdbc, postgres, topics, worker):
 
 def test_large_values_arrive(jdbc, postgres):
     """The sizes are around those at which the reader fetches another piece, and the writer binds another type."""
-    postgres.run('''
+    postgres.run("""
         create table large as select n as id, repeat('a', n % 2) || repeat('🐦', n / 2) as words, decode(repeat('00ff', n), 'hex') as data
-            from unnest(array[0, 1, 999, 1001, 2001, 4001, 32766, 32767, 32768, 32769, 65536, 100001]) n''')
+            from unnest(array[0, 1, 999, 1001, 2001, 4001, 32766, 32767, 32768, 32769, 65536, 100001]) n""")
     jdbc.source(ODBC, 'large', ONCE)
     jdbc.sink(ODBC, 'large', UPSERT_BY_ID | {'table.name.format': 'copied', 'auto.create': True})
     digests = 'select id, md5(words), md5(data) from {} order by id'
@@ -56,7 +66,9 @@ def test_large_values_arrive(jdbc, postgres):
 
 
 def test_rejected_rows_of_a_batch_become_dead_letters(jdbc, postgres, topics):
-    postgres.run('create table numbers as select i as id, i as v from generate_series(1, 300) i; create table checked (id int, v int check (v % 100 <> 50))')
+    postgres.run(
+        'create table numbers as select i as id, i as v from generate_series(1, 300) i; create table checked (id int, v int check (v % 100 <> 50))'
+    )
     jdbc.source(ODBC, 'numbers', ONCE)
     topics['numbers'].wait_for_count(300)
     jdbc.sink(ODBC, 'numbers', DEAD_LETTERS | {'table.name.format': 'checked'})
@@ -95,6 +107,15 @@ def test_deleting_a_connector_cancels_its_query(jdbc, postgres):
 @pytest.mark.long
 def test_sql_for_oracle_and_sql_server_runs_in_h2(sandbox):
     """Run it when the golden file changes. A unit test compares the connectors' SQL with that file."""
-    rows = sandbox.run([*JAVA, '-Dfile.encoding=UTF-8', '-Dstdout.encoding=UTF-8', '-cp', jars('h2') / '*', HERE / 'RunDialects.java',
-                        ROOT / 'tests/golden/connect/dialects.txt'])
+    rows = sandbox.run(
+        [
+            *JAVA,
+            '-Dfile.encoding=UTF-8',
+            '-Dstdout.encoding=UTF-8',
+            '-cp',
+            jars('h2') / '*',
+            HERE / 'RunDialects.java',
+            ROOT / 'tests/golden/connect/dialects.txt',
+        ]
+    )
     assert rows == (HERE / 'rows.txt').read_text()

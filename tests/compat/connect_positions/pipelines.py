@@ -1,4 +1,5 @@
 """A built-in connector with its source. Each has write(), source() and copy() for unique values, and a method for each event."""
+
 import json
 import shutil
 import time
@@ -38,7 +39,12 @@ class Pipeline:
 
 class FileSource(Pipeline):
     def settings(self):
-        return {'connector.class': 'FileStreamSource', 'file': str(self.file), 'topic': 'out', 'value.converter': 'StringConverter'}
+        return {
+            'connector.class': 'FileStreamSource',
+            'file': str(self.file),
+            'topic': 'out',
+            'value.converter': 'StringConverter',
+        }
 
     def write(self, values):
         with self.file.open('a') as file:
@@ -82,7 +88,12 @@ class DatabaseSource(Pipeline):
 
     def write(self, values):
         first = self.server.value(f'select coalesce(max(id), 0) + 1 from {self.table}')
-        self.server.run(';\n'.join(f"insert into {self.table} values ({n}, '{value}', '2020-01-01 00:{n // 60:02}:{n % 60:02}.5')" for n, value in enumerate(values, first)))
+        self.server.run(
+            ';\n'.join(
+                f"insert into {self.table} values ({n}, '{value}', '2020-01-01 00:{n // 60:02}:{n % 60:02}.5')"
+                for n, value in enumerate(values, first)
+            )
+        )
 
     def source(self):
         return set(self.server.column(f'select trim(v) from {self.table}'))
@@ -134,8 +145,17 @@ class DatabaseSource(Pipeline):
 
 class JdbcSource(DatabaseSource):
     def settings(self):
-        return self.server.jdbc() | WITHOUT_SCHEMAS | {
-            'connector.class': 'JdbcSourceConnector', 'mode': 'incrementing', 'incrementing.column.name': 'id', 'table.whitelist': 'items', 'poll.interval.ms': 200}
+        return (
+            self.server.jdbc()
+            | WITHOUT_SCHEMAS
+            | {
+                'connector.class': 'JdbcSourceConnector',
+                'mode': 'incrementing',
+                'incrementing.column.name': 'id',
+                'table.whitelist': 'items',
+                'poll.interval.ms': 200,
+            }
+        )
 
     def copy(self):
         return {json.loads(value)['v'].rstrip() for value in self.topics['items'].values()}
@@ -146,7 +166,9 @@ class JdbcSource(DatabaseSource):
 
     def swapped(self):
         """One transaction replaces the rows, while the task's query waits for its lock."""
-        self.server.run("begin; truncate items; insert into items select n, 'swapped-' || n from generate_series(1, 20) n; select pg_sleep(1); commit")
+        self.server.run(
+            "begin; truncate items; insert into items select n, 'swapped-' || n from generate_series(1, 20) n; select pg_sleep(1); commit"
+        )
 
     def redefined(self):
         let_seconds_pass(1)
@@ -164,7 +186,11 @@ class JdbcSource(DatabaseSource):
 
 class JdbcQuery(JdbcSource):
     def settings(self):
-        return super().settings() | {'table.whitelist': None, 'query': 'select i.* from items i', 'topic.prefix': 'items'}
+        return super().settings() | {
+            'table.whitelist': None,
+            'query': 'select i.* from items i',
+            'topic.prefix': 'items',
+        }
 
 
 class JdbcTimestamp(JdbcSource):
@@ -186,7 +212,11 @@ class JdbcTimestampQuery(JdbcTimestamp, JdbcQuery):
 class ChangeCapture(DatabaseSource):
     def settings(self):
         self.name = 'public.items' if self.is_postgres else 'shop.items'
-        return required_settings(self.connector.worker, self.server) | WITHOUT_SCHEMAS | {'table.include.list': self.name.replace('.', r'\.')}
+        return (
+            required_settings(self.connector.worker, self.server)
+            | WITHOUT_SCHEMAS
+            | {'table.include.list': self.name.replace('.', r'\.')}
+        )
 
     def copy(self):
         return {json.loads(value)['after']['v'] for value in self.topics[f'cdc.{self.name}'].values()}
@@ -199,7 +229,9 @@ class ChangeCapture(DatabaseSource):
     def expired(self):
         if self.is_postgres:
             self.server.wait_for('select count(*) from pg_replication_slots where active', [0])
-            self.server.run("select pg_drop_replication_slot('cdc');\nselect pg_create_logical_replication_slot('cdc', 'pgoutput')")
+            self.server.run(
+                "select pg_drop_replication_slot('cdc');\nselect pg_create_logical_replication_slot('cdc', 'pgoutput')"
+            )
         else:
             self.server.run('flush binary logs')
             newest = self.server.column('show binary logs')[-1]
@@ -220,7 +252,9 @@ class TopicReader(Pipeline):
     def write(self, values):
         """The records carry an earlier event time."""
         schema = {'type': 'struct', 'fields': [{'field': 'v', 'type': 'string'}]}
-        self.topics['items'].write([{'schema': schema, 'payload': {'v': value}} for value in values], timestamp=int(time.time() - 3600) * 1000)
+        self.topics['items'].write(
+            [{'schema': schema, 'payload': {'v': value}} for value in values], timestamp=int(time.time() - 3600) * 1000
+        )
         self.written.update(values)
 
     def source(self):
@@ -268,7 +302,10 @@ class JdbcSink(TopicReader):
         jdbc = self.fixture('postgres').jdbc()
         if self.kind == 'debezium':
             jdbc['connection.username'] = jdbc.pop('connection.user')
-        return jdbc | {'connector.class': 'io.debezium.connector.jdbc.' * (self.kind == 'debezium') + 'JdbcSinkConnector', 'topics': 'items'}
+        return jdbc | {
+            'connector.class': 'io.debezium.connector.jdbc.' * (self.kind == 'debezium') + 'JdbcSinkConnector',
+            'topics': 'items',
+        }
 
     def copy(self):
         return set(self.fixture('postgres').column('select v from items'))
@@ -278,9 +315,17 @@ class S3Sink(TopicReader):
     def settings(self):
         self.bucket = self.fixture('bucket')
         server = self.bucket.server
-        return {'connector.class': 'S3SinkConnector', 'topics': 'items', 'flush.size': 1, 'format.class': 'io.confluent.connect.s3.format.json.JsonFormat',
-                's3.bucket.name': self.bucket.name, 's3.region': server.region, 'store.url': server.url,
-                'aws.access.key.id': server.access_key, 'aws.secret.access.key': server.secret_key}
+        return {
+            'connector.class': 'S3SinkConnector',
+            'topics': 'items',
+            'flush.size': 1,
+            'format.class': 'io.confluent.connect.s3.format.json.JsonFormat',
+            's3.bucket.name': self.bucket.name,
+            's3.region': server.region,
+            'store.url': server.url,
+            'aws.access.key.id': server.access_key,
+            'aws.secret.access.key': server.secret_key,
+        }
 
     def copy(self):
         return {json.loads(line)['v'] for key in self.bucket.keys() for line in self.bucket.get(key).text.splitlines()}
@@ -292,10 +337,17 @@ class S3Sink(TopicReader):
 
 class Mirror(TopicReader):
     def settings(self):
-        return {'connector.class': 'MirrorSourceConnector', 'topics': 'items', 'source.cluster.alias': 'a', 'target.cluster.alias': 'b',
-                'replication.factor': 1, 'offset-syncs.topic.replication.factor': 1, 'refresh.topics.interval.seconds': 1,
-                **{f'{side}.cluster.bootstrap.servers': self.broker.bootstrap_servers for side in ('source', 'target')},
-                **{f'{part}.converter': 'ByteArrayConverter' for part in ('key', 'value')}}
+        return {
+            'connector.class': 'MirrorSourceConnector',
+            'topics': 'items',
+            'source.cluster.alias': 'a',
+            'target.cluster.alias': 'b',
+            'replication.factor': 1,
+            'offset-syncs.topic.replication.factor': 1,
+            'refresh.topics.interval.seconds': 1,
+            **{f'{side}.cluster.bootstrap.servers': self.broker.bootstrap_servers for side in ('source', 'target')},
+            **{f'{part}.converter': 'ByteArrayConverter' for part in ('key', 'value')},
+        }
 
     def copy(self):
         return {json.loads(value)['payload']['v'] for value in self.topics['a.items'].values()}

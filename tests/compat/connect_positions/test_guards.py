@@ -1,4 +1,5 @@
 """Losses that need no change of the source, and the ways to continue after one."""
+
 import json
 import sqlite3
 
@@ -62,10 +63,15 @@ def test_timestamp_offset_of_release_1_0_gets_an_identity(request, worker):
     connector.wait_for('public.items was replaced', state='FAILED')
 
 
-@pytest.mark.parametrize(('change', 'continues'), [
-    ("update items set id = 4, v = 'c' where id = 2", True),
-    ("delete from items; insert into items (id, v) values (1, 'unread'), (4, 'c')", False),
-    ('delete from items where id = 2', False)], ids=['updated', 'refilled', 'rewound'])
+@pytest.mark.parametrize(
+    ('change', 'continues'),
+    [
+        ("update items set id = 4, v = 'c' where id = 2", True),
+        ("delete from items; insert into items (id, v) values (1, 'unread'), (4, 'c')", False),
+        ('delete from items where id = 2', False),
+    ],
+    ids=['updated', 'refilled', 'rewound'],
+)
 @pytest.mark.parametrize('is_stopped', [False, True], ids=['running', 'stopped'])
 def test_rebuilt_table_without_the_last_row(request, worker, change, continues, is_stopped):
     pipeline = started(request, worker, JdbcSource, 'postgres', {'table.poll.interval.ms': 500})
@@ -81,7 +87,11 @@ def test_rebuilt_table_without_the_last_row(request, worker, change, continues, 
 @pytest.mark.parametrize('is_stopped', [False, True], ids=['running', 'stopped'])
 def test_rebuilt_table_without_its_oldest_and_newest_row(request, worker, is_stopped):
     pipeline = started(request, worker, JdbcTimestamp, 'postgres', values='abcde')
-    run_sql(pipeline, f"begin; {REBUILD}; update items set v = upper(v), at = '2021-01-01' where v <> 'c'; commit", is_stopped)
+    run_sql(
+        pipeline,
+        f"begin; {REBUILD}; update items set v = upper(v), at = '2021-01-01' where v <> 'c'; commit",
+        is_stopped,
+    )
     eventually(pipeline.copy, set('abcdeABDE').__eq__)
     # The task has compared the table by the time that it reads a row after a restart.
     run_sql(pipeline, "insert into items (id, v, at) values (9, 'f', '2022-01-01')", is_stopped=True)
@@ -92,7 +102,11 @@ def test_rebuild_after_an_update_of_the_row_before_the_last_poll(request, worker
     pipeline = started(request, worker, JdbcSource, 'postgres', {'poll.interval.ms': 600_000})
     run_sql(pipeline, "insert into items (id, v) values (3, 'c')", is_stopped=True)
     eventually(pipeline.copy, set('abc').__eq__)
-    run_sql(pipeline, f"update items set v = 'B' where id = 2; {REBUILD}; insert into items (id, v) values (4, 'd')", is_stopped=True)
+    run_sql(
+        pipeline,
+        f"update items set v = 'B' where id = 2; {REBUILD}; insert into items (id, v) values (4, 'd')",
+        is_stopped=True,
+    )
     eventually(pipeline.copy, set('abcd').__eq__)
 
 
@@ -161,12 +175,21 @@ def test_buffered_records_are_uploaded_for_retention(request, worker, limit):
     eventually(pipeline.copy, {'a', 'b'}.__eq__)
 
 
-@pytest.mark.parametrize(('runtime', 'is_stopped'), [
-    ('built-in', True), pytest.param('java', True, marks=pytest.mark.long), pytest.param('java', False, marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    ('runtime', 'is_stopped'),
+    [
+        ('built-in', True),
+        pytest.param('java', True, marks=pytest.mark.long),
+        pytest.param('java', False, marks=pytest.mark.long),
+    ],
+)
 def test_sink_stops_after_an_unclean_election(tmp_path, runtime, is_stopped):
     is_java = runtime == 'java'
     settings = java_worker_settings(tmp_path / 'plugins', 'file') if is_java else {'plugin.path': 'connect-file'}
-    with dohle.Cluster(brokers=3, controllers=1, settings={'min.insync.replicas': 1, 'unclean.leader.election.enable': True}) as cluster:
+    with dohle.Cluster(
+        brokers=3, controllers=1, settings={'min.insync.replicas': 1, 'unclean.leader.election.enable': True}
+    ) as cluster:
+
         def write(count):
             topics = Topics(cluster)
             topics['items'].write(range(count))
@@ -174,9 +197,16 @@ def test_sink_stops_after_an_unclean_election(tmp_path, runtime, is_stopped):
 
         cluster.run('topics', '--create', '--topic', 'items', '--replica-assignment', '0:1')
         write(3)
-        connector = Worker(cluster, settings).create('copy', {
-            'connector.class': 'FileStreamSink', 'connector.runtime': 'java' if is_java else None, 'topics': 'items', 'file': '/dev/null',
-            'value.converter': 'StringConverter'})
+        connector = Worker(cluster, settings).create(
+            'copy',
+            {
+                'connector.class': 'FileStreamSink',
+                'connector.runtime': 'java' if is_java else None,
+                'topics': 'items',
+                'file': '/dev/null',
+                'value.converter': 'StringConverter',
+            },
+        )
         connector.wait_for(records=3)
         cluster.nodes[1].stop()
         write(3)
@@ -191,7 +221,11 @@ def test_sink_stops_after_an_unclean_election(tmp_path, runtime, is_stopped):
         connector.restart()
         connector.wait_for('truncated below', state='FAILED')
         connector.stop()
-        connector.request('PATCH', 'offsets', {'offsets': [{'partition': {'kafka_topic': 'items', 'kafka_partition': 0}, 'offset': {'kafka_offset': 3}}]})
+        connector.request(
+            'PATCH',
+            'offsets',
+            {'offsets': [{'partition': {'kafka_topic': 'items', 'kafka_partition': 0}, 'offset': {'kafka_offset': 3}}]},
+        )
         connector.resume()
         connector.wait_for(health='HEALTHY', records=10)
 
@@ -211,12 +245,22 @@ def test_precision_is_added_only_to_new_subjects(worker, converter, registers):
     """In SQLite, a value beyond the column's precision gives the schema without one, which is that of release 1.0."""
     registry = worker.broker.start_registry()
     database = sqlite3.connect(worker.directory / 'db', isolation_level=None)
-    database.executescript('create table t (id integer primary key, price numeric(7, 2)); insert into t values (1, 123456789)')
-    settings = {'connector.class': 'JdbcSourceConnector', 'connection.url': f'jdbc:sqlite:{worker.directory}/db', 'mode': 'bulk', 'poll.interval.ms': 600000,
-                'value.converter': f'io.confluent.connect.{converter}', 'value.converter.schema.registry.url': registry.url}
+    database.executescript(
+        'create table t (id integer primary key, price numeric(7, 2)); insert into t values (1, 123456789)'
+    )
+    settings = {
+        'connector.class': 'JdbcSourceConnector',
+        'connection.url': f'jdbc:sqlite:{worker.directory}/db',
+        'mode': 'bulk',
+        'poll.interval.ms': 600000,
+        'value.converter': f'io.confluent.connect.{converter}',
+        'value.converter.schema.registry.url': registry.url,
+    }
 
     def latest_schema(name, prefix, may_register=True):
-        worker.create(name, settings | {'topic.prefix': prefix, 'value.converter.auto.register.schemas': may_register}).wait_for(records=1)
+        worker.create(
+            name, settings | {'topic.prefix': prefix, 'value.converter.auto.register.schemas': may_register}
+        ).wait_for(records=1)
         with requests.Session() as session:
             session.trust_env = False
             return session.get(f'{registry.url}/subjects/{prefix}t-value/versions/latest').json()['schema']
@@ -229,27 +273,67 @@ def test_precision_is_added_only_to_new_subjects(worker, converter, registers):
 
 @pytest.mark.long
 def test_mysql_json_has_exact_numbers_or_fails(worker, topics, mysql):
-    exact = ['18446744073709551615', '-9223372036854775808', '0.1', '1.50', '1e300', 'true', r'"\" 1.234567890123456789"']
+    exact = [
+        '18446744073709551615',
+        '-9223372036854775808',
+        '0.1',
+        '1.50',
+        '1e300',
+        'true',
+        r'"\" 1.234567890123456789"',
+    ]
     rounded = ['18446744073709551616', '123456789012345678901', '1.234567890123456789', '1e-400']
     schema = {'type': 'struct', 'fields': [{'field': 'id', 'type': 'int32'}, {'field': 'doc', 'type': 'string'}]}
     mysql.run('create table docs (id int, doc json)')
-    topics['docs'].write({'schema': schema, 'payload': {'id': n, 'doc': f'[{text}]'}} for n, text in enumerate(rounded + exact))
-    sink = worker.create('sink', mysql.jdbc() | {'connector.class': 'JdbcSinkConnector', 'topics': 'docs', 'errors.tolerance': 'all'})
+    topics['docs'].write(
+        {'schema': schema, 'payload': {'id': n, 'doc': f'[{text}]'}} for n, text in enumerate(rounded + exact)
+    )
+    sink = worker.create(
+        'sink', mysql.jdbc() | {'connector.class': 'JdbcSinkConnector', 'topics': 'docs', 'errors.tolerance': 'all'}
+    )
     sink.wait_for(records=len(exact), errors=len(rounded))
-    assert [json.loads(doc)[0] for doc in mysql.column('select doc from docs order by id')] == list(map(json.loads, exact))
+    assert [json.loads(doc)[0] for doc in mysql.column('select doc from docs order by id')] == list(
+        map(json.loads, exact)
+    )
 
 
 SECRET_FORMS = {
-    'connection.url': ['jdbc:postgresql://h/d?password=#&ssl=true', 'jdbc:odbc:shop;UID=u;PWD={#};A=b', 'jdbc:oracle:thin:u/"#"@h', 'https://h/?api_key=#'],
+    'connection.url': [
+        'jdbc:postgresql://h/d?password=#&ssl=true',
+        'jdbc:odbc:shop;UID=u;PWD={#};A=b',
+        'jdbc:oracle:thin:u/"#"@h',
+        'https://h/?api_key=#',
+    ],
     'connection.uri': ['mongodb://u:#@h:27017,i:27017/d', 'http://u:#@h,http://u@example.com:#@i', 'redis://:#@h'],
     'options': ['{"client_secret": "#", "a": 1}', 'host=h password=#', 'Server=h; Password = #'],
     'http.headers': ['Accept:a|Authorization: Bearer #', 'X-API-Key:#'],
-    **{name: ['#'] for name in ('aws.secret.key', 'private.key', 'tls.passphrase', 'camel.secretKey', 'db.pwd', 'gcs.credentials.json')}}
+    **{
+        name: ['#']
+        for name in (
+            'aws.secret.key',
+            'private.key',
+            'tls.passphrase',
+            'camel.secretKey',
+            'db.pwd',
+            'gcs.credentials.json',
+        )
+    },
+}
 
 
 def test_secrets_are_hidden_in_every_form(worker):
-    forms = [(name, form.replace('#', f'SESAME{sign}SESAME')) for name, texts in SECRET_FORMS.items() for form in texts for sign in ' /,;:@?=#']
-    public = {'a.url': 'jdbc:sqlserver://h:1433;user=a@b', 'b.url': 'http://[::1]:80/a@b?sort_key=1', 'query': 'select 1 where token = 1', 'aws.access.key.id': 'a'}
+    forms = [
+        (name, form.replace('#', f'SESAME{sign}SESAME'))
+        for name, texts in SECRET_FORMS.items()
+        for form in texts
+        for sign in ' /,;:@?=#'
+    ]
+    public = {
+        'a.url': 'jdbc:sqlserver://h:1433;user=a@b',
+        'b.url': 'http://[::1]:80/a@b?sort_key=1',
+        'query': 'select 1 where token = 1',
+        'aws.access.key.id': 'a',
+    }
     connector = Connector(worker, 'secrets', {'connector.class': 'FileStreamSink', 'topics': 't', **public})
     connector.configure({f'{n}.{name}': value for n, (name, value) in enumerate(forms)})
     shown = connector.request('GET', 'config').json()

@@ -2,6 +2,7 @@
 
 DOHLE_SEED changes the numbers of records.
 """
+
 import itertools
 import os
 import random
@@ -10,7 +11,19 @@ import re
 import pytest
 from fixtures import eventually
 
-from .pipelines import ChangeCapture, FileSink, FileSource, JavaSink, JdbcQuery, JdbcSink, JdbcSource, JdbcTimestamp, JdbcTimestampQuery, Mirror, S3Sink
+from .pipelines import (
+    ChangeCapture,
+    FileSink,
+    FileSource,
+    JavaSink,
+    JdbcQuery,
+    JdbcSink,
+    JdbcSource,
+    JdbcTimestamp,
+    JdbcTimestampQuery,
+    Mirror,
+    S3Sink,
+)
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
 
@@ -38,7 +51,9 @@ EVENTS = {
     (Mirror, ''): 'replaced expired*',
 }
 HARMLESS = ('maintained', 'altered', 'refreshed', 'failed_over')
-CAUSES = re.compile('replaced|rewound|created again|re-created|deleted|no such table|no table|cannot be opened|cannot send|no longer has')
+CAUSES = re.compile(
+    'replaced|rewound|created again|re-created|deleted|no such table|no table|cannot be opened|cannot send|no longer has'
+)
 
 
 def cases():
@@ -46,8 +61,14 @@ def cases():
         for marked, state in itertools.product(events.split(), ('stopped', 'running')):
             event = marked.rstrip('*')
             if (event, state) != ('expired', 'running'):
-                yield pytest.param(pipeline, kind, event, state == 'stopped', id='-'.join(filter(None, [pipeline.__name__, kind, event, state])),
-                                   marks=[] if marked != event and state == 'stopped' else [pytest.mark.long])
+                yield pytest.param(
+                    pipeline,
+                    kind,
+                    event,
+                    state == 'stopped',
+                    id='-'.join(filter(None, [pipeline.__name__, kind, event, state])),
+                    marks=[] if marked != event and state == 'stopped' else [pytest.mark.long],
+                )
 
 
 @pytest.mark.parametrize(('make_pipeline', 'kind', 'event', 'is_stopped'), list(cases()))

@@ -3,6 +3,7 @@
 Values are independent of the database: a timestamp is milliseconds since 1970, a time milliseconds since midnight in UTC,
 and a date days since 1970. Columns without a time zone show them in the zone of their connector.
 """
+
 import contextlib
 import dataclasses
 import datetime
@@ -27,9 +28,22 @@ class Column:
 
 
 class Database:
-    TYPES = {'smallint': 'smallint', 'int': 'int', 'bigint': 'bigint', 'decimal': 'decimal({size},{scale})', 'numeric': 'numeric',
-             'double': 'double precision', 'boolean': 'boolean', 'varchar': 'varchar({size})', 'text': 'text', 'bytes': 'blob', 'date': 'date',
-             'time': 'time(3)', 'timestamp': 'timestamp(3)', 'instant': 'timestamp(3)'}
+    TYPES = {
+        'smallint': 'smallint',
+        'int': 'int',
+        'bigint': 'bigint',
+        'decimal': 'decimal({size},{scale})',
+        'numeric': 'numeric',
+        'double': 'double precision',
+        'boolean': 'boolean',
+        'varchar': 'varchar({size})',
+        'text': 'text',
+        'bytes': 'blob',
+        'date': 'date',
+        'time': 'time(3)',
+        'timestamp': 'timestamp(3)',
+        'instant': 'timestamp(3)',
+    }
     OPTIONS = ''
     SETTINGS = {}
 
@@ -54,7 +68,13 @@ class Database:
             return 'true' if value else 'false'
         if kind in ('date', 'time', 'timestamp', 'instant'):
             return self.time_literal(kind, value)
-        return format(value, 'f') if isinstance(value, decimal.Decimal) else f'{value:.16e}' if kind == 'double' else str(value)
+        return (
+            format(value, 'f')
+            if isinstance(value, decimal.Decimal)
+            else f'{value:.16e}'
+            if kind == 'double'
+            else str(value)
+        )
 
     def bytes_literal(self, digits):
         return f"x'{digits}'"
@@ -78,7 +98,10 @@ class Database:
 
     def rows(self, table, columns):
         found = self.run(f'select {", ".join(map(self.shown, columns))} from {self.quoted(table)};')
-        return [tuple(None if text is None else self.parse(column.kind, text) for column, text in zip(columns, row)) for row in found]
+        return [
+            tuple(None if text is None else self.parse(column.kind, text) for column, text in zip(columns, row))
+            for row in found
+        ]
 
     def run(self, sql):
         return self.server.run(sql, as_text=True)
@@ -145,7 +168,9 @@ class MySql(MariaDb):
 
     def __init__(self, zone, server):
         super().__init__(zone, server)
-        self.url = f'jdbc:mysql://127.0.0.1:{server.port}/shop?connectionTimeZone=UTC&forceConnectionTimeZoneToSession=true'
+        self.url = (
+            f'jdbc:mysql://127.0.0.1:{server.port}/shop?connectionTimeZone=UTC&forceConnectionTimeZoneToSession=true'
+        )
 
 
 class Sqlite(Database):
@@ -185,5 +210,10 @@ class Sqlite(Database):
     def rows(self, table, columns):
         with self.connection() as connection:
             # Qualified, because SQLite reads an unknown name in quotes as a string.
-            found = connection.execute(f'select {", ".join("t." + self.quoted(column.name) for column in columns)} from {self.quoted(table)} t')
-            return [tuple(None if value is None else self.parse(column.kind, value) for column, value in zip(columns, row)) for row in found]
+            found = connection.execute(
+                f'select {", ".join("t." + self.quoted(column.name) for column in columns)} from {self.quoted(table)} t'
+            )
+            return [
+                tuple(None if value is None else self.parse(column.kind, value) for column, value in zip(columns, row))
+                for row in found
+            ]

@@ -1,4 +1,5 @@
 """Generated tables and changes go through every pair of source and JDBC sink. CONNECT_SEEDS="FIRST COUNT" chooses other seeds."""
+
 import os
 from concurrent.futures import ThreadPoolExecutor
 
@@ -16,7 +17,9 @@ SEEDS_IN_CI = {0, 5, 7, 9, 12, 13, 14, 17, 22}
 
 def case(seed):
     pair = PAIRS[seed % len(PAIRS)]
-    return pytest.param(seed, pair, id=f'seed{seed}-{"-to-".join(pair)}', marks=() if seed in SEEDS_IN_CI else pytest.mark.long)
+    return pytest.param(
+        seed, pair, id=f'seed{seed}-{"-to-".join(pair)}', marks=() if seed in SEEDS_IN_CI else pytest.mark.long
+    )
 
 
 @pytest.fixture

@@ -1,4 +1,5 @@
 """What the JDBC connectors meet only in MySQL."""
+
 import pytest
 from fixtures import eventually
 from fixtures.jdbc import UPSERT_BY_ID
@@ -12,21 +13,34 @@ def mysql(request, shared_mysql):
 
 
 def test_mysqls_own_types_are_copied(mysql, jdbc, worker):
-    mysql.run('''
+    mysql.run("""
         create table t (id int auto_increment primary key, j json, e enum('a', 'ö'), s set('x', 'y'), u bigint unsigned, y year, b bit(9), f float,
             at timestamp(3) null);
         create table copied like t;
         insert into t values (1, '{"a": [1.5, "🐦"]}', 'ö', 'x,y', 9223372036854775807, 2026, b'100000001', 0.1, '2026-01-02 03:04:05.678'),
-            (2, 'null', 'a', '', 0, null, 0, null, null)''')
+            (2, 'null', 'a', '', 0, null, 0, null, null)""")
     jdbc.source(mysql.jdbc(), 't', {'mode': 'incrementing'})
-    jdbc.sink(mysql.jdbc(), 't', UPSERT_BY_ID | {'table.name.format': 'copied', 'table.types': 'TABLE', 'consumer.override.metadata.max.age.ms': 500})
+    jdbc.sink(
+        mysql.jdbc(),
+        't',
+        UPSERT_BY_ID
+        | {'table.name.format': 'copied', 'table.types': 'TABLE', 'consumer.override.metadata.max.age.ms': 500},
+    )
     mysql.wait_for('table copied', mysql.run('table t'))
     assert worker.stop() == 0
 
 
 def test_new_columns_get_their_defaults(mysql, jdbc, topics):
-    fields = [{'field': name, 'type': kind, 'default': default}
-              for name, kind, default in [('a', 'string', ''), ('b', 'string', 'ä'), ('c', 'bytes', '/w=='), ('d', 'int32', 7), ('e', 'bytes', '')]]
+    fields = [
+        {'field': name, 'type': kind, 'default': default}
+        for name, kind, default in [
+            ('a', 'string', ''),
+            ('b', 'string', 'ä'),
+            ('c', 'bytes', '/w=='),
+            ('d', 'int32', 7),
+            ('e', 'bytes', ''),
+        ]
+    ]
     topics['t'].write({'schema': {'type': 'struct', 'fields': fields[:count]}, 'payload': {}} for count in range(1, 6))
     jdbc.sink(mysql.jdbc(), 't', {'auto.create': True, 'auto.evolve': True})
     mysql.wait_for('select a, b, c, d, e from t', [('', 'ä', b'\xff', 7, b'')] * 5)
@@ -37,7 +51,9 @@ def test_rows_below_the_offset_are_reported_after_truncate(mysql, jdbc, is_seen_
     """A table that was seen empty has new rows. Otherwise it may be a replica that has yet to catch up."""
     mysql.run('create table t (id int auto_increment primary key); insert into t values (1), (2), (1000000)')
     user = f'reader{int(is_seen_empty)}'
-    mysql.create_user(user, 'select' if is_seen_empty else 'select, process')  # Only PROCESS shows that the storage has changed.
+    mysql.create_user(
+        user, 'select' if is_seen_empty else 'select, process'
+    )  # Only PROCESS shows that the storage has changed.
     source = jdbc.source(mysql.jdbc() | {'connection.user': user}, 't', {'mode': 'incrementing'})
     source.wait_for(records=3, health='HEALTHY')
     identity = eventually(lambda: source.offset().get('source_identity'))
@@ -56,11 +72,15 @@ def test_rows_below_the_offset_are_reported_after_truncate(mysql, jdbc, is_seen_
 def test_old_row_that_exceeds_the_sort_buffer_is_sampled(mysql, jdbc):
     mysql.run("""create table t (id int primary key, at datetime not null, j json);
         insert into t values (1, '2020-01-01', json_array(repeat('x', 600000))), (2, '2022-01-01', '2')""")
-    source = jdbc.source(mysql.jdbc(), 't', {'mode': 'timestamp', 'timestamp.column.name': 'at', 'timestamp.initial': 1_600_000_000_000})
+    source = jdbc.source(
+        mysql.jdbc(), 't', {'mode': 'timestamp', 'timestamp.column.name': 'at', 'timestamp.initial': 1_600_000_000_000}
+    )
     source.wait_for(records=1, health='HEALTHY')
     eventually(lambda: source.offset().get('source_identity'))
 
 
 def test_error_during_a_fetch_has_its_text(mysql, jdbc):
-    mysql.run("create table t (at datetime not null, j json); insert into t values ('2020-01-01', json_array(repeat('x', 600000))), ('2022-01-01', '2')")
+    mysql.run(
+        "create table t (at datetime not null, j json); insert into t values ('2020-01-01', json_array(repeat('x', 600000))), ('2022-01-01', '2')"
+    )
     jdbc.source(mysql.jdbc(), 't', {'mode': 'timestamp', 'timestamp.column.name': 'at'}).wait_for('Out of sort memory')

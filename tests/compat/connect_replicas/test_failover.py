@@ -1,4 +1,5 @@
 """Connectors read a replica, move to its primary and back. MySQL begins without GTIDs, and MYSQL_VERSION may choose 9."""
+
 import contextlib
 import os
 from concurrent.futures import ThreadPoolExecutor
@@ -25,7 +26,9 @@ def primary(start_mysql, release):
 
 @pytest.fixture
 def replica(start_mysql, release, primary):
-    return start_replica(start_mysql, release, primary, '--log-slave-updates' if primary.is_mariadb else '--gtid-mode=OFF')
+    return start_replica(
+        start_mysql, release, primary, '--log-slave-updates' if primary.is_mariadb else '--gtid-mode=OFF'
+    )
 
 
 @pytest.fixture
@@ -100,7 +103,9 @@ class Failovers:
         self.catch_up()
         self.restart_always(self.replica)
         with self.followers_stopped():
-            self.recovery.configure({'snapshot.mode': 'recovery', 'schema.history.internal.kafka.topic': 'second-history'})
+            self.recovery.configure(
+                {'snapshot.mode': 'recovery', 'schema.history.internal.kafka.topic': 'second-history'}
+            )
         self.catch_up()
 
     def restart_within_a_backlog(self):
@@ -115,7 +120,9 @@ class Failovers:
         if not self.primary.is_mariadb:
             # With gtid_mode=ON, MySQL no longer sends transactions without GTIDs, so every reader must have passed them.
             self.catch_up()
-            self.replica.wait_for("show status like 'ongoing_anonymous_transaction_count'", [('Ongoing_anonymous_transaction_count', '0')])
+            self.replica.wait_for(
+                "show status like 'ongoing_anonymous_transaction_count'", [('Ongoing_anonymous_transaction_count', '0')]
+            )
             self.set_gtid_mode('on')
             with self.followers_stopped():
                 self.tables.run_round(3, self.primary)

@@ -1,4 +1,5 @@
 """Capture from a MariaDB replica, whose settings may keep changes out of its binlog."""
+
 import pytest
 from fixtures.debezium import required_settings
 
@@ -36,8 +37,15 @@ def test_restart_after_local_writes_keeps_an_alter(mariadb, start_mysql, capture
 
 
 def test_filtered_tables_and_stopped_replication_are_reported(mariadb, start_mysql, capture):
-    replica = start_replica(start_mysql, 'mariadb', mariadb, '--log-slave-updates', '--binlog-ignore-db=later',
-                            '--replicate-wild-ignore-table=shop.o_d%', '--replicate-wild-do-table=shop.orders')
+    replica = start_replica(
+        start_mysql,
+        'mariadb',
+        mariadb,
+        '--log-slave-updates',
+        '--binlog-ignore-db=later',
+        '--replicate-wild-ignore-table=shop.o_d%',
+        '--replicate-wild-do-table=shop.orders',
+    )
     mariadb.run(ORDERS)
     replica.wait_for('select id from orders', [1])
     cdc = capture(replica, {'table.include.list': 'shop.orders,shop.old,later.t'})

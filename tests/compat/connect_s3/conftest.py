@@ -1,4 +1,5 @@
 """Connect's S3 sink and the object store against MinIO."""
+
 import pytest
 
 from .mock_aws import MockAws

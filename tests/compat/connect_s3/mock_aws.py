@@ -1,4 +1,5 @@
 """AWS's credential services on loopback, and a proxy to MinIO that can hold back a write."""
+
 import collections
 import contextlib
 import datetime
@@ -60,18 +61,28 @@ class MockAws(http.server.ThreadingHTTPServer):
         if path == '/container' and headers['Authorization'] == TOKEN:
             return json.dumps(self._issue('container'))
         if path == '/' and urllib.parse.parse_qs(body.decode()).get('WebIdentityToken') == [TOKEN]:
-            return '<Credentials>' + ''.join(f'<{name}>{value}</{name}>' for name, value in self._issue('web').items()) + '</Credentials>'
+            return (
+                '<Credentials>'
+                + ''.join(f'<{name}>{value}</{name}>' for name, value in self._issue('web').items())
+                + '</Credentials>'
+            )
         return None
 
     def _issue(self, service):
         self.issued[service] += 1
         expiration = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=2)
-        return {'AccessKeyId': self._minio.access_key, 'SecretAccessKey': self._minio.secret_key, 'Expiration': expiration.isoformat()}
+        return {
+            'AccessKeyId': self._minio.access_key,
+            'SecretAccessKey': self._minio.secret_key,
+            'Expiration': expiration.isoformat(),
+        }
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        status, headers, body = self.server.respond(self.command, self.path, self.rfile.read(int(self.headers['Content-Length'] or 0)), self.headers)
+        status, headers, body = self.server.respond(
+            self.command, self.path, self.rfile.read(int(self.headers['Content-Length'] or 0)), self.headers
+        )
         with contextlib.suppress(ConnectionError):  # The client may have given up.
             self.send_response_only(status)
             for name, value in headers:

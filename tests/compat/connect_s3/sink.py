@@ -1,4 +1,5 @@
 """The S3 sink's settings, and readers of its objects that are not Dohle's."""
+
 import gzip
 import io
 
@@ -7,13 +8,25 @@ from avro.io import DatumReader
 
 FORMATS = 'io.confluent.connect.s3.format'
 PARTITIONERS = 'io.confluent.connect.storage.partitioner'
-JSON = {'format.class': f'{FORMATS}.json.JsonFormat', 'value.converter': 'JsonConverter', 'value.converter.schemas.enable': False}
+JSON = {
+    'format.class': f'{FORMATS}.json.JsonFormat',
+    'value.converter': 'JsonConverter',
+    'value.converter.schemas.enable': False,
+}
 
 
 def sink_to(bucket, settings):
     """Copies the topic `t` to the directory `lake`."""
-    return {'connector.class': 'io.confluent.connect.s3.S3SinkConnector', 'store.url': bucket.server.url, 's3.bucket.name': bucket.name,
-            'topics': 't', 'topics.dir': 'lake', 'flush.size': 1, 'key.converter': 'StringConverter', **settings}
+    return {
+        'connector.class': 'io.confluent.connect.s3.S3SinkConnector',
+        'store.url': bucket.server.url,
+        's3.bucket.name': bucket.name,
+        'topics': 't',
+        'topics.dir': 'lake',
+        'flush.size': 1,
+        'key.converter': 'StringConverter',
+        **settings,
+    }
 
 
 def by_field(name):

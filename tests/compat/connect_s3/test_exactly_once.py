@@ -1,4 +1,5 @@
 """Each record is in exactly one object."""
+
 import json
 
 import pytest
@@ -7,7 +8,13 @@ from fixtures.minio import Minio
 
 from .sink import JSON, by_field, sink_to, stored_records
 
-pytestmark = [pytest.mark.shards(1), pytest.mark.builds('objects_test'), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
+pytestmark = [
+    pytest.mark.shards(1),
+    pytest.mark.builds('objects_test'),
+    pytest.mark.connectors,
+    pytest.mark.asan,
+    pytest.mark.tsan,
+]
 
 
 def objects_at(*offsets):
@@ -35,10 +42,14 @@ def test_delayed_write_of_a_replaced_task_overwrites_nothing(aws, worker, topics
 
 
 @pytest.mark.parametrize('batch', [40, pytest.param(150, marks=pytest.mark.long)])
-def test_kills_of_the_worker_the_store_and_the_broker_lose_and_repeat_nothing(sandbox, start_worker, private_broker, topics, batch):
+def test_kills_of_the_worker_the_store_and_the_broker_lose_and_repeat_nothing(
+    sandbox, start_worker, private_broker, topics, batch
+):
     minio, [node], written = Minio(sandbox), private_broker.nodes, []
     bucket = minio.create_bucket('numbers')
-    worker = start_worker({'session.timeout.ms': 6000, 'consumer.session.timeout.ms': 6000}, distributed=True, env=minio.env)
+    worker = start_worker(
+        {'session.timeout.ms': 6000, 'consumer.session.timeout.ms': 6000}, distributed=True, env=minio.env
+    )
 
     def write_more():
         for partition in 0, 1:
@@ -52,8 +63,20 @@ def test_kills_of_the_worker_the_store_and_the_broker_lose_and_repeat_nothing(sa
 
     private_broker.run('topics', '--create', '--topic', 't', '--partitions', 2)
     write_more()
-    sink = worker.create('sink', sink_to(bucket, {**JSON, **by_field('k'), 'flush.size': 23, 'rotate.schedule.interval.ms': 300, 'timezone': 'UTC',
-                                                  'errors.retry.delay.max.ms': 500}))
+    sink = worker.create(
+        'sink',
+        sink_to(
+            bucket,
+            {
+                **JSON,
+                **by_field('k'),
+                'flush.size': 23,
+                'rotate.schedule.interval.ms': 300,
+                'timezone': 'UTC',
+                'errors.retry.delay.max.ms': 500,
+            },
+        ),
+    )
     eventually(lambda: sink.summary().get('records'))
     worker.kill()  # It has objects left to upload.
     write_more()

@@ -1,4 +1,5 @@
 """Copies three records, with GUIDs and an id in headers instead of their prefixes: move_ids.py URL BOOTSTRAP SOURCE TARGET."""
+
 import json
 import sys
 import urllib.request

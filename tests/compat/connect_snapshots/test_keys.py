@@ -15,9 +15,9 @@ def test_delete_has_the_primary_key_of_its_time(postgres, capture):
 
 
 def test_delete_without_its_primary_key_needs_another_record_key(postgres, capture):
-    postgres.run('''
+    postgres.run("""
         create table t (id int primary key, code int not null unique); alter table t replica identity using index t_code_key;
-        insert into t values (1, 10)''')
+        insert into t values (1, 10)""")
     cdc = capture(postgres)
     cdc.wait_for('public.t.id is not in the replica identity')
     postgres.run('update t set code = 11')
@@ -46,15 +46,15 @@ def test_delete_without_its_custom_key_fails_the_task_or_is_skipped(postgres, ca
 
 
 def test_rows_that_pass_on_a_deferrable_key_are_not_deleted(postgres, capture):
-    postgres.run('''
+    postgres.run("""
         create table t (id int primary key deferrable, n int); alter table t replica identity full;
-        insert into t values (1, 1), (2, 2), (3, 3)''')
+        insert into t values (1, 1), (2, 2), (3, 3)""")
     cdc = capture(postgres)
     cdc.wait_until_in_sync('t')
-    postgres.run('''
+    postgres.run("""
         update t set id = id + 1;
         begin; insert into t values (9, 9); delete from t where id = 9; commit;
-        update t set n = 0''')
+        update t set n = 0""")
     cdc.topic('t').wait_for('"after":{"id":4,"n":0}')
     assert cdc.live_ids('t') == [2, 3, 4]
 

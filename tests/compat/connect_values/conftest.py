@@ -1,4 +1,5 @@
 """The JDBC connectors never change, drop or repeat data silently."""
+
 import pytest
 
 

@@ -1,4 +1,5 @@
 """The time zone, TLS, failover and timeouts of a JDBC connection."""
+
 import pytest
 from fixtures import eventually, eventually_equal
 from fixtures.jdbc import rows
@@ -9,20 +10,41 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, p
 def test_sessions_keep_the_servers_time_zone(mariadb, postgres, jdbc, topics):
     seoul = mariadb.jdbc() | {'db.timezone': 'Asia/Seoul'}
     mariadb.set_global('time_zone', '+09:00')
-    mariadb.run('create table t (id int auto_increment primary key, v int, made datetime(3) default now(3), moment timestamp(3) default now(3))')
+    mariadb.run(
+        'create table t (id int auto_increment primary key, v int, made datetime(3) default now(3), moment timestamp(3) default now(3))'
+    )
     topics['t'].write(rows('int32', (1, 1)))
     jdbc.sink(seoul, 't')
     mariadb.wait_for('select timestampdiff(hour, made, now()) from t', [0])
 
     jdbc.source(seoul, 't', {'mode': 'timestamp', 'timestamp.column.name': 'moment', 'topic.prefix': 'utc_'})
     jdbc.sink(postgres.jdbc(), 'utc_t', {'auto.create': True})
-    postgres.wait_for("select made = moment, abs(extract(epoch from moment - (now() at time zone 'UTC'))) < 3000 from utc_t", [(True, True)])
+    postgres.wait_for(
+        "select made = moment, abs(extract(epoch from moment - (now() at time zone 'UTC'))) < 3000 from utc_t",
+        [(True, True)],
+    )
 
 
 def test_tls_modes_verify_the_certificate(sandbox, start_mysql, jdbc):
     key, certificate = sandbox.directory / 'key', sandbox.directory / 'certificate'
-    sandbox.run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=127.0.0.1', '-addext', 'subjectAltName=IP:127.0.0.1',
-                 '-keyout', key, '-out', certificate])
+    sandbox.run(
+        [
+            'openssl',
+            'req',
+            '-x509',
+            '-newkey',
+            'rsa:2048',
+            '-nodes',
+            '-subj',
+            '/CN=127.0.0.1',
+            '-addext',
+            'subjectAltName=IP:127.0.0.1',
+            '-keyout',
+            key,
+            '-out',
+            certificate,
+        ]
+    )
     server = start_mysql('mariadb', f'--ssl-key={key}', f'--ssl-cert={certificate}')
 
     def errors(parameters, host='127.0.0.1'):
@@ -56,7 +78,13 @@ def test_sink_follows_the_primary(postgres, start_postgres, jdbc, topics):
         server.run('create table t (id int, v int)')
     assign_roles(primary=second, standby=first)
     topics['t'].write(rows('int32', (1, 1)))
-    jdbc.sink(first.jdbc(), 't', {'connection.url': f'jdbc:postgresql://127.0.0.1:{first.port},127.0.0.1:{second.port}/shop?targetServerType=primary'})
+    jdbc.sink(
+        first.jdbc(),
+        't',
+        {
+            'connection.url': f'jdbc:postgresql://127.0.0.1:{first.port},127.0.0.1:{second.port}/shop?targetServerType=primary'
+        },
+    )
     second.wait_for('select id from t', [1])
 
     assign_roles(primary=first, standby=second)
@@ -76,7 +104,9 @@ def test_query_that_times_out_is_cancelled_and_retried(postgres, jdbc):
 
 
 def test_timeout_of_the_last_attempt_fails_the_task(mariadb, jdbc):
-    source = jdbc.source(mariadb.jdbc('socketTimeout=1000'), None, query('select sleep(900)') | {'query.retry.attempts': 1})
+    source = jdbc.source(
+        mariadb.jdbc('socketTimeout=1000'), None, query('select sleep(900)') | {'query.retry.attempts': 1}
+    )
     source.wait_for('query.retry.attempts is 1', state='FAILED')
 
 

@@ -1,4 +1,5 @@
 """A sink writes each record exactly and in order, or reports it."""
+
 import pytest
 from fixtures.jdbc import DEAD_LETTERS, UPSERT_BY_ID, rows
 
@@ -36,10 +37,14 @@ def test_whole_double_fits_an_integer_column(postgres, jdbc, topics):
     postgres.wait_for('select v from t', [3])
 
 
-@pytest.mark.parametrize(('domain', 'value_type', 'value', 'problem'), [
-    ('varchar(3)', 'string', 'abcdef', 'is too long'),
-    ('numeric(5,2)', 'double', 0.125, 'has too many decimal places'),
-], ids=['length', 'scale'])
+@pytest.mark.parametrize(
+    ('domain', 'value_type', 'value', 'problem'),
+    [
+        ('varchar(3)', 'string', 'abcdef', 'is too long'),
+        ('numeric(5,2)', 'double', 0.125, 'has too many decimal places'),
+    ],
+    ids=['length', 'scale'],
+)
 def test_value_that_does_not_fit_a_domain_fails_the_task(postgres, jdbc, topics, domain, value_type, value, problem):
     postgres.run(f'create domain narrow as {domain}; create table t (id int, v narrow)')
     topics['t'].write(rows(value_type, (1, value)))
@@ -56,11 +61,11 @@ def test_decimal_is_not_rounded_to_the_scale_of_a_created_column(postgres, maria
 
 
 def test_rejected_rows_become_dead_letters(postgres, jdbc, topics):
-    postgres.run('''
+    postgres.run("""
         create table t (id int, v uuid);
         create function guard() returns trigger language plpgsql as
             $$ begin if new.id < 0 then raise 'below zero' using errcode = '42501'; end if; return new; end $$;
-        create trigger guard before insert on t for each row execute function guard()''')
+        create trigger guard before insert on t for each row execute function guard()""")
     topics['t'].write(GUARDED_ROWS)
     jdbc.sink(postgres.jdbc(), 't', DEAD_LETTERS)
     postgres.wait_for('select id from t order by id', [1, 4])
@@ -70,9 +75,9 @@ def test_rejected_rows_become_dead_letters(postgres, jdbc, topics):
 
 
 def test_dead_letter_withholds_the_servers_message_on_request(mariadb, jdbc, topics):
-    mariadb.run('''
+    mariadb.run("""
         create table t (id int, v text);
-        create trigger guard before insert on t for each row if new.id < 0 then signal sqlstate '45000'; end if''')
+        create trigger guard before insert on t for each row if new.id < 0 then signal sqlstate '45000'; end if""")
     topics['t'].write(GUARDED_ROWS)
     jdbc.sink(mariadb.jdbc(), 't', DEAD_LETTERS | {'trim.sensitive.log': True})
     mariadb.wait_for('select id from t order by id', [1, 3, 4])

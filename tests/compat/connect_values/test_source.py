@@ -1,4 +1,5 @@
 """A source reads each row of the chosen tables, or reports it."""
+
 import os
 
 import pytest
@@ -8,7 +9,9 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, p
 
 BY_ID = {'mode': 'incrementing', 'incrementing.column.name': 'id'}
 BY_TIME = {'mode': 'timestamp', 'timestamp.column.name': 'changed'}
-WITH_INFINITY = "create table t (id serial, v date not null); insert into t (v) values ('2025-01-01'), ('infinity'), ('2025-02-01')"
+WITH_INFINITY = (
+    "create table t (id serial, v date not null); insert into t (v) values ('2025-01-01'), ('infinity'), ('2025-02-01')"
+)
 WITH_NULL_ID = 'create table t (id int); insert into t values (1), (null)'
 
 
@@ -32,8 +35,11 @@ def test_unrepresentable_value_becomes_a_dead_letter_but_a_new_null_does_not(pos
     assert topics['dead'].count() == 1
 
 
-@pytest.mark.parametrize(('settings', 'message'), [({}, 'id of public.t is NULL in a row'), ({'validate.non.null': True}, 'is nullable')],
-                         ids=['default', 'validated'])
+@pytest.mark.parametrize(
+    ('settings', 'message'),
+    [({}, 'id of public.t is NULL in a row'), ({'validate.non.null': True}, 'is nullable')],
+    ids=['default', 'validated'],
+)
 def test_null_in_the_cursor_column_fails_the_task(postgres, jdbc, settings, message):
     postgres.run(WITH_NULL_ID)
     jdbc.source(postgres.jdbc(), 't', BY_ID | settings).wait_for(message, state='FAILED')
@@ -65,7 +71,9 @@ def test_table_is_read_once_its_name_exists_and_is_unambiguous(postgres, jdbc, t
     source = jdbc.source(postgres.jdbc(), 'later', {'mode': 'incrementing'})
     source.wait_for('no table later yet', state='RUNNING')
 
-    postgres.run('create table later (id serial); insert into later default values; create schema south; create table south.later (id serial)')
+    postgres.run(
+        'create table later (id serial); insert into later default values; create schema south; create table south.later (id serial)'
+    )
     assert 'public.later and south.later' in jdbc.validation_errors(postgres.jdbc() | {'table.whitelist': 'later'})
     source.wait_for('would share a topic', state='FAILED')
 
@@ -74,21 +82,25 @@ def test_table_is_read_once_its_name_exists_and_is_unambiguous(postgres, jdbc, t
 
 
 def test_tables_are_chosen_by_type(postgres, jdbc, topics):
-    postgres.run('''
+    postgres.run("""
         create table sales (id int) partition by range (id);
         create table rest partition of sales default;
         insert into sales values (1);
-        create materialized view totals as table sales''')
+        create materialized view totals as table sales""")
     jdbc.source(postgres.jdbc(), None, ONCE | {'table.types': 'partitioned table,MATERIALIZED VIEW'})
     topics['sales'].wait_for_count(1)
     topics['totals'].wait_for_count(1)
 
 
 def test_table_of_another_database_is_chosen_by_name_or_pattern(mariadb, jdbc, topics):
-    mariadb.run('create database other; grant all on other.* to dohle; create table other.far (id int); insert into other.far values (1)')
+    mariadb.run(
+        'create database other; grant all on other.* to dohle; create table other.far (id int); insert into other.far values (1)'
+    )
     jdbc.source(mariadb.jdbc(), 'other.far', ONCE)
     topics['far'].wait_for_count(1)
-    jdbc.source(mariadb.jdbc(), 'far', ONCE | {'catalog.pattern': 'oth%', 'transaction.isolation.mode': 'READ_COMMITTED'})
+    jdbc.source(
+        mariadb.jdbc(), 'far', ONCE | {'catalog.pattern': 'oth%', 'transaction.isolation.mode': 'READ_COMMITTED'}
+    )
     topics['far'].wait_for_count(2)
 
 
@@ -96,8 +108,12 @@ def test_memory_is_bounded_by_bytes(postgres, mariadb, jdbc, topics, worker):
     """Each view has 190 MiB. Narrow rows come first, so that no estimate from earlier rows helps."""
     before_mib = worker.peak_memory_mib()
     for server, numbers in (postgres, 'generate_series(1, 1500) seq'), (mariadb, 'seq_1_to_1500'):
-        server.run(f"create view wide as select seq as id, repeat('a', case when seq > 1100 then 500000 else 1 end) as v from {numbers}")
-        jdbc.source(server.jdbc(), 'wide', ONCE | WITHOUT_V | {'table.types': 'VIEW', 'topic.prefix': f'{server.flavor}-'})
+        server.run(
+            f"create view wide as select seq as id, repeat('a', case when seq > 1100 then 500000 else 1 end) as v from {numbers}"
+        )
+        jdbc.source(
+            server.jdbc(), 'wide', ONCE | WITHOUT_V | {'table.types': 'VIEW', 'topic.prefix': f'{server.flavor}-'}
+        )
     topics['postgres-wide'].wait_for_count(1500)
     topics['mariadb-wide'].wait_for_count(1500)
     if not os.environ.get('DOHLE_SANITIZER'):

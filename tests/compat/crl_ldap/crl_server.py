@@ -1,4 +1,5 @@
 """CRLs, a server for them, and the tools of this tier. The rest is the rig of compat/fail_closed."""
+
 import http.server
 import pathlib
 import subprocess
@@ -10,12 +11,23 @@ TRUST_STORE = ['ssl.truststore.type=PEM', 'ssl.truststore.location=ca.crt']
 
 
 def run(*arguments, env=None):
-    done = subprocess.run([DOHLE, *arguments], env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+    done = subprocess.run(
+        [DOHLE, *arguments], env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120
+    )
     return done.returncode, done.stdout
 
 
 def configs(*arguments):
-    return run('configs', '--bootstrap-server', f'127.0.0.1:{OPEN}', '--entity-type', 'brokers', '--entity-name', '1', *arguments)
+    return run(
+        'configs',
+        '--bootstrap-server',
+        f'127.0.0.1:{OPEN}',
+        '--entity-type',
+        'brokers',
+        '--entity-name',
+        '1',
+        *arguments,
+    )
 
 
 def logs(node, *texts):
@@ -31,14 +43,17 @@ def replace(path, content):
 
 def crl(issuer, *revoked, options='-crldays 2', form='DER'):
     """A list of the authority in ISSUER.crt that revokes the named certificates."""
-    pathlib.Path('ca.cnf').write_text(f'[ca]\ndefault_ca=own\n[own]\ndatabase=index\ncertificate={issuer}.crt\nprivate_key={issuer}.key\n'
-                                      'default_md=sha256\nunique_subject=no\n')
+    pathlib.Path('ca.cnf').write_text(
+        f'[ca]\ndefault_ca=own\n[own]\ndatabase=index\ncertificate={issuer}.crt\nprivate_key={issuer}.key\n'
+        'default_md=sha256\nunique_subject=no\n'
+    )
     revocations = ''.join(f'openssl ca -config ca.cnf -revoke {name}.crt >&2; ' for name in revoked)
     return sh(f': >index; {revocations}openssl ca -config ca.cnf -gencrl {options} | openssl crl -outform {form}')
 
 
 class CrlServer:
     """`pages` maps a request's target to a body, to the target of a redirect, to an event that the response waits for, or to a function that returns one of these."""
+
     URL = f'http://127.0.0.1:{HTTP}'
 
     def __init__(self):

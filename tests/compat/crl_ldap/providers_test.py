@@ -1,4 +1,5 @@
 """Config providers in dynamic settings."""
+
 import os
 import pathlib
 import shutil
@@ -23,15 +24,28 @@ def password(value):
 
 
 def accepted(node, *passwords):
-    return [one for one in ('former-secret', *passwords) if Client(node.ports['SECURE'], True).plain('anna', one).is_served()]
+    return [
+        one
+        for one in ('former-secret', *passwords)
+        if Client(node.ports['SECURE'], True).plain('anna', one).is_served()
+    ]
 
 
 def test_values_follow_their_files_and_are_never_stored():
-    node = Node({'SECURE': 'SASL_SSL'}, [*PASSWORDS, 'config.providers=file', f'config.providers.file.class={PROVIDERS}.FileConfigProvider'])
+    node = Node(
+        {'SECURE': 'SASL_SSL'},
+        [*PASSWORDS, 'config.providers=file', f'config.providers.file.class={PROVIDERS}.FileConfigProvider'],
+    )
     variable, store = f'${{file:{SECRETS}/users:anna}}', os.path.abspath(shutil.copy('node.pem', 'store-secret.pem'))
     replace(f'{SECRETS}/users', f'anna=first-secret\nstore={store}\nentry={PLAIN} user_anna="whole-secret";'.encode())
     assert node.start()
-    assert add(f'{JAAS}=${{file:{SECRETS}/users:entry}}', f'listener.name.secure.ssl.keystore.location=${{file:{SECRETS}/users:store}}')[0] == 0
+    assert (
+        add(
+            f'{JAAS}=${{file:{SECRETS}/users:entry}}',
+            f'listener.name.secure.ssl.keystore.location=${{file:{SECRETS}/users:store}}',
+        )[0]
+        == 0
+    )
     eventually(lambda: accepted(node, 'whole-secret') == ['whole-secret'])
     assert add(password(variable))[0] == 0
     eventually(lambda: accepted(node, variable, 'first-secret') == ['first-secret'])
@@ -52,21 +66,47 @@ def test_values_follow_their_files_and_are_never_stored():
 
 
 def test_a_change_cannot_disclose_a_value_or_exceed_the_limits_of_the_file():
-    node = Node({'SECURE': 'SASL_SSL'}, [*PASSWORDS, 'config.providers=file', f'config.providers.file.class={PROVIDERS}.FileConfigProvider',
-                                         f'config.providers.file.param.allowed.paths={SECRETS}'])
+    node = Node(
+        {'SECURE': 'SASL_SSL'},
+        [
+            *PASSWORDS,
+            'config.providers=file',
+            f'config.providers.file.class={PROVIDERS}.FileConfigProvider',
+            f'config.providers.file.param.allowed.paths={SECRETS}',
+        ],
+    )
     for path in f'{SECRETS}/users', 'outside':
         replace(path, b'anna=inner-secret')
     inside, outside = f'${{file:{SECRETS}/users:anna}}', f'${{file:{os.path.abspath("outside")}:anna}}'
     assert node.start(ANNA='env-secret')
-    for settings in [[password('${env:ANNA}')], [password(inside.replace(':anna', ':ben'))], [password(outside)],
-                     [password(outside), 'config.providers.file.param.allowed.paths=/'],
-                     [password(outside.replace('file:', 'own:')), 'config.providers=own', f'config.providers.own.class={PROVIDERS}.FileConfigProvider'],
-                     [f'{JAAS}={inside} required;'], [f'advertised.listeners={inside}'],
-                     *([f'listener.name.secure.ssl.{key}={inside}'] for key in ('keystore.location', 'keystore.type', 'cipher.suites', 'crl.location'))]:
+    for settings in [
+        [password('${env:ANNA}')],
+        [password(inside.replace(':anna', ':ben'))],
+        [password(outside)],
+        [password(outside), 'config.providers.file.param.allowed.paths=/'],
+        [
+            password(outside.replace('file:', 'own:')),
+            'config.providers=own',
+            f'config.providers.own.class={PROVIDERS}.FileConfigProvider',
+        ],
+        [f'{JAAS}={inside} required;'],
+        [f'advertised.listeners={inside}'],
+        *(
+            [f'listener.name.secure.ssl.{key}={inside}']
+            for key in ('keystore.location', 'keystore.type', 'cipher.suites', 'crl.location')
+        ),
+    ]:
         status, output = add(*settings)
         assert status == 1 and '-secret' not in output, (settings, output)
     assert accepted(node) == ['former-secret'] and '-secret' not in node.log
-    assert add(password('${env:ANNA}'), 'config.providers=env', f'config.providers.env.class={PROVIDERS}.EnvVarConfigProvider')[0] == 0
+    assert (
+        add(
+            password('${env:ANNA}'),
+            'config.providers=env',
+            f'config.providers.env.class={PROVIDERS}.EnvVarConfigProvider',
+        )[0]
+        == 0
+    )
     eventually(lambda: accepted(node, 'env-secret') == ['env-secret'])
     assert configs('--alter', '--delete-config', 'config.providers.env.class')[0] == 1
 
@@ -74,7 +114,15 @@ def test_a_change_cannot_disclose_a_value_or_exceed_the_limits_of_the_file():
 def test_a_change_cannot_send_any_file_as_a_token():
     def introspect_with(path):
         options = f'oauth.check.issuer="false" oauth.introspection.endpoint.uri="http://127.0.0.1:{HTTP}/" oauth.server.bearer.token.location="{path}"'
-        return add(*oauth_listener('secure', 'oauthbearer', STRIMZI_VALIDATOR, options + ' oauth.check.access.token.type="true" oauth.http.retries="1"'))
+        return add(
+            *oauth_listener(
+                'secure',
+                'oauthbearer',
+                STRIMZI_VALIDATOR,
+                options + ' oauth.check.access.token.type="true" oauth.http.retries="1"',
+            )
+        )
+
     node = Node({'SECURE': 'SASL_SSL'}, [*PASSWORDS, f'config.providers.file.param.allowed.paths={SECRETS}'])
     assert node.start(KAFKA_OPTS='-Dorg.apache.kafka.sasl.oauthbearer.allowed.files=token -Doauth.http.retries=2')
     assert 'allowed.files' in introspect_with('node.key')[1] and introspect_with('token')[0] == 0
@@ -84,7 +132,10 @@ def test_a_change_cannot_send_any_file_as_a_token():
 def test_an_empty_or_hanging_file_does_not_keep_older_credentials():
     replace('jaas', f'KafkaServer {{ {PLAIN} user_anna="former-secret"; }};'.encode())
     replace(f'{SECRETS}/entry', f'{PLAIN} user_anna="first-secret";'.encode())
-    node = Node({'SECURE': 'SASL_SSL'}, [*PASSWORDS[:-1], 'config.providers=dir', f'config.providers.dir.class={PROVIDERS}.DirectoryConfigProvider'])
+    node = Node(
+        {'SECURE': 'SASL_SSL'},
+        [*PASSWORDS[:-1], 'config.providers=dir', f'config.providers.dir.class={PROVIDERS}.DirectoryConfigProvider'],
+    )
     assert node.start(KAFKA_OPTS='-Djava.security.auth.login.config=jaas')
     assert add(f'{JAAS}=')[0] == 1 and add(f'{JAAS}=${{dir:{SECRETS}:entry}}')[0] == 0
     eventually(lambda: accepted(node, 'first-secret') == ['first-secret'])

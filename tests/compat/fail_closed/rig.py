@@ -1,4 +1,5 @@
 """A node, an issuer of tokens, certificates and a raw client, all on loopback and in the current directory."""
+
 import atexit
 import base64
 import http.server
@@ -44,12 +45,16 @@ def case(name, check):
         print('FAILED ', name, traceback.format_exc(limit=-2), flush=True)
 
 
-def certificate(name, subject, issuer=None, extensions='', key='ec -pkeyopt ec_paramgen_curve:P-256', options='-days 30'):
+def certificate(
+    name, subject, issuer=None, extensions='', key='ec -pkeyopt ec_paramgen_curve:P-256', options='-days 30'
+):
     """NAME.crt, NAME.key, and both in NAME.pem. A certificate does not identify the key of its issuer."""
     pathlib.Path('extensions').write_text(f'{extensions}\nauthorityKeyIdentifier=none\n')
     signer = f'-CA {issuer}.crt -CAkey {issuer}.key' if issuer else f'-signkey {name}.key'
-    sh(f'openssl req -new -newkey {key} -nodes -subj /CN={subject} -keyout {name}.key -out {name}.csr; '
-       f'openssl x509 -req -in {name}.csr {signer} {options} -extfile extensions -out {name}.crt; cat {name}.key {name}.crt >{name}.pem')
+    sh(
+        f'openssl req -new -newkey {key} -nodes -subj /CN={subject} -keyout {name}.key -out {name}.csr; '
+        f'openssl x509 -req -in {name}.csr {signer} {options} -extfile extensions -out {name}.crt; cat {name}.key {name}.crt >{name}.pem'
+    )
 
 
 class Node:
@@ -65,10 +70,21 @@ class Node:
         own = ','.join(f'{name}://127.0.0.1:{port}' for name, port in {'OPEN': OPEN, **self.ports}.items())
         protocols = ','.join(f'{name}:{protocol}' for name, protocol in listeners.items())
         self.settings = [
-            'process.roles=broker,controller', 'node.id=1', 'controller.listener.names=CONTROLLER', 'inter.broker.listener.name=OPEN', 'log.dirs=data',
-            f'controller.quorum.voters=1@127.0.0.1:{CONTROLLER}', f'listeners={own},CONTROLLER://127.0.0.1:{CONTROLLER}', f'advertised.listeners={own}',
-            f'listener.security.protocol.map=OPEN:PLAINTEXT,CONTROLLER:PLAINTEXT,{protocols}', 'delegation.token.secret.key=key', 'log.cleaner.enable=false',
-            'connection.failed.authentication.delay.ms=0', f'shards={os.environ.get("DOHLE_SHARDS", 1)}', *settings]
+            'process.roles=broker,controller',
+            'node.id=1',
+            'controller.listener.names=CONTROLLER',
+            'inter.broker.listener.name=OPEN',
+            'log.dirs=data',
+            f'controller.quorum.voters=1@127.0.0.1:{CONTROLLER}',
+            f'listeners={own},CONTROLLER://127.0.0.1:{CONTROLLER}',
+            f'advertised.listeners={own}',
+            f'listener.security.protocol.map=OPEN:PLAINTEXT,CONTROLLER:PLAINTEXT,{protocols}',
+            'delegation.token.secret.key=key',
+            'log.cleaner.enable=false',
+            'connection.failed.authentication.delay.ms=0',
+            f'shards={os.environ.get("DOHLE_SHARDS", 1)}',
+            *settings,
+        ]
         self.configure()
         shutil.rmtree('data', ignore_errors=True)
         sh(f'{DOHLE} storage format -t ZmFpbC1jbG9zZWQtdGVzdA -c server.properties')
@@ -83,7 +99,9 @@ class Node:
         if self.classpath:
             command = [*JAVA, *variables.get('KAFKA_OPTS', '').split(), '-cp', self.classpath, 'kafka.Kafka']
         with open('server.log', 'w') as log:
-            self.process = subprocess.Popen([*command, 'server.properties'], stdout=log, stderr=log, env={**os.environ, **variables})
+            self.process = subprocess.Popen(
+                [*command, 'server.properties'], stdout=log, stderr=log, env={**os.environ, **variables}
+            )
         eventually(lambda: self.process.poll() is not None or Client(OPEN).is_served(), 200)
         return self.process.poll() is None
 
@@ -149,7 +167,7 @@ class Client:
         if response is None:
             return None
         assert response[:8] == b'\0\0\0\4User', response
-        return response[10:10 + int.from_bytes(response[8:10], 'big')].decode()
+        return response[10 : 10 + int.from_bytes(response[8:10], 'big')].decode()
 
 
 def base64url(data):
@@ -158,17 +176,24 @@ def base64url(data):
 
 class Issuer:
     """`pages` maps a request's target to a function of the form and the Authorization header. It returns JSON, a status, or a URL to redirect to."""
+
     NAME = 'https://issuer.test'
 
     def __init__(self):
-        modulus = bytes.fromhex(sh('openssl genrsa -out signing.key 2048; openssl rsa -in signing.key -noout -modulus').decode().split('=')[1])
+        modulus = bytes.fromhex(
+            sh('openssl genrsa -out signing.key 2048; openssl rsa -in signing.key -noout -modulus')
+            .decode()
+            .split('=')[1]
+        )
         key = {'kty': 'RSA', 'n': base64url(modulus), 'e': 'AQAB'}
         self.keys = [{**key, 'kid': 'one', 'use': 'sig'}, {**key, 'kid': 'no-use'}]
         pages = self.pages = {}
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers.get('Content-Length', 0))).decode()))
+                form = dict(
+                    urllib.parse.parse_qsl(self.rfile.read(int(self.headers.get('Content-Length', 0))).decode())
+                )
                 page = pages[self.path](form, self.headers.get('Authorization')) if self.path in pages else 404
                 body = json.dumps(page).encode() if isinstance(page, dict) else b''
                 self.send_response(page if isinstance(page, int) else 200 if body else 302)
@@ -178,6 +203,7 @@ class Issuer:
                 self.send_header('Content-Length', str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
+
             do_POST = do_GET
 
             def log_message(self, *_):
@@ -195,11 +221,22 @@ class Issuer:
     def claims(self, **changes):
         """A claim that is changed to None is left out."""
         now = int(time.time())
-        claims = {'iss': self.NAME, 'aud': 'kafka', 'sub': 'app', 'typ': 'Bearer', 'org': 'staff', 'iat': now, 'exp': now + 3600, **changes}
+        claims = {
+            'iss': self.NAME,
+            'aud': 'kafka',
+            'sub': 'app',
+            'typ': 'Bearer',
+            'org': 'staff',
+            'iat': now,
+            'exp': now + 3600,
+            **changes,
+        }
         return {name: value for name, value in claims.items() if value is not None}
 
     def token(self, kid='one', **changes):
-        signed = '.'.join(base64url(json.dumps(part).encode()) for part in ({'alg': 'RS256', 'kid': kid}, self.claims(**changes)))
+        signed = '.'.join(
+            base64url(json.dumps(part).encode()) for part in ({'alg': 'RS256', 'kid': kid}, self.claims(**changes))
+        )
         return f'{signed}.{base64url(sh("openssl dgst -sha256 -sign signing.key", signed.encode()))}'
 
 
@@ -208,8 +245,11 @@ def oauth_listener(name, mechanism, handler, options=''):
     if mechanism == 'oauthbearer':
         options += ' unsecuredLoginStringClaim_sub="unused"'
     prefix = f'listener.name.{name}.{mechanism}.sasl'
-    return [f'listener.name.{name}.sasl.enabled.mechanisms={mechanism.upper()}', f'{prefix}.server.callback.handler.class={handler}',
-            f'{prefix}.jaas.config={SECURITY}.{module} required {options};']
+    return [
+        f'listener.name.{name}.sasl.enabled.mechanisms={mechanism.upper()}',
+        f'{prefix}.server.callback.handler.class={handler}',
+        f'{prefix}.jaas.config={SECURITY}.{module} required {options};',
+    ]
 
 
 KAFKA_VALIDATOR = f'{SECURITY}.oauthbearer.OAuthBearerValidatorCallbackHandler'

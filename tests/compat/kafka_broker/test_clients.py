@@ -1,4 +1,5 @@
 """Our library and tools as clients of Apache Kafka."""
+
 import dohle
 import pytest
 from fixtures import ROOT, WAIT_S
@@ -6,13 +7,36 @@ from fixtures import ROOT, WAIT_S
 
 def test_tools_produce_in_transactions_and_resume_in_a_group(kafka):
     def consume(count):
-        return kafka.run('console-consumer', '--topic', 'perf', '--from-beginning', '--group', 'perf-readers', '--max-messages', count,
-                         '--timeout-ms', 1000 * WAIT_S, '--command-property', 'isolation.level=read_committed',
-                         '--command-property', 'group.protocol=consumer').split()
+        return kafka.run(
+            'console-consumer',
+            '--topic',
+            'perf',
+            '--from-beginning',
+            '--group',
+            'perf-readers',
+            '--max-messages',
+            count,
+            '--timeout-ms',
+            1000 * WAIT_S,
+            '--command-property',
+            'isolation.level=read_committed',
+            '--command-property',
+            'group.protocol=consumer',
+        ).split()
 
     kafka.run('topics', '--create', '--topic', 'perf', '--partitions', 3)
-    assert '2000 records sent' in kafka.run('producer-perf-test', '--topic', 'perf', '--num-records', 2000, '--payload-monotonic', '--throughput', 2000,
-                                            '--transaction-duration-ms', 100)
+    assert '2000 records sent' in kafka.run(
+        'producer-perf-test',
+        '--topic',
+        'perf',
+        '--num-records',
+        2000,
+        '--payload-monotonic',
+        '--throughput',
+        2000,
+        '--transaction-duration-ms',
+        100,
+    )
     assert sorted(map(int, consume(500) + consume(1500))) == list(range(2000))
 
 
@@ -22,14 +46,29 @@ def test_safe_to_stop_reads_the_partitions_and_the_quorum(kafka):
     with pytest.raises(dohle.CommandError) as verdict:
         kafka.run('safe-to-stop', '--node-id', 1)
     assert verdict.value.returncode == 2
-    assert 'would lose its only in-sync replica' in verdict.value.stdout and '0 of 1 voters left' in verdict.value.stdout
+    assert (
+        'would lose its only in-sync replica' in verdict.value.stdout and '0 of 1 voters left' in verdict.value.stdout
+    )
     kafka.run('safe-to-stop', '--node-id', 1, '--ignore-unavoidable')
 
 
 @pytest.mark.builds('dohle_streams_library')
-@pytest.mark.parametrize('case', [
-    'commits all or nothing', 'shuts the older one out', 'transforms each record once', 'reads and resumes in a group', 'follows a coordinator that assigns',
-    'transforms in a group that is assigned', 'acknowledges implicitly in a share group', 'acknowledges explicitly in a share group',
-    'limits records and skips markers in a share group', 'manages share groups'])
+@pytest.mark.parametrize(
+    'case',
+    [
+        'commits all or nothing',
+        'shuts the older one out',
+        'transforms each record once',
+        'reads and resumes in a group',
+        'follows a coordinator that assigns',
+        'transforms in a group that is assigned',
+        'acknowledges implicitly in a share group',
+        'acknowledges explicitly in a share group',
+        'limits records and skips markers in a share group',
+        'manages share groups',
+    ],
+)
 def test_library(kafka, library, case):
-    library.run_cases(library.compile(ROOT / 'tests/compat/library/cases.cc', package='dohle'), kafka.bootstrap_servers, case)
+    library.run_cases(
+        library.compile(ROOT / 'tests/compat/library/cases.cc', package='dohle'), kafka.bootstrap_servers, case
+    )

@@ -1,4 +1,5 @@
 """Compiles the harness, and runs it in JVMs that each have a network and a file system of their own."""
+
 import contextlib
 import hashlib
 import os
@@ -16,24 +17,51 @@ ROOT = HERE.parents[2]
 SKIP_STATUS = 77
 POOLED_KEYS = 16  # more than one test uses
 # The tests connect to fixed ports and to invented names, so they get nothing but their own loopback. Syncs cost nothing in memory.
-ISOLATED = ['unshare', '--net', '--mount', *(['--map-root-user'] if os.geteuid() else []),
-            'sh', '-c', 'ip link set lo up && mount -t tmpfs -o size=2g none "$0" && cd "$0" && exec "$@"']
+ISOLATED = [
+    'unshare',
+    '--net',
+    '--mount',
+    *(['--map-root-user'] if os.geteuid() else []),
+    'sh',
+    '-c',
+    'ip link set lo up && mount -t tmpfs -o size=2g none "$0" && cd "$0" && exec "$@"',
+]
 CHEAP = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData']
-JAVA = ['java', *CHEAP, '-ea', '-Xmx768m', '-Xmn64m', '-Xss4m', '-XX:+UnlockDiagnosticVMOptions', '-XX:-BytecodeVerificationRemote',
-        *(f'--add-opens={package}=ALL-UNNAMED' for package in ('java.security.jgss/sun.security.krb5', 'java.base/java.lang', 'java.base/java.util'))]
+JAVA = [
+    'java',
+    *CHEAP,
+    '-ea',
+    '-Xmx768m',
+    '-Xmn64m',
+    '-Xss4m',
+    '-XX:+UnlockDiagnosticVMOptions',
+    '-XX:-BytecodeVerificationRemote',
+    *(
+        f'--add-opens={package}=ALL-UNNAMED'
+        for package in ('java.security.jgss/sun.security.krb5', 'java.base/java.lang', 'java.base/java.util')
+    ),
+]
 # The harness imports these by their names in Kafka 4.4.
-NAMES_IN_4_3 = {'org.apache.kafka.storage.internals.log.LogManager': 'kafka.log.LogManager',
-                'org.apache.kafka.server.quota.QuotaFactory': 'kafka.server.QuotaFactory'}
+NAMES_IN_4_3 = {
+    'org.apache.kafka.storage.internals.log.LogManager': 'kafka.log.LogManager',
+    'org.apache.kafka.server.quota.QuotaFactory': 'kafka.server.QuotaFactory',
+}
 # Mockito's default would load an agent into every JVM. Some tests read the client's log, which is otherwise written nowhere.
-RESOURCES = {'harness/log4j2-test.properties': 'rootLogger.level=INFO',
-             'harness/META-INF/services/org.junit.jupiter.api.extension.Extension': 'harness.Job$Extension',
-             'stand_ins/mockito-extensions/org.mockito.plugins.MockMaker': 'mock-maker-subclass',
-             'stand_ins/mockito-extensions/org.mockito.plugins.MemberAccessor': 'member-accessor-reflection'}
+RESOURCES = {
+    'harness/log4j2-test.properties': 'rootLogger.level=INFO',
+    'harness/META-INF/services/org.junit.jupiter.api.extension.Extension': 'harness.Job$Extension',
+    'stand_ins/mockito-extensions/org.mockito.plugins.MockMaker': 'mock-maker-subclass',
+    'stand_ins/mockito-extensions/org.mockito.plugins.MemberAccessor': 'member-accessor-reflection',
+}
 
 
 def jar_set_of(test: str) -> str:
     """An argument for tests/java/libs.sh."""
-    return 'client-tests' if test.startswith(('org.apache.kafka.clients.', 'org.apache.kafka.streams.')) else 'server-tests'
+    return (
+        'client-tests'
+        if test.startswith(('org.apache.kafka.clients.', 'org.apache.kafka.streams.'))
+        else 'server-tests'
+    )
 
 
 def skip(reason: str) -> None:
@@ -80,8 +108,20 @@ def compile_harness(harness: Harness, sources: dict[str, str]) -> None:
     for name, text in {**RESOURCES, **{f'sources/{name}': text for name, text in sources.items()}}.items():
         (out / name).parent.mkdir(parents=True, exist_ok=True)
         (out / name).write_text(text)
-    subprocess.run(['javac', *(f'-J{option}' for option in CHEAP), '-proc:none', '-nowarn', '-cp', harness.jars, '-d', out / 'stand_ins',
-                    *(out / 'sources').iterdir()], check=True)
+    subprocess.run(
+        [
+            'javac',
+            *(f'-J{option}' for option in CHEAP),
+            '-proc:none',
+            '-nowarn',
+            '-cp',
+            harness.jars,
+            '-d',
+            out / 'stand_ins',
+            *(out / 'sources').iterdir(),
+        ],
+        check=True,
+    )
     (out / 'stand_ins/kafka/server/KafkaBroker.class').unlink()
     (out / 'stand_ins/harness').rename(out / 'harness/harness')
     (out / 'complete').touch()
@@ -94,7 +134,9 @@ def key_pool() -> Path:
     for path in (directory / str(number) for number in range(POOLED_KEYS)):
         if not path.exists():
             pem = subprocess.check_output(['openssl', 'genrsa', '2048'], stderr=subprocess.DEVNULL)
-            path.write_bytes(subprocess.check_output(['openssl', 'pkcs8', '-topk8', '-nocrypt', '-outform', 'DER'], input=pem))
+            path.write_bytes(
+                subprocess.check_output(['openssl', 'pkcs8', '-topk8', '-nocrypt', '-outform', 'DER'], input=pem)
+            )
     return directory
 
 
@@ -105,14 +147,39 @@ class Jvm:
         self.harness = harness
         self.is_usable = True
         self.directory = tempfile.mkdtemp(prefix='dohle-')
-        class_path = [harness.directory / 'harness', *([] if is_apache_kafka else [harness.directory / 'stand_ins']), harness.jars]
-        properties = {'java.io.tmpdir': self.directory, 'harness.keys': key_pool(), 'harness.failures': output / 'failures', 'harness.limit.seconds': limit_s,
-                      'harness.apache.kafka': is_apache_kafka, 'harness.released.versions.only': harness.jar_set == 'server-tests'}
-        command = [*ISOLATED, self.directory, *JAVA, *(f'-D{name}={value}' for name, value in properties.items()),
-                   '-cp', ':'.join(map(str, class_path)), 'harness.Runner']
+        class_path = [
+            harness.directory / 'harness',
+            *([] if is_apache_kafka else [harness.directory / 'stand_ins']),
+            harness.jars,
+        ]
+        properties = {
+            'java.io.tmpdir': self.directory,
+            'harness.keys': key_pool(),
+            'harness.failures': output / 'failures',
+            'harness.limit.seconds': limit_s,
+            'harness.apache.kafka': is_apache_kafka,
+            'harness.released.versions.only': harness.jar_set == 'server-tests',
+        }
+        command = [
+            *ISOLATED,
+            self.directory,
+            *JAVA,
+            *(f'-D{name}={value}' for name, value in properties.items()),
+            '-cp',
+            ':'.join(map(str, class_path)),
+            'harness.Runner',
+        ]
         with (output / 'java.log').open('a') as log:
-            self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True, errors='replace',
-                                            env={**os.environ, 'LC_ALL': 'C.UTF-8'}, process_group=0)
+            self.process = subprocess.Popen(
+                command,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=log,
+                text=True,
+                errors='replace',
+                env={**os.environ, 'LC_ALL': 'C.UTF-8'},
+                process_group=0,
+            )
 
     def run(self, class_name: str, included: set[str], excluded: set[str]) -> Iterator[str]:
         """Yields the Runner's line for each test. The last line is DONE, unless the JVM has exited in the middle of the class."""

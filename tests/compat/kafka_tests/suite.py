@@ -1,4 +1,5 @@
 """Runs Apache Kafka's own integration tests against Dohle. README.md describes the lists and the harness."""
+
 import argparse
 import collections
 import os
@@ -13,7 +14,9 @@ import jvm
 
 
 def read_names(file: str) -> list[str]:
-    return [line.strip() for line in (jvm.HERE / file).read_text().splitlines() if line.strip() and not line.startswith('#')]
+    return [
+        line.strip() for line in (jvm.HERE / file).read_text().splitlines() if line.strip() and not line.startswith('#')
+    ]
 
 
 def read_exceptions() -> set[str]:
@@ -54,7 +57,9 @@ class Results:
     def failures(self) -> collections.Counter[str]:
         """How often each test has failed that has not passed since."""
         latest = self.latest()
-        return collections.Counter(line[1] for line in list(self.lines) if line[0] == 'FAIL' and latest[line[1]][0] == 'FAIL')
+        return collections.Counter(
+            line[1] for line in list(self.lines) if line[0] == 'FAIL' and latest[line[1]][0] == 'FAIL'
+        )
 
 
 class Run:
@@ -108,13 +113,17 @@ class Run:
             with self.lock:
                 if self.is_interrupted:
                     return
-                process = process or jvm.Jvm(harness, self.options.output, self.options.limit, self.options.apache_kafka)
+                process = process or jvm.Jvm(
+                    harness, self.options.output, self.options.limit, self.options.apache_kafka
+                )
                 self.jvms.add(process)
             self.run_class(process, class_name, included)
 
     def run_class(self, process: jvm.Jvm, class_name: str, included: set[str]) -> None:
         has_progressed = is_done = False
-        for line in process.run(class_name, included, {name for name in list(self.excluded) if class_of(name) == class_name}):
+        for line in process.run(
+            class_name, included, {name for name in list(self.excluded) if class_of(name) == class_name}
+        ):
             is_done = line == 'DONE'
             if not is_done:
                 test = line.split('\t')[1]
@@ -150,13 +159,22 @@ def report(results: Results, names: list[str], output: Path) -> int:
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument('names', nargs='*', metavar='NAME', help='all, or CLASS, CLASS#METHOD or CLASS#METHOD[N]; by default those of selection.txt')
-    parser.add_argument('--output', type=Path, help='the directory for results and logs; a run continues from the results that it has')
+    parser.add_argument(
+        'names',
+        nargs='*',
+        metavar='NAME',
+        help='all, or CLASS, CLASS#METHOD or CLASS#METHOD[N]; by default those of selection.txt',
+    )
+    parser.add_argument(
+        '--output', type=Path, help='the directory for results and logs; a run continues from the results that it has'
+    )
     parser.add_argument('--exceptions', action='store_true', help='also run the tests that exceptions.txt lists')
     parser.add_argument('--apache-kafka', action='store_true', help="run against Kafka's own servers, for comparison")
     parser.add_argument('--jvms', type=int, default=3, help='how many run at once')
     parser.add_argument('--limit', type=int, default=300, metavar='SECONDS', help='for one test')
-    parser.add_argument('--attempts', type=int, default=2, help="for one test; many of Kafka's wait only a few seconds for a step")
+    parser.add_argument(
+        '--attempts', type=int, default=2, help="for one test; many of Kafka's wait only a few seconds for a step"
+    )
     return parser.parse_args()
 
 
@@ -164,7 +182,9 @@ def main() -> int:
     options = parse_arguments()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     os.environ['PATH'] += ':/usr/sbin'
-    binary = Path(os.environ.get('DOHLE') or os.environ.get('DOHLE_BINARY') or jvm.ROOT / 'build/release/dohle').resolve()
+    binary = Path(
+        os.environ.get('DOHLE') or os.environ.get('DOHLE_BINARY') or jvm.ROOT / 'build/release/dohle'
+    ).resolve()
     os.environ['DOHLE'] = str(binary)
     jvm.require_isolation()
     reports = jvm.ROOT / 'build/kafka_tests'
@@ -180,7 +200,10 @@ def main() -> int:
     run.run([name for name in names if name not in completed], exceptions | set(results.latest()))
     for _ in range(options.attempts - 1):
         # A failure of a class's own set-up is not repeated, because no result would replace it.
-        run.run([test for test, count in results.failures().items() if '#' in test and count < options.attempts], set(exceptions))
+        run.run(
+            [test for test, count in results.failures().items() if '#' in test and count < options.attempts],
+            set(exceptions),
+        )
     return report(results, names, options.output)
 
 

@@ -1,4 +1,5 @@
 """GSSAPI of the security module against a real KDC. The cases are in the module's test program."""
+
 import re
 
 import pytest
@@ -20,8 +21,13 @@ def kdc(sandbox):
 
 
 def assert_passes(kdc, suite):
-    output = kdc.run('env', f'DOHLE_KEYTABS={kdc.directory}', built('src/security/security_test'), '--gtest_also_run_disabled_tests',
-                     f'--gtest_filter=DISABLED_{suite}.*')
+    output = kdc.run(
+        'env',
+        f'DOHLE_KEYTABS={kdc.directory}',
+        built('src/security/security_test'),
+        '--gtest_also_run_disabled_tests',
+        f'--gtest_filter=DISABLED_{suite}.*',
+    )
     assert re.search(r'PASSED +\] [1-9]', output)
 
 

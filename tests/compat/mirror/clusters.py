@@ -1,4 +1,5 @@
 """Single-node clusters and mirrors as processes, for the tests of mirroring."""
+
 import atexit
 import json
 import os
@@ -45,14 +46,23 @@ class Cluster:
         self.name, self.server, port, controller = name, server, PORTS.pop(), PORTS.pop()
         self.address = f'127.0.0.1:{port}'
         self.file = WORK / f'{name}.properties'
-        listeners = ','.join(filter(None, [f'PLAINTEXT://{self.address}', f'CONTROLLER://127.0.0.1:{controller}', listener]))
-        self.file.write_text(f'process.roles=broker,controller\nnode.id=1\nlisteners={listeners}\n'
-                             f'controller.listener.names=CONTROLLER\ncontroller.quorum.bootstrap.servers=127.0.0.1:{controller}\nlog.dirs={WORK / name}\n'
-                             'offsets.topic.replication.factor=1\noffsets.topic.num.partitions=2\ntransaction.state.log.replication.factor=1\n'
-                             'transaction.state.log.min.isr=1\ntransaction.state.log.num.partitions=2\ngroup.initial.rebalance.delay.ms=0\n'
-                             f'auto.create.topics.enable=false\nshards={os.environ.get("DOHLE_SHARDS", 1)}\n' + ''.join(f'{line}\n' for line in settings))
+        listeners = ','.join(
+            filter(None, [f'PLAINTEXT://{self.address}', f'CONTROLLER://127.0.0.1:{controller}', listener])
+        )
+        self.file.write_text(
+            f'process.roles=broker,controller\nnode.id=1\nlisteners={listeners}\n'
+            f'controller.listener.names=CONTROLLER\ncontroller.quorum.bootstrap.servers=127.0.0.1:{controller}\nlog.dirs={WORK / name}\n'
+            'offsets.topic.replication.factor=1\noffsets.topic.num.partitions=2\ntransaction.state.log.replication.factor=1\n'
+            'transaction.state.log.min.isr=1\ntransaction.state.log.num.partitions=2\ngroup.initial.rebalance.delay.ms=0\n'
+            f'auto.create.topics.enable=false\nshards={os.environ.get("DOHLE_SHARDS", 1)}\n'
+            + ''.join(f'{line}\n' for line in settings)
+        )
         self.id = subprocess.check_output([DOHLE, 'storage', 'random-uuid'], text=True).strip()
-        subprocess.run([DOHLE, 'storage', 'format', '--standalone', '-t', self.id, '-c', self.file], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(
+            [DOHLE, 'storage', 'format', '--standalone', '-t', self.id, '-c', self.file],
+            check=True,
+            stdout=subprocess.DEVNULL,
+        )
         self.start()
 
     def start(self):
@@ -71,22 +81,58 @@ class Cluster:
         self.process.wait()
 
     def tool(self, name, *arguments):
-        return subprocess.run([DOHLE, name, '--bootstrap-server', self.address, *map(str, arguments)], check=True, capture_output=True, text=True).stdout
+        return subprocess.run(
+            [DOHLE, name, '--bootstrap-server', self.address, *map(str, arguments)],
+            check=True,
+            capture_output=True,
+            text=True,
+        ).stdout
 
     def create(self, topic, partitions, *configs):
-        self.tool('topics', '--create', '--topic', topic, '--partitions', partitions, *(f'--config={config}' for config in configs))
+        self.tool(
+            'topics',
+            '--create',
+            '--topic',
+            topic,
+            '--partitions',
+            partitions,
+            *(f'--config={config}' for config in configs),
+        )
 
     def topics(self):
         return set(self.tool('topics', '--list').split())
 
     def produce(self, topic, values, *options):
-        subprocess.run([*KCAT, '-b', self.address, '-P', '-t', topic, '-K', '|', '-Z', *options], text=True, check=True, stderr=subprocess.DEVNULL,
-                       input=''.join(f'k{random.randrange(99)}|{value}\n' for value in values))
+        subprocess.run(
+            [*KCAT, '-b', self.address, '-P', '-t', topic, '-K', '|', '-Z', *options],
+            text=True,
+            check=True,
+            stderr=subprocess.DEVNULL,
+            input=''.join(f'k{random.randrange(99)}|{value}\n' for value in values),
+        )
 
     def records(self, topic):
         """By partition, in order: the offset, and what a copy must have in common with it."""
-        text = subprocess.run([*KCAT, '-b', self.address, '-C', '-q', '-e', '-Z', '-t', topic, '-X', 'fetch.wait.max.ms=10', '-f', '%p %o %T %k %h %s\n'],
-                              capture_output=True, text=True, check=False).stdout
+        text = subprocess.run(
+            [
+                *KCAT,
+                '-b',
+                self.address,
+                '-C',
+                '-q',
+                '-e',
+                '-Z',
+                '-t',
+                topic,
+                '-X',
+                'fetch.wait.max.ms=10',
+                '-f',
+                '%p %o %T %k %h %s\n',
+            ],
+            capture_output=True,
+            text=True,
+            check=False,
+        ).stdout
         partitions = {}
         for partition, offset, rest in (line.split(' ', 2) for line in text.splitlines()):
             partitions.setdefault(int(partition), []).append((int(offset), rest))
@@ -96,8 +142,12 @@ class Cluster:
         return {partition: [content for _, content in records] for partition, records in self.records(topic).items()}
 
     def commit(self, group, topic, offsets):
-        (WORK / 'offsets.csv').write_text(''.join(f'{topic},{partition},{offset}\n' for partition, offset in offsets.items()))
-        self.tool('consumer-groups', '--reset-offsets', '--group', group, '--from-file', WORK / 'offsets.csv', '--execute')
+        (WORK / 'offsets.csv').write_text(
+            ''.join(f'{topic},{partition},{offset}\n' for partition, offset in offsets.items())
+        )
+        self.tool(
+            'consumer-groups', '--reset-offsets', '--group', group, '--from-file', WORK / 'offsets.csv', '--execute'
+        )
 
     def unread(self, group, topic):
         """What the group would receive."""
@@ -107,7 +157,10 @@ class Cluster:
             return None
         committed = {int(row[2]): int(row[3]) for row in rows if row[:2] == [group, topic]}
         records = self.records(topic)
-        return {partition: [content for offset, content in records.get(partition, []) if offset >= start] for partition, start in committed.items()}
+        return {
+            partition: [content for offset, content in records.get(partition, []) if offset >= start]
+            for partition, start in committed.items()
+        }
 
 
 class Migration:
@@ -132,13 +185,41 @@ class Migration:
 
 
 def mirror_file(a, b, *lines):
-    factors = [f'{topic}replication.factor = 1' for topic in ('', 'checkpoints.topic.', 'heartbeats.topic.', 'offset-syncs.topic.', 'offset.storage.',
-                                                              'status.storage.', 'config.storage.')]
-    intervals = [f'{work}.interval.seconds = 1' for work in ('refresh.topics', 'refresh.groups', 'sync.topic.configs', 'sync.group.offsets', 'emit.checkpoints')]
+    factors = [
+        f'{topic}replication.factor = 1'
+        for topic in (
+            '',
+            'checkpoints.topic.',
+            'heartbeats.topic.',
+            'offset-syncs.topic.',
+            'offset.storage.',
+            'status.storage.',
+            'config.storage.',
+        )
+    ]
+    intervals = [
+        f'{work}.interval.seconds = 1'
+        for work in ('refresh.topics', 'refresh.groups', 'sync.topic.configs', 'sync.group.offsets', 'emit.checkpoints')
+    ]
     path = WORK / f'{a.name}-{b.name}.mm2'
-    path.write_text('\n'.join([f'clusters = {a.name}, {b.name}', f'{a.name}.bootstrap.servers = {a.address}', f'{b.name}.bootstrap.servers = {b.address}',
-                               f'{a.name}->{b.name}.enabled = true', 'sync.group.offsets.enabled = true', 'offset.storage.partitions = 1',
-                               'status.storage.partitions = 1', f'{a.name}.consumer.isolation.level = read_committed', *factors, *intervals, *lines, '']))
+    path.write_text(
+        '\n'.join(
+            [
+                f'clusters = {a.name}, {b.name}',
+                f'{a.name}.bootstrap.servers = {a.address}',
+                f'{b.name}.bootstrap.servers = {b.address}',
+                f'{a.name}->{b.name}.enabled = true',
+                'sync.group.offsets.enabled = true',
+                'offset.storage.partitions = 1',
+                'status.storage.partitions = 1',
+                f'{a.name}.consumer.isolation.level = read_committed',
+                *factors,
+                *intervals,
+                *lines,
+                '',
+            ]
+        )
+    )
     return path
 
 
@@ -157,4 +238,10 @@ def run_cases(*cases):
             case()
             print('ok     ', case.__name__, flush=True)
         except Exception:
-            print('FAILED ', case.__name__, traceback.format_exc(), *(path.read_text()[-1500:] for path in WORK.glob('mirror*.log')), flush=True)
+            print(
+                'FAILED ',
+                case.__name__,
+                traceback.format_exc(),
+                *(path.read_text()[-1500:] for path in WORK.glob('mirror*.log')),
+                flush=True,
+            )

@@ -1,4 +1,5 @@
 """cases.py FOLDER PORT..."""
+
 import contextlib
 import itertools
 import os
@@ -28,7 +29,9 @@ def end_of(topic):
 
 def is_migrated(topic):
     """The copy ends with every record, and the topic's group would read the same on both sides."""
-    return set(a.contents(topic)[0]) <= set(b.contents(topic).get(0, [])) and b.unread(topic, topic) == a.unread(topic, topic)
+    return set(a.contents(topic)[0]) <= set(b.contents(topic).get(0, [])) and b.unread(topic, topic) == a.unread(
+        topic, topic
+    )
 
 
 def with_source_stopped(change):
@@ -38,38 +41,77 @@ def with_source_stopped(change):
 
 
 def save(*topics):
-    with_source_stopped(lambda: [shutil.copytree(WORK / 'a' / f'{topic}-0', WORK / f'saved-{topic}') for topic in topics])
+    with_source_stopped(
+        lambda: [shutil.copytree(WORK / 'a' / f'{topic}-0', WORK / f'saved-{topic}') for topic in topics]
+    )
 
 
 def restore(*topics):
     """As after an unclean leader election: the partitions lose their ends, and get a new leader epoch."""
+
     def change():
         for topic in topics:
             shutil.rmtree(WORK / 'a' / f'{topic}-0')
             (WORK / f'saved-{topic}').rename(WORK / 'a' / f'{topic}-0')
+
     with_source_stopped(change)
 
 
 def all_topics_and_groups_are_copied():
-    a.create('x.replica', 1, 'max.message.bytes=5000000', 'message.timestamp.before.max.ms=600000', 'segment.ms=999999', 'retention.ms=123456789')
+    a.create(
+        'x.replica',
+        1,
+        'max.message.bytes=5000000',
+        'message.timestamp.before.max.ms=600000',
+        'segment.ms=999999',
+        'retention.ms=123456789',
+    )
     a.produce('x.replica', ['small', 'x' * 3_000_000], '-X', 'message.max.bytes=5000000', '-H', 'trace=1')
     a.commit('connect-sink', 'x.replica', {0: 1})
     a.create('device-heartbeats', 1)
     (WORK / 'worker.properties').write_text('header.converter=SimpleHeaderConverter\nvalue.converter=JsonConverter\n')
-    with Migration(a, b, '--exclude-configs', 'segment.*', '--accept', 'setting:segment.ms', '--to-config', WORK / 'worker.properties') as mirror:
+    with Migration(
+        a,
+        b,
+        '--exclude-configs',
+        'segment.*',
+        '--accept',
+        'setting:segment.ms',
+        '--to-config',
+        WORK / 'worker.properties',
+    ) as mirror:
         mirror.wait_for('run --promote for setting:message.timestamp.before.max.ms:x.replica')
     assert 'device-heartbeats' in b.topics(), b.topics()
     assert 'header.converter in --to-config has no effect' in mirror.log.read_text()
-    assert b.contents('x.replica') == a.contents('x.replica') and b.unread('connect-sink', 'x.replica') == a.unread('connect-sink', 'x.replica')
+    assert b.contents('x.replica') == a.contents('x.replica') and b.unread('connect-sink', 'x.replica') == a.unread(
+        'connect-sink', 'x.replica'
+    )
     settings = b.tool('topics', '--describe', '--topic', 'x.replica')
-    assert 'retention.ms=123456789' in settings and 'timestamp' not in settings and 'segment.ms' not in settings, settings
+    assert 'retention.ms=123456789' in settings and 'timestamp' not in settings and 'segment.ms' not in settings, (
+        settings
+    )
     assert 'segment.ms=999999 of the topic x.replica is not copied' in mirror.log.read_text()
 
 
 def an_open_transaction_delays_the_switch():
     a.create('open', 1)
-    with subprocess.Popen([*KCAT, '-b', a.address, '-P', '-t', 'open', '-X', 'transactional.id=open', '-X', 'transaction.timeout.ms=600000'],
-                          stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as producer:
+    with subprocess.Popen(
+        [
+            *KCAT,
+            '-b',
+            a.address,
+            '-P',
+            '-t',
+            'open',
+            '-X',
+            'transactional.id=open',
+            '-X',
+            'transaction.timeout.ms=600000',
+        ],
+        stdin=subprocess.PIPE,
+        stderr=subprocess.DEVNULL,
+        text=True,
+    ) as producer:
         producer.stdin.write(('t' * 99 + '\n') * 1000)
         producer.stdin.flush()
         eventually(lambda: a.tool('get-offsets', '--topic', 'open').strip() != 'open:0:0')
@@ -99,7 +141,12 @@ def faults_while_the_mirror_is_stopped_skip_nothing():
     b.tool('topics', '--delete', '--topic', 's-deleted.*')
     a.tool('topics', '--delete', '--topic', 's-recreated')
     a.create('s-recreated', 1)
-    for topic, least, most in (('s-longer', 150, 200), ('s-shorter', 20, 40), ('s-deleted', 20, 200), ('s-recreated', 20, 40)):
+    for topic, least, most in (
+        ('s-longer', 150, 200),
+        ('s-shorter', 20, 40),
+        ('s-deleted', 20, 200),
+        ('s-recreated', 20, 40),
+    ):
         produce(topic, least, most)
         a.commit(topic, topic, {0: end_of(topic) - random.randrange(20)})
     a.commit('s-rewound', 's-rewound', {0: random.randrange(20)})
@@ -107,7 +154,10 @@ def faults_while_the_mirror_is_stopped_skip_nothing():
         mirror.wait_for(QUIET)
     assert not [topic for topic in topics if not is_migrated(topic)]
     assert all(len(records := b.contents(topic)[0]) == len(set(records)) for topic in topics)
-    assert all(text in mirror.log.read_text() for text in ('s-longer-0 was truncated', 's-shorter-0 was truncated', 's-deleted-idle was deleted'))
+    assert all(
+        text in mirror.log.read_text()
+        for text in ('s-longer-0 was truncated', 's-shorter-0 was truncated', 's-deleted-idle was deleted')
+    )
 
 
 def faults_while_the_mirror_runs_skip_nothing():
@@ -136,15 +186,24 @@ def faults_while_the_mirror_runs_skip_nothing():
 
 def it_is_not_safe_while_something_is_left_out():
     b.commit('s-rewound', 's-rewound', {0: 60})
-    for options, text in ((('--topics', 'open,typo'), 'typo matches no topic'), (('--topics', 'open', '--groups', 'typo'), 'typo matches no group'),
-                          (('--topics', 's-rewound'), 'The group s-rewound keeps its offset 60')):
+    for options, text in (
+        (('--topics', 'open,typo'), 'typo matches no topic'),
+        (('--topics', 'open', '--groups', 'typo'), 'typo matches no group'),
+        (('--topics', 's-rewound'), 'The group s-rewound keeps its offset 60'),
+    ):
         with Migration(a, b, *options) as mirror:
             mirror.wait_for(text)
         assert SAFE not in mirror.log.read_text()
 
 
 def the_reverse_direction_is_rejected():
-    ran = subprocess.run([DOHLE, 'mirror', '--from', b.address, '--to', a.address], capture_output=True, text=True, timeout=120, check=False)
+    ran = subprocess.run(
+        [DOHLE, 'mirror', '--from', b.address, '--to', a.address],
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=False,
+    )
     assert ran.returncode == 1 and '--allow-reverse' in ran.stdout + ran.stderr, ran
     b.create('back', 1)
     b.produce('back', range(10))
@@ -173,7 +232,17 @@ def opposite_mirrors_that_start_together_do_not_loop():
     records = d.contents('circle')
     (WORK / 'patient.properties').write_text('default.api.timeout.ms=600000\n')
     listener = socket.create_server(('127.0.0.1', port))
-    first = spawn('mirror-first.log', DOHLE, 'mirror', '--from', c.address, '--to', f'127.0.0.1:{port}', '--to-config', WORK / 'patient.properties')
+    first = spawn(
+        'mirror-first.log',
+        DOHLE,
+        'mirror',
+        '--from',
+        c.address,
+        '--to',
+        f'127.0.0.1:{port}',
+        '--to-config',
+        WORK / 'patient.properties',
+    )
     assert select.select([listener], [], [], 150)[0]
     with Migration(d, c):
         eventually(lambda: c.contents('circle') == records)
@@ -185,6 +254,12 @@ def opposite_mirrors_that_start_together_do_not_loop():
     assert status == 1 and 'started at the same time' in (WORK / 'mirror-first.log').read_text()
 
 
-run_cases(all_topics_and_groups_are_copied, an_open_transaction_delays_the_switch, faults_while_the_mirror_is_stopped_skip_nothing,
-          faults_while_the_mirror_runs_skip_nothing, it_is_not_safe_while_something_is_left_out, the_reverse_direction_is_rejected,
-          opposite_mirrors_that_start_together_do_not_loop)
+run_cases(
+    all_topics_and_groups_are_copied,
+    an_open_transaction_delays_the_switch,
+    faults_while_the_mirror_is_stopped_skip_nothing,
+    faults_while_the_mirror_runs_skip_nothing,
+    it_is_not_safe_while_something_is_left_out,
+    the_reverse_direction_is_rejected,
+    opposite_mirrors_that_start_together_do_not_loop,
+)

@@ -1,4 +1,5 @@
 """loops.py FOLDER PORT...: topics whose records would be copied back to where they came from."""
+
 import json
 
 from clusters import DOHLE, WORK, Cluster, Migration, eventually, mirror_file, run_cases, spawn, stop
@@ -11,7 +12,9 @@ def count(cluster, topic):
 
 
 def delete_before(cluster, topic, offset):
-    (WORK / 'delete.json').write_text(json.dumps({'version': 1, 'partitions': [{'topic': topic, 'partition': 0, 'offset': offset}]}))
+    (WORK / 'delete.json').write_text(
+        json.dumps({'version': 1, 'partitions': [{'topic': topic, 'partition': 0, 'offset': offset}]})
+    )
     cluster.tool('delete-records', '--offset-json-file', WORK / 'delete.json')
 
 
@@ -36,7 +39,11 @@ def the_way_back_waits_until_the_originals_are_deleted():
         assert [a.contents(topic) for topic in migrated] == originals
         a.tool('topics', '--delete', '--topic', 'moved.*')
         mirror.wait_for('it is safe to switch')
-        eventually(lambda: a.contents('moved') == b.contents('moved') and a.unread('shop', 'moved') == b.unread('shop', 'moved'))
+        eventually(
+            lambda: (
+                a.contents('moved') == b.contents('moved') and a.unread('shop', 'moved') == b.unread('shop', 'moved')
+            )
+        )
 
 
 def the_last_mirror_of_a_ring_copies_only_with_allow_duplicates():
@@ -55,7 +62,9 @@ def the_last_mirror_of_a_ring_copies_only_with_allow_duplicates():
 def only_the_topic_of_an_opposite_mirror_maker_is_left_out():
     for cluster, topic in ((a, 'both'), (b, 'both'), (b, 'own')):
         cluster.create(topic, 1)
-    file = mirror_file(a, b, 'topics = both', 'replication.policy.class = org.apache.kafka.connect.mirror.IdentityReplicationPolicy')
+    file = mirror_file(
+        a, b, 'topics = both', 'replication.policy.class = org.apache.kafka.connect.mirror.IdentityReplicationPolicy'
+    )
     with Migration(b, a, '--topics', 'both,own,heartbeats', '--allow-reverse') as mirror:
         eventually(lambda: 'own' in a.topics())
         maker = spawn('mirror-maker.log', DOHLE, 'connect-mirror-maker', file, '--clusters', 'b')
@@ -87,7 +96,14 @@ def nothing_is_copied_until_the_result_of_the_check_is_stored():
 
 def an_empty_topic_is_copied_without_a_refresh_of_topics():
     b.create('late', 1)
-    file = mirror_file(b, c, 'topics = late', 'duplicate.check.enabled = true', 'refresh.topics.enabled = false', 'emit.heartbeats.enabled = false')
+    file = mirror_file(
+        b,
+        c,
+        'topics = late',
+        'duplicate.check.enabled = true',
+        'refresh.topics.enabled = false',
+        'emit.heartbeats.enabled = false',
+    )
     maker = spawn('mirror-late.log', DOHLE, 'connect-mirror-maker', file)
     try:
         eventually(lambda: 'b.late' in c.topics())
@@ -110,8 +126,11 @@ def a_restart_does_not_run_with_the_previous_options():
     assert 'chosen-no-longer' not in b.topics()
 
 
-run_cases(the_way_back_waits_until_the_originals_are_deleted, the_last_mirror_of_a_ring_copies_only_with_allow_duplicates,
-          only_the_topic_of_an_opposite_mirror_maker_is_left_out,
-          nothing_is_copied_until_the_result_of_the_check_is_stored,
-          an_empty_topic_is_copied_without_a_refresh_of_topics,
-          a_restart_does_not_run_with_the_previous_options)
+run_cases(
+    the_way_back_waits_until_the_originals_are_deleted,
+    the_last_mirror_of_a_ring_copies_only_with_allow_duplicates,
+    only_the_topic_of_an_opposite_mirror_maker_is_left_out,
+    nothing_is_copied_until_the_result_of_the_check_is_stored,
+    an_empty_topic_is_copied_without_a_refresh_of_topics,
+    a_restart_does_not_run_with_the_previous_options,
+)

@@ -1,4 +1,5 @@
 """losses.py FOLDER PORT...: with --keep-offsets, each record that is lost or left behind gets a warning."""
+
 import subprocess
 import time
 
@@ -26,20 +27,37 @@ def records_that_a_fail_over_left_behind_are_reported():
         a.create(topic, 1)
         a.produce(topic, 'ab', '-X', f'transactional.id={topic}')
     with Migration(a, b, '--topics', 'f-.*', '--keep-offsets'):
-        eventually(lambda: all(b.contents(topic) == a.contents(topic) for topic in ('f-table', 'f-aborted', 'f-marked')))
-    subprocess.run([DOHLE, 'mirror', '--fail-over', '--to', b.address, '--topics', 'f-.*'], check=True, stdout=subprocess.DEVNULL)
+        eventually(
+            lambda: all(b.contents(topic) == a.contents(topic) for topic in ('f-table', 'f-aborted', 'f-marked'))
+        )
+    subprocess.run(
+        [DOHLE, 'mirror', '--fail-over', '--to', b.address, '--topics', 'f-.*'], check=True, stdout=subprocess.DEVNULL
+    )
     for topic in ('f-table', 'f-aborted'):
         append(a, topic, 'left', key='other')
     abort_transaction(a, 'f-aborted')
     a.produce('empty', 'x', '-X', 'transactional.id=t')
     with Migration(b, a, '--topics', 'f-.*', '--keep-offsets', '--allow-reverse') as mirror:
-        eventually(lambda: all(a.tool('get-offsets', '--topic', topic) == b.tool('get-offsets', '--topic', topic) for topic in ('f-table', 'f-aborted', 'f-marked')))
-    assert all(f'{topic}-0 may have records before offset' in mirror.log.read_text() for topic in ('f-table', 'f-aborted')) and 'f-marked-0' not in mirror.log.read_text()
+        eventually(
+            lambda: all(
+                a.tool('get-offsets', '--topic', topic) == b.tool('get-offsets', '--topic', topic)
+                for topic in ('f-table', 'f-aborted', 'f-marked')
+            )
+        )
+    assert (
+        all(f'{topic}-0 may have records before offset' in mirror.log.read_text() for topic in ('f-table', 'f-aborted'))
+        and 'f-marked-0' not in mirror.log.read_text()
+    )
 
 
 def a_producer_of_the_former_source_takes_no_offset_with_its_marker():
     for _ in range(2):
-        subprocess.run([*KCAT, '-b', a.address, '-P', '-t', 'f-marked', '-X', 'transactional.id=f-marked'], input=b'x\n', capture_output=True, check=False)
+        subprocess.run(
+            [*KCAT, '-b', a.address, '-P', '-t', 'f-marked', '-X', 'transactional.id=f-marked'],
+            input=b'x\n',
+            capture_output=True,
+            check=False,
+        )
     assert a.tool('get-offsets', '--topic', 'f-marked') == b.tool('get-offsets', '--topic', 'f-marked')
 
 
@@ -47,7 +65,9 @@ def a_group_that_is_reset_after_the_loss_of_the_source_stays_there():
     create(a, 'reset', 'abc')
     a.commit('reset', 'reset', {0: 3})
     (WORK / 'impatient.properties').write_text('default.api.timeout.ms=1000\n')
-    with Migration(a, b, '--topics', 'reset', '--keep-offsets', '--allow-reverse', '--from-config', WORK / 'impatient.properties'):
+    with Migration(
+        a, b, '--topics', 'reset', '--keep-offsets', '--allow-reverse', '--from-config', WORK / 'impatient.properties'
+    ):
         eventually(lambda: committed(b, 'reset') == {0: 3})
         a.kill()
         time.sleep(3)
@@ -56,5 +76,9 @@ def a_group_that_is_reset_after_the_loss_of_the_source_stays_there():
     assert committed(b, 'reset') == {0: 1}
 
 
-run_cases(a_partition_that_was_empty_loses_records_while_the_mirror_is_stopped, records_that_a_fail_over_left_behind_are_reported,
-          a_producer_of_the_former_source_takes_no_offset_with_its_marker, a_group_that_is_reset_after_the_loss_of_the_source_stays_there)
+run_cases(
+    a_partition_that_was_empty_loses_records_while_the_mirror_is_stopped,
+    records_that_a_fail_over_left_behind_are_reported,
+    a_producer_of_the_former_source_takes_no_offset_with_its_marker,
+    a_group_that_is_reset_after_the_loss_of_the_source_stays_there,
+)

@@ -2,6 +2,7 @@
 
 A seed draws the defaults of both clusters, the ACLs and the quotas. Odd seeds keep their offsets. The test fixes only what the mirror reports.
 """
+
 import collections
 import contextlib
 import itertools
@@ -25,7 +26,14 @@ pytestmark = pytest.mark.builds('dohle_streams_library')
 SEED = int(os.environ.get('DOHLE_SEED', '1'))
 HOUR_MS = 3_600_000
 PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
-ORDERS, CLICKS, STOCK, STATE, INPUT, OUTPUT = 'shop.orders', 'shop.clicks', 'shop.stock', '__shop_state', 'streams-plaintext-input', 'streams-wordcount-output'
+ORDERS, CLICKS, STOCK, STATE, INPUT, OUTPUT = (
+    'shop.orders',
+    'shop.clicks',
+    'shop.stock',
+    '__shop_state',
+    'streams-plaintext-input',
+    'streams-wordcount-output',
+)
 # For each broker setting: the topic's name for it, and the values to draw from.
 DEFAULTS = {
     'message.max.bytes': ('max.message.bytes', [500_000, 3_000_000]),
@@ -46,18 +54,44 @@ class Node:
         self.defaults = {key: choices.choice(values) for key, (_, values) in DEFAULTS.items()}
         self.sandbox, self.name = sandbox, name
         file = sandbox.directory / f'{name}.properties'
-        file.write_text(''.join(f'{key}={value}\n' for key, value in {
-            'process.roles': 'broker,controller', 'node.id': 1, 'controller.listener.names': 'CONTROLLER', 'controller.quorum.voters': f'1@{controller}',
-            'listeners': f'PLAINTEXT://{self.address},SECURE://{self.secure},CONTROLLER://{controller}', 'log.dirs': sandbox.directory / name, 'shards': 1,
-            'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SASL_PLAINTEXT', 'sasl.enabled.mechanisms': 'PLAIN',
-            'listener.name.secure.plain.sasl.jaas.config': f'{PLAIN} user_app="pw" user_former="pw";', 'super.users': 'User:ANONYMOUS',
-            'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'auto.create.topics.enable': 'false',
-            'log.retention.check.interval.ms': 500, 'log.initial.task.delay.ms': 0, 'log.cleaner.backoff.ms': 500, 'group.initial.rebalance.delay.ms': 0,
-            **ONE_REPLICA, **({} if release else QUICK_GROUPS), **self.defaults, **(settings or {})}.items()))
+        file.write_text(
+            ''.join(
+                f'{key}={value}\n'
+                for key, value in {
+                    'process.roles': 'broker,controller',
+                    'node.id': 1,
+                    'controller.listener.names': 'CONTROLLER',
+                    'controller.quorum.voters': f'1@{controller}',
+                    'listeners': f'PLAINTEXT://{self.address},SECURE://{self.secure},CONTROLLER://{controller}',
+                    'log.dirs': sandbox.directory / name,
+                    'shards': 1,
+                    'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SASL_PLAINTEXT',
+                    'sasl.enabled.mechanisms': 'PLAIN',
+                    'listener.name.secure.plain.sasl.jaas.config': f'{PLAIN} user_app="pw" user_former="pw";',
+                    'super.users': 'User:ANONYMOUS',
+                    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+                    'auto.create.topics.enable': 'false',
+                    'log.retention.check.interval.ms': 500,
+                    'log.initial.task.delay.ms': 0,
+                    'log.cleaner.backoff.ms': 500,
+                    'group.initial.rebalance.delay.ms': 0,
+                    **ONE_REPLICA,
+                    **({} if release else QUICK_GROUPS),
+                    **self.defaults,
+                    **(settings or {}),
+                }.items()
+            )
+        )
         java = [*JAVA, '-Xmx400m', '-cp', jars(release) / '*'] if release else None
-        storage, server = ([*java, 'kafka.tools.StorageTool'], [*java, 'kafka.Kafka']) if java else ([dohle.binary(), 'storage'], [dohle.binary(), 'server'])
+        storage, server = (
+            ([*java, 'kafka.tools.StorageTool'], [*java, 'kafka.Kafka'])
+            if java
+            else ([dohle.binary(), 'storage'], [dohle.binary(), 'server'])
+        )
         sandbox.run([*storage, 'format', '-t', f'{name:A<21}A', '-c', file], cwd=sandbox.directory)
-        sandbox.spawn(name, [*server, file], cwd=sandbox.directory).wait_until(lambda: socket.create_connection(self.address.split(':')))
+        sandbox.spawn(name, [*server, file], cwd=sandbox.directory).wait_until(
+            lambda: socket.create_connection(self.address.split(':'))
+        )
         self.run('topics', '--list')
         self.admin = admin.AdminClient({'bootstrap.servers': self.address, 'log_level': 0})
 
@@ -65,17 +99,35 @@ class Node:
         return self.sandbox.run([dohle.binary(), tool, '--bootstrap-server', self.address, *arguments])
 
     def login(self, user='app'):
-        return {'bootstrap.servers': self.secure, 'security.protocol': 'SASL_PLAINTEXT', 'sasl.mechanism': 'PLAIN', 'sasl.username': user, 'sasl.password': 'pw'}
+        return {
+            'bootstrap.servers': self.secure,
+            'security.protocol': 'SASL_PLAINTEXT',
+            'sasl.mechanism': 'PLAIN',
+            'sasl.username': user,
+            'sasl.password': 'pw',
+        }
 
     def settings(self, topic):
         [described] = self.admin.describe_configs([admin.ConfigResource('topic', topic)]).values()
         return {key: described.result(WAIT_S)[key].value for key, _ in DEFAULTS.values()}
 
     def read(self, topic):
-        with contextlib.closing(Consumer({'bootstrap.servers': self.address, 'group.id': 'unused', 'enable.auto.commit': False, 'enable.partition.eof': True,
-                                          'auto.offset.reset': 'earliest', 'fetch.wait.max.ms': 20})) as consumer:
+        with contextlib.closing(
+            Consumer(
+                {
+                    'bootstrap.servers': self.address,
+                    'group.id': 'unused',
+                    'enable.auto.commit': False,
+                    'enable.partition.eof': True,
+                    'auto.offset.reset': 'earliest',
+                    'fetch.wait.max.ms': 20,
+                }
+            )
+        ) as consumer:
             consumer.assign([TopicPartition(topic, 0, -2)])
-            return list(itertools.takewhile(lambda record: not record.error(), iter(lambda: consumer.poll(WAIT_S), None)))
+            return list(
+                itertools.takewhile(lambda record: not record.error(), iter(lambda: consumer.poll(WAIT_S), None))
+            )
 
 
 class Applications:
@@ -83,17 +135,37 @@ class Applications:
 
     def __init__(self, choices, word_count, largest, protocol):
         self.choices, self.word_count, self.largest, self.protocol = choices, word_count, largest, protocol
-        self.numbers, self.unread, self.stock, self.words = itertools.count(), collections.deque(), {}, collections.Counter()
+        self.numbers, self.unread, self.stock, self.words = (
+            itertools.count(),
+            collections.deque(),
+            {},
+            collections.Counter(),
+        )
 
     def produce(self, node):
-        producer = Producer({**node.login(), 'transactional.id': 'shop-writer', 'message.max.bytes': 4_000_000, 'compression.type': 'zstd'})
+        producer = Producer(
+            {
+                **node.login(),
+                'transactional.id': 'shop-writer',
+                'message.max.bytes': 4_000_000,
+                'compression.type': 'zstd',
+            }
+        )
         producer.init_transactions(WAIT_S)
         for is_committed in (True, False, True):
             producer.begin_transaction()
-            orders = [str(next(self.numbers)).encode() for _ in range(self.choices.randint(20, 60))] + [self.choices.randbytes(self.largest)]
-            stock = {str(self.choices.randrange(9)).encode(): self.choices.choice([order, None]) for order in orders[:20]}
+            orders = [str(next(self.numbers)).encode() for _ in range(self.choices.randint(20, 60))] + [
+                self.choices.randbytes(self.largest)
+            ]
+            stock = {
+                str(self.choices.randrange(9)).encode(): self.choices.choice([order, None]) for order in orders[:20]
+            }
             words = self.choices.choices(['apple', 'pear', 'plum'], k=30)
-            for topic, key, value in [*((ORDERS, b'k', order) for order in orders), *((STOCK, *entry) for entry in stock.items()), *((INPUT, b'k', word) for word in words)]:
+            for topic, key, value in [
+                *((ORDERS, b'k', order) for order in orders),
+                *((STOCK, *entry) for entry in stock.items()),
+                *((INPUT, b'k', word) for word in words),
+            ]:
                 producer.produce(topic, value, key)
             producer.flush(WAIT_S)
             if not is_committed:
@@ -105,7 +177,16 @@ class Applications:
             self.words.update(words)
 
     def consume(self, node, count):
-        with contextlib.closing(Consumer({**node.login(), 'group.id': 'shop.billing', 'auto.offset.reset': 'earliest', 'enable.auto.commit': False})) as consumer:
+        with contextlib.closing(
+            Consumer(
+                {
+                    **node.login(),
+                    'group.id': 'shop.billing',
+                    'auto.offset.reset': 'earliest',
+                    'enable.auto.commit': False,
+                }
+            )
+        ) as consumer:
             consumer.subscribe([ORDERS])
             for _ in range(count):
                 record = consumer.poll(WAIT_S)
@@ -114,19 +195,41 @@ class Applications:
 
     def count_words(self, node):
         """Without local state, so it restores its counts from the changelog."""
-        settings = {**node.login(), 'application.id': 'shop.words', 'processing.guarantee': 'exactly_once_v2', 'state.dir': node.sandbox.directory / f'state-{node.name}',
-                    'group.protocol': self.protocol}
-        process = node.sandbox.spawn(f'streams-{node.name}', [self.word_count, node.secure, *(f'{key}={value}' for key, value in settings.items())])
-        eventually(lambda: {record.key().decode(): int.from_bytes(record.value()) for record in node.read(OUTPUT)}, lambda counts: counts == self.words)
+        settings = {
+            **node.login(),
+            'application.id': 'shop.words',
+            'processing.guarantee': 'exactly_once_v2',
+            'state.dir': node.sandbox.directory / f'state-{node.name}',
+            'group.protocol': self.protocol,
+        }
+        process = node.sandbox.spawn(
+            f'streams-{node.name}',
+            [self.word_count, node.secure, *(f'{key}={value}' for key, value in settings.items())],
+        )
+        eventually(
+            lambda: {record.key().decode(): int.from_bytes(record.value()) for record in node.read(OUTPUT)},
+            lambda counts: counts == self.words,
+        )
         assert process.stop() == 0
 
 
 def create_topics(source, choices):
-    topics = {ORDERS: ['cleanup.policy=delete'], INPUT: ['cleanup.policy=delete'], OUTPUT: [], STATE: [],
-              CLICKS: ['cleanup.policy=delete', 'retention.ms=600000', 'segment.ms=900', 'message.timestamp.type=CreateTime'],
-              STOCK: [f'cleanup.policy={choices.choice(["compact", "compact,delete"])}', 'segment.ms=100', 'min.cleanable.dirty.ratio=0']}
+    topics = {
+        ORDERS: ['cleanup.policy=delete'],
+        INPUT: ['cleanup.policy=delete'],
+        OUTPUT: [],
+        STATE: [],
+        CLICKS: ['cleanup.policy=delete', 'retention.ms=600000', 'segment.ms=900', 'message.timestamp.type=CreateTime'],
+        STOCK: [
+            f'cleanup.policy={choices.choice(["compact", "compact,delete"])}',
+            'segment.ms=100',
+            'min.cleanable.dirty.ratio=0',
+        ],
+    }
     for topic, configs in topics.items():
-        source.run('topics', '--create', '--topic', topic, '--partitions', '1', *(f'--config={config}' for config in configs))
+        source.run(
+            'topics', '--create', '--topic', topic, '--partitions', '1', *(f'--config={config}' for config in configs)
+        )
 
 
 def prepare(source, target, choices):
@@ -134,15 +237,52 @@ def prepare(source, target, choices):
     create_topics(source, choices)
     grant = ('acls', '--add', '--allow-principal', 'User:app', '--operation', 'All')
     source.run(*grant, '--resource-pattern-type=prefixed', '--topic=shop.', '--transactional-id=shop')
-    source.run(*grant, *choices.choice([(f'--topic={INPUT}', f'--topic={OUTPUT}'), ('--topic=streams-', '--resource-pattern-type=prefixed')]))
-    groups = choices.choice([('--group=shop.billing', '--group=shop.words'), ('--group=shop.', '--resource-pattern-type=prefixed'), ('--group=*',)])
+    source.run(
+        *grant,
+        *choices.choice(
+            [(f'--topic={INPUT}', f'--topic={OUTPUT}'), ('--topic=streams-', '--resource-pattern-type=prefixed')]
+        ),
+    )
+    groups = choices.choice(
+        [
+            ('--group=shop.billing', '--group=shop.words'),
+            ('--group=shop.', '--resource-pattern-type=prefixed'),
+            ('--group=*',),
+        ]
+    )
     source.run(*grant, *groups)
     source.run('configs', '--alter', '--user', 'app', '--add-config', 'producer_byte_rate=90000000')
     expected = {'acl:User:app:GROUP:*'} if '--group=*' in groups else set()
-    others = [(source, 'user:batch', ('configs', '--alter', '--user', 'batch', '--add-config', 'SCRAM-SHA-256=[password=secret]')),
-              (source, 'quota:user=default:request_percentage', ('configs', '--alter', '--user-defaults', '--add-config', 'request_percentage=900')),
-              (target, 'acl:User:app:TOPIC:shop.o', ('acls', '--add', '--deny-principal', 'User:app', '--topic=shop.o', '--resource-pattern-type=prefixed', '--operation=Read')),
-              (target, f'acl:User:former:TOPIC:{ORDERS}', ('acls', '--add', '--allow-principal', 'User:former', f'--topic={ORDERS}', '--operation=Write'))]
+    others = [
+        (
+            source,
+            'user:batch',
+            ('configs', '--alter', '--user', 'batch', '--add-config', 'SCRAM-SHA-256=[password=secret]'),
+        ),
+        (
+            source,
+            'quota:user=default:request_percentage',
+            ('configs', '--alter', '--user-defaults', '--add-config', 'request_percentage=900'),
+        ),
+        (
+            target,
+            'acl:User:app:TOPIC:shop.o',
+            (
+                'acls',
+                '--add',
+                '--deny-principal',
+                'User:app',
+                '--topic=shop.o',
+                '--resource-pattern-type=prefixed',
+                '--operation=Read',
+            ),
+        ),
+        (
+            target,
+            f'acl:User:former:TOPIC:{ORDERS}',
+            ('acls', '--add', '--allow-principal', 'User:former', f'--topic={ORDERS}', '--operation=Write'),
+        ),
+    ]
     for node, name, command in choices.sample(others, choices.randint(1, len(others))):
         node.run(*command)
         expected.add(name)
@@ -164,20 +304,62 @@ def report(command, *options):
 @pytest.fixture(scope='module')
 def word_count(tmp_path_factory):
     program = tmp_path_factory.mktemp('streams') / 'word_count'
-    subprocess.run(['g++', '-std=c++20', '-I', ROOT / 'include', ROOT / 'examples/streams/word_count.cc', '-o', program,
-                    '-L', dohle.binary().parent, '-ldohle_streams', '-ldohle', '-lrocksdb', '-lssl', '-lcrypto', '-lisal', '-pthread'], check=True)
+    subprocess.run(
+        [
+            'g++',
+            '-std=c++20',
+            '-I',
+            ROOT / 'include',
+            ROOT / 'examples/streams/word_count.cc',
+            '-o',
+            program,
+            '-L',
+            dohle.binary().parent,
+            '-ldohle_streams',
+            '-ldohle',
+            '-lrocksdb',
+            '-lssl',
+            '-lcrypto',
+            '-lisal',
+            '-pthread',
+        ],
+        check=True,
+    )
     return program
 
 
-@pytest.mark.parametrize(('release', 'seed'), [(None, SEED), (None, SEED + 1), *(pytest.param(release, SEED + 2 + more, marks=pytest.mark.long)
-                                                                                 for release in (None, '3.9.1', 'libs') for more in range(4))])
+@pytest.mark.parametrize(
+    ('release', 'seed'),
+    [
+        (None, SEED),
+        (None, SEED + 1),
+        *(
+            pytest.param(release, SEED + 2 + more, marks=pytest.mark.long)
+            for release in (None, '3.9.1', 'libs')
+            for more in range(4)
+        ),
+    ],
+)
 def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_count, release, seed):
     choices = random.Random(seed)
     source, target = Node(sandbox, 'source', choices, release), Node(sandbox, 'target', choices)
     expected = prepare(source, target, choices)
-    applications = Applications(choices, word_count, source.defaults['message.max.bytes'] * 2 // 5, 'classic' if release == '3.9.1' else 'streams')
+    applications = Applications(
+        choices,
+        word_count,
+        source.defaults['message.max.bytes'] * 2 // 5,
+        'classic' if release == '3.9.1' else 'streams',
+    )
     applications.produce(source)
-    command = [dohle.binary(), 'mirror', '--from', source.address, '--to', target.address, *['--keep-offsets'] * (seed % 2)]
+    command = [
+        dohle.binary(),
+        'mirror',
+        '--from',
+        source.address,
+        '--to',
+        target.address,
+        *['--keep-offsets'] * (seed % 2),
+    ]
 
     # Kafka does not return its super users.
     accepted = {'broker:super.users'} if release else set()
@@ -194,7 +376,9 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
     names, plan = report(command, '--plan', '--exclude-topics', '.*-changelog')
     assert any(re.fullmatch(r'topic:shop\.words-\S+-changelog', name) for name in names), plan
     earlier = len(mirror.log)
-    mirror.wait_until(lambda: re.search('check this before you switch clients: (acl|user|quota):', mirror.log[earlier:]))
+    mirror.wait_until(
+        lambda: re.search('check this before you switch clients: (acl|user|quota):', mirror.log[earlier:])
+    )
     assert 'it is safe' not in mirror.log
     assert fix_differences(command) == expected
     mirror.wait_until(lambda: re.search('it is safe to switch|run --promote', mirror.log[earlier:]))
@@ -206,7 +390,9 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
         assert target.settings(topic) == source.settings(topic)
     assert [record.value() for record in target.read(STATE)] == [b'state']
     clicks = {record.value() for record in target.read(CLICKS)}
-    assert {record.value() for record in source.read(CLICKS) if record.timestamp()[1] > (time.time() - 600) * 1000} <= clicks
+    assert {
+        record.value() for record in source.read(CLICKS) if record.timestamp()[1] > (time.time() - 600) * 1000
+    } <= clicks
     assert 'producer_byte_rate=9' in target.run('configs', '--describe', '--user', 'app')
     applications.produce(target)
     applications.consume(target, len(applications.unread))
@@ -222,14 +408,28 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
 
 def start_pair(sandbox, source_settings, target_settings):
     """With the same defaults for topics, and the command that mirrors them."""
-    common = {'log.message.timestamp.type': 'CreateTime', 'log.message.timestamp.before.max.ms': 2**63 - 1, 'log.cleanup.policy': 'delete'}
-    source, target = (Node(sandbox, name, random.Random(SEED), settings=common | settings) for name, settings in (('source', source_settings), ('target', target_settings)))
+    common = {
+        'log.message.timestamp.type': 'CreateTime',
+        'log.message.timestamp.before.max.ms': 2**63 - 1,
+        'log.cleanup.policy': 'delete',
+    }
+    source, target = (
+        Node(sandbox, name, random.Random(SEED), settings=common | settings)
+        for name, settings in (('source', source_settings), ('target', target_settings))
+    )
     return source, target, [dohle.binary(), 'mirror', '--from', source.address, '--to', target.address]
 
 
 def test_stricter_brokers_users_without_acls_and_a_freeze_are_differences(sandbox):
-    stricter = {'transaction.max.timeout.ms': 60_000, 'group.min.session.timeout.ms': 30_000, 'delete.topic.enable': 'false', 'allow.everyone.if.no.acl.found': 'true'}
-    source, target, command = start_pair(sandbox, {'super.users': 'User:ANONYMOUS;User:root', 'group.max.size': 5}, stricter)
+    stricter = {
+        'transaction.max.timeout.ms': 60_000,
+        'group.min.session.timeout.ms': 30_000,
+        'delete.topic.enable': 'false',
+        'allow.everyone.if.no.acl.found': 'true',
+    }
+    source, target, command = start_pair(
+        sandbox, {'super.users': 'User:ANONYMOUS;User:root', 'group.max.size': 5}, stricter
+    )
     source.run('topics', '--create', '--topic', ORDERS)
     for user in ('root', 'other'):
         source.run('configs', '--alter', '--user', user, '--add-config', 'SCRAM-SHA-256=[password=secret]')
@@ -237,14 +437,23 @@ def test_stricter_brokers_users_without_acls_and_a_freeze_are_differences(sandbo
     source.run('acls', '--add', '--deny-principal', 'User:*', '--topic', ORDERS, '--operation', 'Write')
     # With allow.everyone.if.no.acl.found, this ACL closes all topics to the others.
     target.run('acls', '--add', '--allow-principal', 'User:mirror', '--topic', '*', '--operation', 'All')
-    expected = {*(f'broker:{key}' for key in (*stricter, 'super.users')), 'user:root', f'acl:User:*:TOPIC:{ORDERS}', 'acl:User:mirror:TOPIC:*'}
+    expected = {
+        *(f'broker:{key}' for key in (*stricter, 'super.users')),
+        'user:root',
+        f'acl:User:*:TOPIC:{ORDERS}',
+        'acl:User:mirror:TOPIC:*',
+    }
     eventually(lambda: report(command, '--plan', '--topics', ORDERS)[0], lambda names: names == expected)
     sandbox.run([*command, '--plan', '--topics', ORDERS, *(f'--accept={name}' for name in expected)])
 
 
 def start_replay(sandbox, topics):
     """Also returns a function that commits a record of a given age. The target deletes expired records at once."""
-    source, target, command = start_pair(sandbox, {'log.retention.check.interval.ms': HOUR_MS, 'log.initial.task.delay.ms': HOUR_MS}, {'log.retention.check.interval.ms': 20})
+    source, target, command = start_pair(
+        sandbox,
+        {'log.retention.check.interval.ms': HOUR_MS, 'log.initial.task.delay.ms': HOUR_MS},
+        {'log.retention.check.interval.ms': 20},
+    )
     for topic in topics:
         source.run('topics', '--create', '--topic', topic, '--partitions', '1', f'--config=retention.ms={HOUR_MS}')
     producer = Producer({'bootstrap.servers': source.address, 'transactional.id': 'replay'})
@@ -270,7 +479,11 @@ def test_transactional_records_with_old_timestamps_do_not_expire_early(sandbox):
     commit('late', 2 * HOUR_MS)
     mirror.wait_until(lambda: re.search('Verified 3 records .* it is safe', mirror.log))
     assert mirror.stop() == 0 and len(target.read('late')) == 1
-    assert [int(target.settings(topic)['retention.ms']) // (HOUR_MS // 2) for topic in ('early', 'late', 'recent')] == [3, 6, 2]
+    assert [int(target.settings(topic)['retention.ms']) // (HOUR_MS // 2) for topic in ('early', 'late', 'recent')] == [
+        3,
+        6,
+        2,
+    ]
     # The copy has this record for now, but would delete it half an hour before the source.
     target.run('configs', '--alter', '--topic', 'early', '--add-config', f'retention.ms={HOUR_MS}')
     names, text = report(command, '--promote')
@@ -287,11 +500,26 @@ def test_a_mirror_maker_file_reports_or_prevents_early_expiry(sandbox, forwards_
 
     def start(name, **more):
         file = sandbox.directory / f'{name}.properties'
-        file.write_text(''.join(f'{key}={value}\n' for key, value in {
-            'clusters': 'a,b', 'a.bootstrap.servers': source.address, 'b.bootstrap.servers': target.address, 'a->b.enabled': 'true', 'a->b.listeners': rest,
-            'emit.heartbeats.enabled': 'false', 'a.consumer.isolation.level': 'read_committed', 'batch.forwarding.enabled': forwards_batches,
-            'sync.topic.configs.interval.seconds': 1, 'offset.storage.partitions': 1, 'status.storage.partitions': 1,
-            **{f'{topic}replication.factor': 1 for topic in factors}, **more}.items()))
+        file.write_text(
+            ''.join(
+                f'{key}={value}\n'
+                for key, value in {
+                    'clusters': 'a,b',
+                    'a.bootstrap.servers': source.address,
+                    'b.bootstrap.servers': target.address,
+                    'a->b.enabled': 'true',
+                    'a->b.listeners': rest,
+                    'emit.heartbeats.enabled': 'false',
+                    'a.consumer.isolation.level': 'read_committed',
+                    'batch.forwarding.enabled': forwards_batches,
+                    'sync.topic.configs.interval.seconds': 1,
+                    'offset.storage.partitions': 1,
+                    'status.storage.partitions': 1,
+                    **{f'{topic}replication.factor': 1 for topic in factors},
+                    **more,
+                }.items()
+            )
+        )
         return sandbox.spawn(name, [dohle.binary(), 'connect-mirror-maker', file])
 
     def has_warning():
@@ -303,7 +531,9 @@ def test_a_mirror_maker_file_reports_or_prevents_early_expiry(sandbox, forwards_
     eventually(lambda: 'a.old' in target.run('topics', '--list'))
     commit('old', HOUR_MS // 2)
     eventually(lambda: target.read('a.old') and target.read('a.recent'))
-    assert set(eventually(has_warning)) == {'a.old'} and re.search(r'a\.old has retention.ms=3600000, .*it needs 54\d{5},', mirror.log)
+    assert set(eventually(has_warning)) == {'a.old'} and re.search(
+        r'a\.old has retention.ms=3600000, .*it needs 54\d{5},', mirror.log
+    )
     assert mirror.stop() == 0 and int(target.settings('a.old')['retention.ms']) == HOUR_MS
     _, text = report(command, '--verify', '--source-alias', 'a')
     assert re.search(r'DIFFERENT: old: .*it needs 54\d{5}, because', text), text

@@ -1,4 +1,5 @@
 """access.py FOLDER PORT...: what ACLs hide from the verifier, and what a mirror must not open on the target."""
+
 import json
 import re
 import subprocess
@@ -13,15 +14,30 @@ PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 def secured(name):
     """The cluster, for a super user, and the same for the user "mirror"."""
     address = f'127.0.0.1:{PORTS.pop()}'
-    cluster = Cluster(name, 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users=User:ANONYMOUS',
-                      'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SASL_PLAINTEXT', 'sasl.enabled.mechanisms=PLAIN',
-                      f'listener.name.secure.plain.sasl.jaas.config={PLAIN} user_mirror="hunter2";', listener=f'SECURE://{address}')
+    cluster = Cluster(
+        name,
+        'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'super.users=User:ANONYMOUS',
+        'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SASL_PLAINTEXT',
+        'sasl.enabled.mechanisms=PLAIN',
+        f'listener.name.secure.plain.sasl.jaas.config={PLAIN} user_mirror="hunter2";',
+        listener=f'SECURE://{address}',
+    )
     return cluster, type('Listener', (), {'name': name, 'address': address})
 
 
 def client_file(name, password, *lines):
-    (WORK / name).write_text('\n'.join(['security.protocol=SASL_PLAINTEXT', 'sasl.mechanism=PLAIN',
-                                        f'sasl.jaas.config={PLAIN} username="mirror" password="{password}";', *lines, '']))
+    (WORK / name).write_text(
+        '\n'.join(
+            [
+                'security.protocol=SASL_PLAINTEXT',
+                'sasl.mechanism=PLAIN',
+                f'sasl.jaas.config={PLAIN} username="mirror" password="{password}";',
+                *lines,
+                '',
+            ]
+        )
+    )
     return WORK / name
 
 
@@ -38,9 +54,15 @@ def add_acl(cluster, permission, user, operation, *resource):
 
 def acls_of(user):
     """On the target: "ALLOW TOPIC name", with a star after a prefix."""
-    return {f'{permission} {kind} {name}{"*" * (pattern == "PREFIXED")}'
-            for kind, name, pattern, entries in re.findall(r'resourceType=(\w+), name=(\S+), patternType=(\w+)\)`:(.*?)(?:\n\n|\Z)', b.tool('acls', '--list'), re.DOTALL)
-            for permission in re.findall(rf'principal=User:{user}, .*permissionType=(\w+)', entries)}
+    return {
+        f'{permission} {kind} {name}{"*" * (pattern == "PREFIXED")}'
+        for kind, name, pattern, entries in re.findall(
+            r'resourceType=(\w+), name=(\S+), patternType=(\w+)\)`:(.*?)(?:\n\n|\Z)',
+            b.tool('acls', '--list'),
+            re.DOTALL,
+        )
+        for permission in re.findall(rf'principal=User:{user}, .*permissionType=(\w+)', entries)
+    }
 
 
 def topics_and_groups_that_may_be_hidden_are_not_verified():
@@ -76,8 +98,12 @@ def the_password_of_the_source_is_not_stored_on_the_target():
 
 def a_client_file_may_use_config_providers():
     (WORK / 'secrets').write_text('password=hunter2\n')
-    client = client_file('provided.properties', f'${{file:{WORK}/secrets:password}}', 'config.providers=file',
-                         'config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider')
+    client = client_file(
+        'provided.properties',
+        f'${{file:{WORK}/secrets:password}}',
+        'config.providers=file',
+        'config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider',
+    )
     expect(restricted_a, b, 'p', 0, 'Verified 1 records', '--verify', *ACCEPT, '--from-config', client)
 
 
@@ -92,9 +118,21 @@ def copied_patterns_open_nothing_that_was_closed():
     add_acl(a, 'deny', 'app', 'Read', '--topic=ord-pii', PREFIXED)
     add_acl(b, 'allow', 'mirror', 'All', '--topic=mm2-', f'--topic={a.id}', '--topic=ord-', '--topic=pay-eu', PREFIXED)
     add_acl(b, 'allow', 'mirror', 'All', '--group=*', '--cluster')
-    with Migration(a, restricted_b, '--topics', 'ord-eu,pay-eu', '--exclude-groups', 'hidden', '--keep-offsets', '--to-config', CLIENT):
+    with Migration(
+        a,
+        restricted_b,
+        '--topics',
+        'ord-eu,pay-eu',
+        '--exclude-groups',
+        'hidden',
+        '--keep-offsets',
+        '--to-config',
+        CLIENT,
+    ):
         eventually(lambda: len(acls_of('app')) > 2)
-    assert acls_of('app') == {'ALLOW TOPIC ord-*', 'DENY TOPIC ord-pii*', 'ALLOW TOPIC pay-eu', 'ALLOW GROUP app-1'}, acls_of('app')
+    assert acls_of('app') == {'ALLOW TOPIC ord-*', 'DENY TOPIC ord-pii*', 'ALLOW TOPIC pay-eu', 'ALLOW GROUP app-1'}, (
+        acls_of('app')
+    )
 
 
 def a_copy_without_its_original_gets_no_offsets_and_is_not_promoted():
@@ -133,14 +171,18 @@ def a_mirror_that_may_not_create_acls_can_leave_them_out():
     create(a, 'ord-plain', 'a')
     add_acl(a, 'allow', 'plain', 'Read', '--topic=ord-plain')
     add_acl(b, 'deny', 'mirror', 'Alter', '--cluster')
-    with Migration(a, restricted_b, '--topics', 'ord-plain', '--to-config', CLIENT, '--exclude-acls', *ACCEPT) as mirror:
+    with Migration(
+        a, restricted_b, '--topics', 'ord-plain', '--to-config', CLIENT, '--exclude-acls', *ACCEPT
+    ) as mirror:
         mirror.wait_for(SAFE)
 
 
 def a_broker_that_is_down_matters_only_if_it_is_a_coordinator():
     file = WORK / 'second.properties'
-    file.write_text(a.file.read_text() + f'process.roles=broker\nnode.id=2\nlog.dirs={WORK / "second"}\n'
-                    f'listeners=PLAINTEXT://127.0.0.1:{PORTS.pop()},SECURE://127.0.0.1:{PORTS.pop()}\n')
+    file.write_text(
+        a.file.read_text() + f'process.roles=broker\nnode.id=2\nlog.dirs={WORK / "second"}\n'
+        f'listeners=PLAINTEXT://127.0.0.1:{PORTS.pop()},SECURE://127.0.0.1:{PORTS.pop()}\n'
+    )
     subprocess.run([DOHLE, 'storage', 'format', '-t', a.id, '-c', file], check=True, stdout=subprocess.DEVNULL)
     second = spawn('second.log', DOHLE, 'server', file)
     eventually(lambda: 'id: 2' in (a.responds() or ''))
@@ -156,17 +198,29 @@ def a_broker_that_is_down_matters_only_if_it_is_a_coordinator():
     expect(restricted_a, b, 'off.*', 2, 'may not describe all topics that off.* matches', *options)
     second = spawn('second.log', DOHLE, 'server', file)
     eventually(lambda: 'id: 2' in (a.responds() or ''))
-    (WORK / 'move.json').write_text(json.dumps({'version': 1, 'partitions': [{'topic': '__consumer_offsets', 'partition': 1, 'replicas': [2]}]}))
+    (WORK / 'move.json').write_text(
+        json.dumps({'version': 1, 'partitions': [{'topic': '__consumer_offsets', 'partition': 1, 'replicas': [2]}]})
+    )
     a.tool('reassign-partitions', '--execute', '--reassignment-json-file', WORK / 'move.json')
     eventually(lambda: 'Leader: 2' in a.tool('topics', '--describe', '--topic', '__consumer_offsets'))
     stop_second()
     # Now it is not listed as fenced, as before Kafka 4.0.
-    subprocess.run([DOHLE, 'cluster', 'unregister', '--bootstrap-server', a.address, '--id', '2'], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(
+        [DOHLE, 'cluster', 'unregister', '--bootstrap-server', a.address, '--id', '2'],
+        check=True,
+        stdout=subprocess.DEVNULL,
+    )
     expect(restricted_a, b, 'p', 2, 'A group coordinator of the source is not available', *options)
 
 
-run_cases(topics_and_groups_that_may_be_hidden_are_not_verified, with_describe_on_the_cluster_exactly_the_hidden_topics_are_named,
-          the_password_of_the_source_is_not_stored_on_the_target, a_client_file_may_use_config_providers,
-          copied_patterns_open_nothing_that_was_closed, a_copy_without_its_original_gets_no_offsets_and_is_not_promoted,
-          a_group_that_moves_on_the_target_during_the_comparison_prevents_the_promotion, a_mirror_that_may_not_create_acls_can_leave_them_out,
-          a_broker_that_is_down_matters_only_if_it_is_a_coordinator)
+run_cases(
+    topics_and_groups_that_may_be_hidden_are_not_verified,
+    with_describe_on_the_cluster_exactly_the_hidden_topics_are_named,
+    the_password_of_the_source_is_not_stored_on_the_target,
+    a_client_file_may_use_config_providers,
+    copied_patterns_open_nothing_that_was_closed,
+    a_copy_without_its_original_gets_no_offsets_and_is_not_promoted,
+    a_group_that_moves_on_the_target_during_the_comparison_prevents_the_promotion,
+    a_mirror_that_may_not_create_acls_can_leave_them_out,
+    a_broker_that_is_down_matters_only_if_it_is_a_coordinator,
+)

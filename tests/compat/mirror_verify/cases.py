@@ -1,17 +1,30 @@
 """cases.py FOLDER PORT...: differences that --verify and --promote must find."""
+
 import functools
 import time
 
 from clusters import Cluster, Migration, eventually, run_cases
 from steps import DAY, NOW, SAFE, append, create, delete_records, expect
 
-a, b = (Cluster(name, 'log.cleaner.backoff.ms=200', 'log.initial.task.delay.ms=0', 'log.retention.check.interval.ms=3600000') for name in 'ab')
+a, b = (
+    Cluster(
+        name, 'log.cleaner.backoff.ms=200', 'log.initial.task.delay.ms=0', 'log.retention.check.interval.ms=3600000'
+    )
+    for name in 'ab'
+)
 verify = functools.partial(expect, a, b)
 
 
 def each_difference_of_records_is_named():
-    for copy, status, text in (('abcde', 0, 'Verified 5 records'), ('xabcbcde', 0, '3 records on the target are repeated'), ('abc', 1, 'offsets 3 to 4'),
-                               ('ade', 1, 'offsets 1 to 2'), ('abxde', 1, 'offsets 2 to 2'), ('acbde', 1, 'out of order'), ('cde', 1, 'offsets 0 to 1')):
+    for copy, status, text in (
+        ('abcde', 0, 'Verified 5 records'),
+        ('xabcbcde', 0, '3 records on the target are repeated'),
+        ('abc', 1, 'offsets 3 to 4'),
+        ('ade', 1, 'offsets 1 to 2'),
+        ('abxde', 1, 'offsets 2 to 2'),
+        ('acbde', 1, 'out of order'),
+        ('cde', 1, 'offsets 0 to 1'),
+    ):
         create(a, copy, 'abcde')
         create(b, copy, copy)
         verify(copy, status, text)
@@ -32,7 +45,15 @@ def a_group_may_repeat_records_but_not_skip_them():
 
 
 def a_tombstone_that_the_source_has_cleaned_away_is_missed_on_the_target():
-    create(a, 'table', 'v', 'cleanup.policy=compact', 'segment.ms=100', 'delete.retention.ms=0', 'min.cleanable.dirty.ratio=0')
+    create(
+        a,
+        'table',
+        'v',
+        'cleanup.policy=compact',
+        'segment.ms=100',
+        'delete.retention.ms=0',
+        'min.cleanable.dirty.ratio=0',
+    )
     create(b, 'table', 'v', 'cleanup.policy=compact')
     append(a, 'table', None)
 
@@ -87,7 +108,15 @@ def a_compacted_copy_needs_the_same_number_of_partitions():
 
 def a_tombstone_that_a_group_has_not_read_must_be_on_the_target():
     create(a, 'unread', ['v', None], 'cleanup.policy=compact')
-    create(b, 'unread', ['v', None], 'cleanup.policy=compact', 'segment.ms=100', 'delete.retention.ms=0', 'min.cleanable.dirty.ratio=0')
+    create(
+        b,
+        'unread',
+        ['v', None],
+        'cleanup.policy=compact',
+        'segment.ms=100',
+        'delete.retention.ms=0',
+        'min.cleanable.dirty.ratio=0',
+    )
 
     def is_cleaned():
         timestamp = int(time.time() * 1000)
@@ -184,10 +213,19 @@ def a_promotion_continues_only_a_verification_that_is_still_valid():
     verify('continued', 0, 'Read 2 records', '--promote')
 
 
-run_cases(each_difference_of_records_is_named, a_group_may_repeat_records_but_not_skip_them, a_tombstone_that_the_source_has_cleaned_away_is_missed_on_the_target,
-          expired_records_are_required_only_if_a_group_has_not_read_them, a_record_without_a_timestamp_has_not_expired,
-          a_group_may_not_start_later_in_a_partition_in_which_it_has_not_committed, a_compacted_copy_needs_the_same_number_of_partitions,
-          a_tombstone_that_a_group_has_not_read_must_be_on_the_target, a_record_that_fits_only_compressed_is_copied,
-          the_loss_of_a_first_record_that_was_rejected_is_reported_after_a_restart, a_loss_is_reported_until_it_is_acknowledged,
-          a_rejected_record_stops_only_its_partition_and_its_loss_is_reported, a_promotion_verifies_first,
-          a_promotion_continues_only_a_verification_that_is_still_valid)
+run_cases(
+    each_difference_of_records_is_named,
+    a_group_may_repeat_records_but_not_skip_them,
+    a_tombstone_that_the_source_has_cleaned_away_is_missed_on_the_target,
+    expired_records_are_required_only_if_a_group_has_not_read_them,
+    a_record_without_a_timestamp_has_not_expired,
+    a_group_may_not_start_later_in_a_partition_in_which_it_has_not_committed,
+    a_compacted_copy_needs_the_same_number_of_partitions,
+    a_tombstone_that_a_group_has_not_read_must_be_on_the_target,
+    a_record_that_fits_only_compressed_is_copied,
+    the_loss_of_a_first_record_that_was_rejected_is_reported_after_a_restart,
+    a_loss_is_reported_until_it_is_acknowledged,
+    a_rejected_record_stops_only_its_partition_and_its_loss_is_reported,
+    a_promotion_verifies_first,
+    a_promotion_continues_only_a_verification_that_is_still_valid,
+)

@@ -1,4 +1,5 @@
 """foreign.py FOLDER PORT...: records of other producers that resemble the mirror's own by their age, number or timestamp."""
+
 import contextlib
 import json
 import socket
@@ -10,8 +11,12 @@ from steps import NOW, TRANSFORM, append, committed, create, delete_records
 
 INNER, OUTER = PORTS.pop(), PORTS.pop()
 a = Cluster('a')
-b = Cluster('b', 'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,PROXIED:PLAINTEXT',
-            f'advertised.listeners=PLAINTEXT://127.0.0.1:{PORTS[-1]},PROXIED://127.0.0.1:{OUTER}', listener=f'PROXIED://127.0.0.1:{INNER}')
+b = Cluster(
+    'b',
+    'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,PROXIED:PLAINTEXT',
+    f'advertised.listeners=PLAINTEXT://127.0.0.1:{PORTS[-1]},PROXIED://127.0.0.1:{OUTER}',
+    listener=f'PROXIED://127.0.0.1:{INNER}',
+)
 # By a value: called instead of forwarding the first request that has it. Then the connection is closed.
 interceptions = {}
 
@@ -40,7 +45,12 @@ threading.Thread(target=run_proxy, args=[socket.create_server(('127.0.0.1', OUTE
 
 @contextlib.contextmanager
 def mirror(topics, *settings):
-    process = spawn('mirror.log', DOHLE, 'connect-mirror-maker', mirror_file(a, b, f'topics = {topics}', 'emit.heartbeats.enabled = false', *settings))
+    process = spawn(
+        'mirror.log',
+        DOHLE,
+        'connect-mirror-maker',
+        mirror_file(a, b, f'topics = {topics}', 'emit.heartbeats.enabled = false', *settings),
+    )
     try:
         yield
     finally:
@@ -53,7 +63,12 @@ def values(topic):
 
 def is_held(topic, offset):
     """Whether the group with the topic's name stays at that offset. A warning may name only the first such group."""
-    eventually(lambda: committed(b, topic).get(0, 0) > offset or f'The group {topic} stays at offset {offset} ' in (WORK / 'mirror.log').read_text())
+    eventually(
+        lambda: (
+            committed(b, topic).get(0, 0) > offset
+            or f'The group {topic} stays at offset {offset} ' in (WORK / 'mirror.log').read_text()
+        )
+    )
     return eventually(lambda: committed(b, topic)) == {0: offset}
 
 
@@ -70,7 +85,9 @@ def records_directly_before_a_retry_without_idempotence_are_compared():
         append(a, 'r-repeated', 'second-retry')
         for topic in ('r-other', 'r-repeated'):
             a.commit(topic, topic, {0: 2})
-        eventually(lambda: committed(b, 'r-repeated').get(0, 0) > 2 and b.unread('r-repeated', 'a.r-repeated') == {0: []})
+        eventually(
+            lambda: committed(b, 'r-repeated').get(0, 0) > 2 and b.unread('r-repeated', 'a.r-repeated') == {0: []}
+        )
         assert is_held('r-other', 1)
 
 
@@ -86,7 +103,12 @@ def inherited_records_without_an_original_are_not_skipped():
     # The positions as Java's MirrorMaker stores them.
     for topic in ('i-old', 'i-copied'):
         key = json.dumps(['MirrorSourceConnector', {'cluster': 'a', 'partition': 0, 'topic': topic}], separators=',:')
-        subprocess.run([*KCAT, '-b', b.address, '-P', '-t', 'mm2-offsets.a.internal', '-k', key], input='{"offset":2}\n', text=True, check=True)
+        subprocess.run(
+            [*KCAT, '-b', b.address, '-P', '-t', 'mm2-offsets.a.internal', '-k', key],
+            input='{"offset":2}\n',
+            text=True,
+            check=True,
+        )
         append(a, topic, 'd')
         a.commit(topic, topic, {0: 4})
     with mirror('i-.*'):
@@ -105,5 +127,8 @@ def an_equal_timestamp_does_not_make_a_record_a_copy():
         assert is_held('same', 1)
 
 
-run_cases(records_directly_before_a_retry_without_idempotence_are_compared, inherited_records_without_an_original_are_not_skipped,
-          an_equal_timestamp_does_not_make_a_record_a_copy)
+run_cases(
+    records_directly_before_a_retry_without_idempotence_are_compared,
+    inherited_records_without_an_original_are_not_skipped,
+    an_equal_timestamp_does_not_make_a_record_a_copy,
+)

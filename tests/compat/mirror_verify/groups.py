@@ -1,4 +1,5 @@
 """groups.py FOLDER PORT...: a group is never moved past a record that it has not read."""
+
 import json
 import subprocess
 
@@ -51,8 +52,15 @@ def records_of_other_producers_are_not_skipped():
     with Migration(a, b, '--topics', 'g-.*', '--exclude-topics', 'g-same') as mirror:
         mirror.wait_for('check this before you switch clients: The group g-before stays at offset 1')
         positions = {group: committed(b, group).get(0) for group in (*topics, 'g-new')}
-        assert positions == {'g-before': 1, 'g-new': 0, 'g-between': 3, 'g-stopped': 3, 'g-plain': 6, 'g-same': None}, positions
-        for group, topic, offset in (('g-before', 'g-before', 5), ('g-new', 'g-before', 5), ('g-between', 'g-between', 4), ('g-stopped', 'g-stopped', 4)):
+        assert positions == {'g-before': 1, 'g-new': 0, 'g-between': 3, 'g-stopped': 3, 'g-plain': 6, 'g-same': None}, (
+            positions
+        )
+        for group, topic, offset in (
+            ('g-before', 'g-before', 5),
+            ('g-new', 'g-before', 5),
+            ('g-between', 'g-between', 4),
+            ('g-stopped', 'g-stopped', 4),
+        ):
             b.commit(group, topic, {0: offset})
         mirror.wait_for(SAFE)
     assert committed(b, 'g-before') == {0: 7} and committed(b, 'g-between') == {0: 6}
@@ -60,7 +68,10 @@ def records_of_other_producers_are_not_skipped():
 
 def start_second_broker(cluster):
     file = WORK / 'second.properties'
-    file.write_text(cluster.file.read_text() + f'process.roles=broker\nnode.id=2\nlisteners=PLAINTEXT://127.0.0.1:{PORTS.pop()}\nlog.dirs={WORK / "second"}\n')
+    file.write_text(
+        cluster.file.read_text()
+        + f'process.roles=broker\nnode.id=2\nlisteners=PLAINTEXT://127.0.0.1:{PORTS.pop()}\nlog.dirs={WORK / "second"}\n'
+    )
     subprocess.run([DOHLE, 'storage', 'format', '-t', cluster.id, '-c', file], check=True, stdout=subprocess.DEVNULL)
     process = spawn('second.log', DOHLE, 'server', file)
     eventually(lambda: 'id: 2' in (cluster.responds() or ''))
@@ -71,13 +82,17 @@ def an_unavailable_coordinator_stops_only_its_groups():
     """Of the two partitions of __consumer_offsets, 1 has the group "a", and 0 has "b"."""
     create(a, 'shared', 'abcd')
     second = start_second_broker(a)
-    (WORK / 'move.json').write_text(json.dumps({'version': 1, 'partitions': [{'topic': '__consumer_offsets', 'partition': 1, 'replicas': [2]}]}))
+    (WORK / 'move.json').write_text(
+        json.dumps({'version': 1, 'partitions': [{'topic': '__consumer_offsets', 'partition': 1, 'replicas': [2]}]})
+    )
     a.tool('reassign-partitions', '--execute', '--reassignment-json-file', WORK / 'move.json')
     eventually(lambda: 'Leader: 2' in a.tool('topics', '--describe', '--topic', '__consumer_offsets'))
     for group in 'ab':
         a.commit(group, 'shared', {0: 1})
     (WORK / 'impatient.properties').write_text('default.api.timeout.ms=3000\n')
-    with Migration(a, b, '--topics', 'shared', '--groups', 'a,b', '--from-config', WORK / 'impatient.properties') as mirror:
+    with Migration(
+        a, b, '--topics', 'shared', '--groups', 'a,b', '--from-config', WORK / 'impatient.properties'
+    ) as mirror:
         eventually(lambda: committed(b, 'a') == committed(b, 'b') == {0: 1})
         second.kill()
         mirror.wait_for('Failed to read the offsets of the group a ')
@@ -86,4 +101,8 @@ def an_unavailable_coordinator_stops_only_its_groups():
         assert SAFE not in mirror.last_line()
 
 
-run_cases(after_a_truncation_the_leader_epoch_decides, records_of_other_producers_are_not_skipped, an_unavailable_coordinator_stops_only_its_groups)
+run_cases(
+    after_a_truncation_the_leader_epoch_decides,
+    records_of_other_producers_are_not_skipped,
+    an_unavailable_coordinator_stops_only_its_groups,
+)

@@ -1,4 +1,5 @@
 """records.py FOLDER PORT...: mirrors whose records pass through the worker one by one, with and without transactions, and copies that change unseen."""
+
 from clusters import DOHLE, PORTS, WORK, Cluster, Migration, eventually, fetch, mirror_file, run_cases, spawn, stop
 from steps import NOW, TRANSFORM, append, committed, create, delete_records
 
@@ -24,8 +25,15 @@ def copy_one_by_one(name, *settings):
     b.create(f'a.{stuck}', 1, 'max.message.bytes=1000')
     for topic in (other, shared):
         create(a, topic, 'ab')
-    path = mirror_file(a, b, f'topics = {name}-.*', 'emit.heartbeats.enabled = false', 'config.properties.exclude = max.message.bytes',
-                       f'a->b.listeners = http://127.0.0.1:{REST}', *settings)
+    path = mirror_file(
+        a,
+        b,
+        f'topics = {name}-.*',
+        'emit.heartbeats.enabled = false',
+        'config.properties.exclude = max.message.bytes',
+        f'a->b.listeners = http://127.0.0.1:{REST}',
+        *settings,
+    )
     mirror = spawn('mirror.log', DOHLE, 'connect-mirror-maker', path)
     try:
         eventually(lambda: f'{stuck}-0 cannot be copied from offset 1' in status() and values(shared) == ['a', 'b'])
@@ -91,5 +99,9 @@ def a_copy_is_compared_again_after_its_broker_has_restarted():
         mirror.wait_for('check this before you switch clients: swapped-0: offsets 0 to')
 
 
-run_cases(with_a_transform_a_rejected_record_stops_its_partition_and_no_group_passes_other_producers, the_same_with_exactly_once,
-          other_producers_are_found_after_the_source_has_deleted_the_position, a_copy_is_compared_again_after_its_broker_has_restarted)
+run_cases(
+    with_a_transform_a_rejected_record_stops_its_partition_and_no_group_passes_other_producers,
+    the_same_with_exactly_once,
+    other_producers_are_found_after_the_source_has_deleted_the_position,
+    a_copy_is_compared_again_after_its_broker_has_restarted,
+)

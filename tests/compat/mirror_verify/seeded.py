@@ -2,6 +2,7 @@
 
 Odd seeds have no fault that loses records, and must become safe. Multiples of three keep their offsets.
 """
+
 import itertools
 import os
 import random
@@ -16,17 +17,46 @@ choices = random.Random(SEED)
 random.seed(SEED)
 IS_LOSSY, KEEPS_OFFSETS = SEED % 2 == 0, SEED % 3 == 0
 CLEANER = ('log.cleaner.backoff.ms=200', 'log.retention.check.interval.ms=500', 'log.initial.task.delay.ms=0')
-STRICT = ['log.retention.ms=1', 'log.retention.bytes=1', 'message.max.bytes=2000', 'log.message.timestamp.before.max.ms=600000', 'log.message.timestamp.type=LogAppendTime',
-          'log.cleaner.delete.retention.ms=1']
-a = Cluster('a', *CLEANER, *choices.sample(['log.retention.ms=-1', 'log.message.timestamp.type=LogAppendTime', 'compression.type=gzip'], 1))
+STRICT = [
+    'log.retention.ms=1',
+    'log.retention.bytes=1',
+    'message.max.bytes=2000',
+    'log.message.timestamp.before.max.ms=600000',
+    'log.message.timestamp.type=LogAppendTime',
+    'log.cleaner.delete.retention.ms=1',
+]
+a = Cluster(
+    'a',
+    *CLEANER,
+    *choices.sample(['log.retention.ms=-1', 'log.message.timestamp.type=LogAppendTime', 'compression.type=gzip'], 1),
+)
 b = Cluster('b', *CLEANER, *choices.sample(STRICT, 2))
-TOPICS = {'log': (), 'table': ('cleanup.policy=compact', 'segment.ms=500', 'delete.retention.ms=600000', 'min.cleanable.dirty.ratio=0')}
+TOPICS = {
+    'log': (),
+    'table': ('cleanup.policy=compact', 'segment.ms=500', 'delete.retention.ms=600000', 'min.cleanable.dirty.ratio=0'),
+}
 # An ordinary copy gets LogAppendTime only from --promote.
 ACCEPTED = ('--accept', 'setting:message.timestamp.type')
 NUMBERS = itertools.count()
-OPTIONS = ('--to-config', WORK / 'to.properties', '--tasks', choices.choice('12'), *ACCEPTED, *['--keep-offsets'] * KEEPS_OFFSETS)
+OPTIONS = (
+    '--to-config',
+    WORK / 'to.properties',
+    '--tasks',
+    choices.choice('12'),
+    *ACCEPTED,
+    *['--keep-offsets'] * KEEPS_OFFSETS,
+)
 STEPS = ['commit', 'commit', 'abort', 'kill mirror', 'kill source', 'kill target']
-LOSSES = ['delete on source', 'delete on target', 'delete while stopped', 're-create', 'delete copy', 'delete group', 'truncate source', 'truncate target']
+LOSSES = [
+    'delete on source',
+    'delete on target',
+    'delete while stopped',
+    're-create',
+    'delete copy',
+    'delete group',
+    'truncate source',
+    'truncate target',
+]
 mirror = None
 
 
@@ -36,8 +66,16 @@ def offset_in(cluster, topic):
 
 
 def produce(topic, *options):
-    values = ['' if choices.random() < 0.2 and topic == 'table' else next(NUMBERS) for _ in range(choices.randint(20, 400))]
-    a.produce(topic, values, '-z', choices.choice(['none', 'lz4', 'zstd']), *(options or choices.choice([(), ('-X', 'transactional.id=t')])))
+    values = [
+        '' if choices.random() < 0.2 and topic == 'table' else next(NUMBERS) for _ in range(choices.randint(20, 400))
+    ]
+    a.produce(
+        topic,
+        values,
+        '-z',
+        choices.choice(['none', 'lz4', 'zstd']),
+        *(options or choices.choice([(), ('-X', 'transactional.id=t')])),
+    )
 
 
 def restart_mirror(meanwhile=lambda: None):
@@ -89,11 +127,15 @@ def await_verdict():
     def verdict():
         lines = [line for line in mirror.log.read_text()[begin:].splitlines() if line.startswith('Copied ')]
         ends = [SAFE] + ['check this', 'is not copied, because', 'is a mirror of another'] * IS_LOSSY
-        return any('source is quiet' not in line for line in lines) and any(end in lines[-1] for end in ends) and lines[-1]
+        return (
+            any('source is quiet' not in line for line in lines) and any(end in lines[-1] for end in ends) and lines[-1]
+        )
 
     line = eventually(verdict)
     if SAFE in line:
-        assert not (found := [text for topic in TOPICS for text in violations(a, b, topic, topic == 'table', KEEPS_OFFSETS)]), (line, found)
+        assert not (
+            found := [text for topic in TOPICS for text in violations(a, b, topic, topic == 'table', KEEPS_OFFSETS)]
+        ), (line, found)
     return line
 
 

@@ -1,4 +1,5 @@
 """The schema console tools: console.py URL BOOTSTRAP."""
+
 import json
 import os
 import pathlib
@@ -15,7 +16,9 @@ PARCEL = json.dumps({'type': 'record', 'name': 'depot.Parcel', 'fields': [{'name
 
 
 def ask(path, body=None, method=None):
-    request = urllib.request.Request(URL + path, method=method, data=body and json.dumps(body).encode(), headers={'Content-Type': 'application/json'})
+    request = urllib.request.Request(
+        URL + path, method=method, data=body and json.dumps(body).encode(), headers={'Content-Type': 'application/json'}
+    )
     with urllib.request.urlopen(request, timeout=20) as response:
         return json.loads(response.read())
 
@@ -30,11 +33,32 @@ def tool(name, topic, *flags, properties=(), lines='', code=0):
 
 
 def produce(topic, lines, *properties, code=0):
-    return tool('avro-console-producer', topic, '--sync', '--timeout', '0', '--request-timeout-ms', '30000', properties=properties, lines=lines, code=code)
+    return tool(
+        'avro-console-producer',
+        topic,
+        '--sync',
+        '--timeout',
+        '0',
+        '--request-timeout-ms',
+        '30000',
+        properties=properties,
+        lines=lines,
+        code=code,
+    )
 
 
 def read(topic, count, *properties):
-    return tool('avro-console-consumer', topic, '--partition', '0', '--offset', '0', '--max-messages', str(count), properties=properties).stdout
+    return tool(
+        'avro-console-consumer',
+        topic,
+        '--partition',
+        '0',
+        '--offset',
+        '0',
+        '--max-messages',
+        str(count),
+        properties=properties,
+    ).stdout
 
 
 def commits_only_what_it_printed():
@@ -47,19 +71,40 @@ def commits_only_what_it_printed():
 
 
 def headers_keys_and_nulls():
-    produce('headed', 'from:depot\t7\t{"grams":5}\n\na:b\t8\tNULL\n', f'value.schema={PARCEL}', 'parse.headers=true', 'parse.key=true', 'null.marker=NULL',
-            'key.serializer=org.apache.kafka.common.serialization.LongSerializer')
+    produce(
+        'headed',
+        'from:depot\t7\t{"grams":5}\n\na:b\t8\tNULL\n',
+        f'value.schema={PARCEL}',
+        'parse.headers=true',
+        'parse.key=true',
+        'null.marker=NULL',
+        'key.serializer=org.apache.kafka.common.serialization.LongSerializer',
+    )
     number = ask('/subjects/headed-value/versions/1')['id']
-    same(f'Offset:0|from:depot|7|{{"grams":5}}#{number}\nOffset:1|a:b|8|null#null\n',
-         read('headed', 2, 'print.offset=true', 'print.headers=true', 'print.key=true', 'print.schema.ids=true', 'schema.id.separator=#', 'key.separator=|',
-              'key.deserializer=org.apache.kafka.common.serialization.LongDeserializer'))
+    same(
+        f'Offset:0|from:depot|7|{{"grams":5}}#{number}\nOffset:1|a:b|8|null#null\n',
+        read(
+            'headed',
+            2,
+            'print.offset=true',
+            'print.headers=true',
+            'print.key=true',
+            'print.schema.ids=true',
+            'schema.id.separator=#',
+            'key.separator=|',
+            'key.deserializer=org.apache.kafka.common.serialization.LongDeserializer',
+        ),
+    )
 
 
 def registers_only_when_allowed():
     ask('/subjects/fixed-value/versions', {'schema': PARCEL})
     empty = 'value.schema={"type":"record","name":"depot.Parcel","fields":[]}'
     assert 'Schema not found' in produce('fixed', '{}\n', empty, 'auto.register.schemas=false', code=1).stderr
-    assert 'incompatible' in produce('fixed', '{}\n', empty, 'auto.register.schemas=false', 'use.latest.version=true', code=1).stderr
+    assert (
+        'incompatible'
+        in produce('fixed', '{}\n', empty, 'auto.register.schemas=false', 'use.latest.version=true', code=1).stderr
+    )
     produce('fixed', '{"grams":1}\n', f'value.schema={PARCEL}', 'auto.register.schemas=false')
     produce('fixed', '{"grams":2}\n', 'use.latest.version=true')
     same([1], ask('/subjects/fixed-value/versions'))
@@ -68,9 +113,13 @@ def registers_only_when_allowed():
 
 def strategies_and_references():
     ask('/subjects/parcel/versions', {'schema': PARCEL})
-    produce('loads', '{"top":{"grams":4}}\n', 'value.schema={"type":"record","name":"depot.Load","fields":[{"name":"top","type":"Parcel"}]}',
-            'value.refs=[{"name":"depot.Parcel","subject":"parcel","version":1}]',
-            'value.subject.name.strategy=io.confluent.kafka.serializers.subject.TopicRecordNameStrategy')
+    produce(
+        'loads',
+        '{"top":{"grams":4}}\n',
+        'value.schema={"type":"record","name":"depot.Load","fields":[{"name":"top","type":"Parcel"}]}',
+        'value.refs=[{"name":"depot.Parcel","subject":"parcel","version":1}]',
+        'value.subject.name.strategy=io.confluent.kafka.serializers.subject.TopicRecordNameStrategy',
+    )
     same([1], ask('/subjects/loads-depot.Load', method='DELETE'))
     ask('/subjects/parcel', method='DELETE')
     same('{"top":{"grams":4}}\n', read('loads', 1))
@@ -86,26 +135,53 @@ def errors_name_the_line():
     failed = produce('lines', '{"grams":1}\n\n{"grams":"heavy"}\n', f'value.schema={PARCEL}', code=1)
     assert 'Line 3' in failed.stderr and 'grams' in failed.stderr, failed
     same('{"grams":1}\n', read('lines', 1))
-    assert 'not supported' in produce('lines', '', f'value.schema={PARCEL}', 'use.latest.with.metadata=a=b', code=1).stderr
+    assert (
+        'not supported' in produce('lines', '', f'value.schema={PARCEL}', 'use.latest.with.metadata=a=b', code=1).stderr
+    )
 
 
 def protobuf_message_by_name():
-    tool('protobuf-console-producer', 'boxes', lines='{"net_grams":3}\n',
-         properties=['value.schema=syntax = "proto3"; package depot; message A {} message B { int32 net_grams = 1; }', 'value.schema.full.name=depot.B'])
+    tool(
+        'protobuf-console-producer',
+        'boxes',
+        lines='{"net_grams":3}\n',
+        properties=[
+            'value.schema=syntax = "proto3"; package depot; message A {} message B { int32 net_grams = 1; }',
+            'value.schema.full.name=depot.B',
+        ],
+    )
     same('{"net_grams":3}\n', read('boxes', 1, 'preserve.json.field.name=true'))
 
 
 def protobuf_latest_by_name():
     payment, refund = 'message Payment { int32 charge = 1; }', 'message Refund { int32 charge = 1; string why = 2; }'
-    ask('/subjects/refunds-value/versions', {'schemaType': 'PROTOBUF', 'schema': f'syntax = "proto3"; {payment} {refund}'})
-    tool('protobuf-console-producer', 'refunds', lines='{"charge":2}\n',
-         properties=[f'value.schema=syntax = "proto3"; {refund} {payment}', 'auto.register.schemas=false', 'use.latest.version=true'])
+    ask(
+        '/subjects/refunds-value/versions',
+        {'schemaType': 'PROTOBUF', 'schema': f'syntax = "proto3"; {payment} {refund}'},
+    )
+    tool(
+        'protobuf-console-producer',
+        'refunds',
+        lines='{"charge":2}\n',
+        properties=[
+            f'value.schema=syntax = "proto3"; {refund} {payment}',
+            'auto.register.schemas=false',
+            'use.latest.version=true',
+        ],
+    )
     same('{"charge":2,"why":""}\n', read('refunds', 1))
 
 
 def consumer_validates_json():
-    tool('json-schema-console-producer', 'counts', lines='"x"\n', properties=['value.schema={"type":"integer"}', 'json.fail.invalid.schema=false'])
-    failed = tool('json-schema-console-consumer', 'counts', '--partition', '0', '--offset', '0', '--max-messages', '1', code=1)
+    tool(
+        'json-schema-console-producer',
+        'counts',
+        lines='"x"\n',
+        properties=['value.schema={"type":"integer"}', 'json.fail.invalid.schema=false'],
+    )
+    failed = tool(
+        'json-schema-console-consumer', 'counts', '--partition', '0', '--offset', '0', '--max-messages', '1', code=1
+    )
     assert 'expected integer' in failed.stderr, failed
     same('"x"\n', read('counts', 1, 'json.fail.invalid.schema=false'))
 

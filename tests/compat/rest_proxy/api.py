@@ -1,4 +1,5 @@
 """A client of the proxy."""
+
 import base64
 import itertools
 import json
@@ -62,7 +63,9 @@ class Api:
         return name
 
     def send(self, topic, records, format='json', **members):
-        return self.request('POST', f'/topics/{topic}', {'records': records, **members}, headers={'Content-Type': media_type(format)})
+        return self.request(
+            'POST', f'/topics/{topic}', {'records': records, **members}, headers={'Content-Type': media_type(format)}
+        )
 
     def produce(self, topic, values, format='json', **record):
         response = self.send(topic, [{'value': value, **record} for value in values], format)
@@ -76,7 +79,9 @@ class Api:
 
     def consumer(self, topic=None, group=None, format='json', **settings):
         """The path of a new instance. An underscore in the name of a setting stands for a dot."""
-        body = {'format': format, 'auto.offset.reset': 'earliest', 'auto.commit.enable': 'false'} | {name.replace('_', '.'): value for name, value in settings.items()}
+        body = {'format': format, 'auto.offset.reset': 'earliest', 'auto.commit.enable': 'false'} | {
+            name.replace('_', '.'): value for name, value in settings.items()
+        }
         path = self.path_of(self.call('POST', f'/consumers/{group or unique("group")}', body))
         if topic:
             self.call('POST', f'{path}/subscription', {'topics': [topic]})

@@ -1,4 +1,5 @@
 """Consumer instances, reads by offset, server-sent events and share groups."""
+
 import contextlib
 import http.client
 import itertools
@@ -51,7 +52,9 @@ def test_record_above_max_bytes_is_returned_and_only_returned_records_are_commit
     api.call('POST', f'{instance}/offsets')
     assert api.committed(group, topic) == 3
     api.call('POST', f'{instance}/offsets', {'offsets': [at(topic, offset=1, metadata='메모')]})
-    assert api.call('GET', f'{instance}/offsets', {'partitions': [at(topic)]}) == {'offsets': [at(topic, offset=2, metadata='메모')]}
+    assert api.call('GET', f'{instance}/offsets', {'partitions': [at(topic)]}) == {
+        'offsets': [at(topic, offset=2, metadata='메모')]
+    }
 
 
 def test_seek_discards_fetched_records(api):
@@ -60,11 +63,16 @@ def test_seek_discards_fetched_records(api):
     instance = api.consumer()
     api.call('POST', f'{instance}/assignments', {'partitions': [at(topic)]})
     assert values(api.poll(instance, max_bytes=1)) == [0]
-    for path, body, value in (('', {'offsets': [at(topic, offset=4)]}, 4), ('/beginning', {'partitions': [at(topic)]}, 0),
-                              ('', {'timestamps': [at(topic, timestamp='1970-01-01T00:00:02.5Z')]}, 3)):
+    for path, body, value in (
+        ('', {'offsets': [at(topic, offset=4)]}, 4),
+        ('/beginning', {'partitions': [at(topic)]}, 0),
+        ('', {'timestamps': [at(topic, timestamp='1970-01-01T00:00:02.5Z')]}, 3),
+    ):
         api.call('POST', f'{instance}/positions{path}', body)
         assert values(api.poll(instance, max_bytes=1)) == [value]
-    for value, (path, body) in enumerate((('/end', {'partitions': []}), ('', {'timestamps': [at(topic, timestamp='2999-01-01T00:00:00Z')]})), 6):
+    for value, (path, body) in enumerate(
+        (('/end', {'partitions': []}), ('', {'timestamps': [at(topic, timestamp='2999-01-01T00:00:00Z')]})), 6
+    ):
         api.call('POST', f'{instance}/positions{path}', body)
         api.produce(topic, [value])
         assert values(api.poll(instance)) == [value]
@@ -134,8 +142,10 @@ def test_undecodable_record_is_named_and_can_be_skipped(api):
     assert f'offset 1 of {topic}-0' in response.json()['message']
     api.call('POST', f'{instance}/positions', {'offsets': [at(topic, offset=2)]})
     assert values(api.poll(instance)) == [3]
-    assert [('value' in record, 'error' in record) for record in api.get(f'/topics/{topic}/partitions/0/records', format='json', timeout=60_000)] == [
-        (True, False), (False, True), (True, False)]
+    assert [
+        ('value' in record, 'error' in record)
+        for record in api.get(f'/topics/{topic}/partitions/0/records', format='json', timeout=60_000)
+    ] == [(True, False), (False, True), (True, False)]
 
 
 def test_instance_lifecycle_and_errors(api):
@@ -156,7 +166,10 @@ def test_instance_lifecycle_and_errors(api):
     assert error_of(api.request('POST', f'{instance}/assignments', {'partitions': [at(topic)]})) == 40903
     assert error_of(api.request('POST', f'{instance}/positions/end', {'partitions': [at('other')]})) == 40903
     api.call('DELETE', f'{instance}/subscription')
-    assert (api.get(f'{instance}/subscription'), api.get(f'{instance}/assignments')) == ({'topics': []}, {'partitions': []})
+    assert (api.get(f'{instance}/subscription'), api.get(f'{instance}/assignments')) == (
+        {'topics': []},
+        {'partitions': []},
+    )
     api.call('DELETE', instance)
     assert error_of(api.request('DELETE', instance)) == 40403
 
@@ -186,7 +199,9 @@ def test_events_follow_a_partition_and_resume(api):
 
     def follow(**headers):
         path = f'/topics/{topic}/partitions/0/records?offset=latest&format=json'
-        return contextlib.closing(Api(api.url).request('GET', path, headers={'Accept': 'text/event-stream', **headers}, stream=True))
+        return contextlib.closing(
+            Api(api.url).request('GET', path, headers={'Accept': 'text/event-stream', **headers}, stream=True)
+        )
 
     with follow() as response:
         assert response.headers['Content-Type'] == 'text/event-stream'
@@ -213,7 +228,16 @@ def test_events_resume_on_a_partition_that_was_empty(api):
 def share_consumer(api, node, topic, format='json'):
     """The path of a member of a new group, which starts at the beginning of the topic."""
     group = unique('queue')
-    node.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', group, '--add-config', 'share.auto.offset.reset=earliest')
+    node.run(
+        'configs',
+        '--alter',
+        '--entity-type',
+        'groups',
+        '--entity-name',
+        group,
+        '--add-config',
+        'share.auto.offset.reset=earliest',
+    )
     return api.path_of(api.call('POST', f'/share-consumers/{group}', {'topics': [topic], 'format': format}))
 
 
@@ -223,7 +247,11 @@ def check_queue(api, node):
     worker = share_consumer(api, node, topic)
 
     def acknowledge(*pairs):
-        return api.request('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=offset, type=type) for offset, type in pairs]})
+        return api.request(
+            'POST',
+            f'{worker}/acknowledgements',
+            {'acknowledgements': [at(topic, offset=offset, type=type) for offset, type in pairs]},
+        )
 
     assert [record['delivery_count'] for record in api.poll(worker)] == [1] * 4
     assert acknowledge((0, 'accept'), (1, 'release'), (2, 'reject')).status_code == 204
@@ -257,12 +285,16 @@ def test_queue_keeps_its_records_while_the_registry_is_down(api, broker, start_p
         broker.registries[0].start()
     records = uncached.poll(worker)
     assert [(record['value'], record['delivery_count']) for record in records] == [(0, 1), (1, 1), (2, 1)]
-    uncached.call('POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=offset) for offset in range(3)]})
+    uncached.call(
+        'POST', f'{worker}/acknowledgements', {'acknowledgements': [at(topic, offset=offset) for offset in range(3)]}
+    )
 
 
 def test_queue_keeps_its_records_for_a_worker_that_retries_slowly():
     lock_s = 4
-    with dohle.Broker(settings={'group.share.min.record.lock.duration.ms': 1000, 'group.share.record.lock.duration.ms': 1000 * lock_s}) as broker:
+    with dohle.Broker(
+        settings={'group.share.min.record.lock.duration.ms': 1000, 'group.share.record.lock.duration.ms': 1000 * lock_s}
+    ) as broker:
         registry = broker.start_registry()
         writer, uncached = (Api(broker.start_rest_proxy().url) for _ in range(2))
         topic = writer.topic()
@@ -287,10 +319,14 @@ def test_a_burst_of_polls_leaves_few_instances_with_records_in_memory(start_prox
         proxy.call('POST', f'{instance}/assignments', {'partitions': [at(topic)]})
 
     def peak_mib():
-        return int(pathlib.Path(f'/proc/{proxy.process.pid}/status').read_text().partition('VmHWM:')[2].split()[0]) / 1024
+        return (
+            int(pathlib.Path(f'/proc/{proxy.process.pid}/status').read_text().partition('VmHWM:')[2].split()[0]) / 1024
+        )
 
     before_mib = peak_mib()
-    with contextlib.closing(http.client.HTTPConnection(proxy.url.removeprefix('http://'))) as connection:  # requests is too slow for a burst
+    with contextlib.closing(
+        http.client.HTTPConnection(proxy.url.removeprefix('http://'))
+    ) as connection:  # requests is too slow for a burst
         for value, instance in itertools.product((0, 1), instances):
             connection.request('GET', f'{instance}/records?max_bytes=1&timeout=60000')
             assert values(json.load(connection.getresponse())) == [value]
@@ -305,7 +341,9 @@ def test_a_commit_that_overlaps_a_rebalance_keeps_the_member_in_its_group(broker
     first = api.consumer(topic, group)
     Api(other.url).consumer(topic, group)
     records = api.poll(first)
-    members = lambda: {member['consumer_id'] for member in api.get(f'{api.v3}/consumer-groups/{group}/consumers')['data']}
+    members = lambda: {
+        member['consumer_id'] for member in api.get(f'{api.v3}/consumer-groups/{group}/consumers')['data']
+    }
     before = members()
     with ThreadPoolExecutor() as threads:
         other.pause()
@@ -318,7 +356,9 @@ def test_a_commit_that_overlaps_a_rebalance_keeps_the_member_in_its_group(broker
         commit.result()
         third.result()
     assert members() > before and len(members()) == 3
-    assert {(topic, record['partition']): 1 for record in records}.items() <= Clients(broker).committed_offsets(group).items()
+    assert {(topic, record['partition']): 1 for record in records}.items() <= Clients(broker).committed_offsets(
+        group
+    ).items()
     assert other.stop() == 0
 
 

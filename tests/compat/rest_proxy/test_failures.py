@@ -1,4 +1,5 @@
 """Two proxies behind nginx, and the deaths of proxies and brokers."""
+
 import concurrent.futures
 import contextlib
 import itertools
@@ -17,7 +18,7 @@ from .api import Api, error_of, unique, values
 
 pytestmark = pytest.mark.shards(1)
 
-NGINX = '''
+NGINX = """
 daemon off;
 master_process off;
 pid nginx.pid;
@@ -28,7 +29,7 @@ http {{
   upstream proxies {{ {servers} }}
   server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass http://proxies; proxy_set_header Host $http_host; }} }}
 }}
-'''
+"""
 
 
 def balanced_proxies(cluster, settings=None):
@@ -40,8 +41,14 @@ def balanced_proxies(cluster, settings=None):
         proxy.settings['peers'] = [each.url for each in proxies]
         proxy.start()
     port, config = cluster.sandbox.reserve_port(), proxies[0].directory / 'nginx.conf'
-    config.write_text(NGINX.format(port=port, servers=''.join(f'server {proxy.url.removeprefix("http://")} max_fails=0;' for proxy in proxies)))
-    nginx = cluster.sandbox.spawn('nginx', [shutil.which('nginx') or '/usr/sbin/nginx', '-e', 'stderr', '-p', config.parent, '-c', config])
+    config.write_text(
+        NGINX.format(
+            port=port, servers=''.join(f'server {proxy.url.removeprefix("http://")} max_fails=0;' for proxy in proxies)
+        )
+    )
+    nginx = cluster.sandbox.spawn(
+        'nginx', [shutil.which('nginx') or '/usr/sbin/nginx', '-e', 'stderr', '-p', config.parent, '-c', config]
+    )
     nginx.wait_until(lambda: socket.create_connection(('127.0.0.1', port)))
     return f'http://127.0.0.1:{port}', proxies
 
@@ -57,7 +64,12 @@ def test_any_proxy_serves_any_instance(broker):
     api.call('POST', f'{instance}/subscription', {'topics': [topic]})
     assert [values(api.poll(instance, max_bytes=1)) for _ in range(6)] == [[value] for value in range(6)]
     other.call('POST', f'{instance}/offsets')
-    assert other.call('GET', f'{instance}/offsets', {'partitions': [{'topic': topic, 'partition': 0}]})['offsets'][0]['offset'] == 6
+    assert (
+        other.call('GET', f'{instance}/offsets', {'partitions': [{'topic': topic, 'partition': 0}]})['offsets'][0][
+            'offset'
+        ]
+        == 6
+    )
     assert other.metric('forwarded_requests_total') >= 5
     assert api.send_v3(topic, b'{"value": {"type": "JSON", "data": 6}}')[0]['offset'] == 6
     assert values(other.poll(instance)) == [6]
@@ -106,7 +118,12 @@ def produce_until(stop, url, topic, name, stored):
         sent = [f'{name}-{number}-{index}' for index in range(5)]
         with contextlib.suppress(requests.RequestException, ValueError):
             if name == 'v2':
-                places = [(entry['partition'], entry['offset']) for entry in api.send(topic, [{'key': value, 'value': value} for value in sent]).json().get('offsets', [])]
+                places = [
+                    (entry['partition'], entry['offset'])
+                    for entry in api.send(topic, [{'key': value, 'value': value} for value in sent])
+                    .json()
+                    .get('offsets', [])
+                ]
             else:
                 body = (json.dumps({'value': {'type': 'JSON', 'data': value}}).encode() for value in sent)
                 lines = api.request('POST', f'/v3/clusters/any/topics/{topic}/records', body).text.splitlines()
@@ -131,7 +148,10 @@ def consume_until(stop, url, topic, received):
 
 
 def test_nothing_reported_as_stored_is_lost():
-    with dohle.Cluster(settings={'group.min.session.timeout.ms': 1000}) as cluster, concurrent.futures.ThreadPoolExecutor() as pool:
+    with (
+        dohle.Cluster(settings={'group.min.session.timeout.ms': 1000}) as cluster,
+        concurrent.futures.ThreadPoolExecutor() as pool,
+    ):
         url, proxies = balanced_proxies(cluster, {'consumer.session.timeout.ms': 3000})
         topic, stored, received = Api(url).topic(3), [], set()
         stop_producers, stop_consumer = threading.Event(), threading.Event()
@@ -159,7 +179,9 @@ def test_nothing_reported_as_stored_is_lost():
             stop_producers.set()
             stop_consumer.set()
         consumer.result()
-        log = {(record.partition(), record.offset()): json.loads(record.value()) for record in Clients(cluster).read(topic)}
+        log = {
+            (record.partition(), record.offset()): json.loads(record.value()) for record in Clients(cluster).read(topic)
+        }
     assert {value[:2] for _, value in stored} == {'v2', 'v3'}
     assert [(place, value) for place, value in stored if log.get(place) != value and place[1] >= 0] == []
     assert {value for _, value in stored} <= set(log.values())

@@ -1,4 +1,5 @@
 """Prints a record from each of confluent-kafka's serializers, with each strategy and place of the id, as JSON: serialize.py REGISTRY_URL."""
+
 import itertools
 import json
 import sys
@@ -10,8 +11,11 @@ from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-STRATEGIES = {'TopicNameStrategy': registry.topic_subject_name_strategy, 'RecordNameStrategy': registry.record_subject_name_strategy,
-              'TopicRecordNameStrategy': registry.topic_record_subject_name_strategy}
+STRATEGIES = {
+    'TopicNameStrategy': registry.topic_subject_name_strategy,
+    'RecordNameStrategy': registry.record_subject_name_strategy,
+    'TopicRecordNameStrategy': registry.topic_record_subject_name_strategy,
+}
 PLACES = {'prefix': registry.prefix_schema_id_serializer, 'header': registry.header_schema_id_serializer}
 client = registry.SchemaRegistryClient({'url': sys.argv[1]})
 
@@ -31,7 +35,9 @@ def protobuf(name, config):
     file = descriptor_pb2.FileDescriptorProto(name=f'{name}.proto', package='shop', syntax='proto3')
     file.message_type.add(name='First')
     field = descriptor_pb2.FieldDescriptorProto
-    file.message_type.add(name=name).field.add(name='note', number=1, type=field.TYPE_STRING, label=field.LABEL_OPTIONAL)
+    file.message_type.add(name=name).field.add(
+        name='note', number=1, type=field.TYPE_STRING, label=field.LABEL_OPTIONAL
+    )
     pool = descriptor_pool.DescriptorPool()
     pool.Add(file)
     message = message_factory.GetMessageClass(pool.FindMessageTypeByName(f'shop.{name}'))
@@ -43,7 +49,10 @@ for make, strategy, place in itertools.product([avro, json_schema, protobuf], ST
     topic = f'{make.__name__}_{strategy}_{place}'
     record, headers = {'topic': topic, 'format': make.__name__, 'strategy': strategy}, []
     for part in (MessageField.KEY, MessageField.VALUE):
-        serializer, value = make(f'{topic}_{part.value}', {'subject.name.strategy': STRATEGIES[strategy], 'schema.id.serializer': PLACES[place]})
+        serializer, value = make(
+            f'{topic}_{part.value}',
+            {'subject.name.strategy': STRATEGIES[strategy], 'schema.id.serializer': PLACES[place]},
+        )
         context = SerializationContext(topic, part, headers)
         record[part.value] = serializer(value, context).hex()
         headers = context.headers

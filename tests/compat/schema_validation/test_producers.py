@@ -1,4 +1,5 @@
 """Producers continue in order after a rejection, and while the registry is unavailable."""
+
 import contextlib
 import itertools
 import random
@@ -23,7 +24,9 @@ def unavailable(registry, how):
 def test_an_idempotent_producer_stores_exactly_what_was_acknowledged(shared, config):
     topic, generator = f'idempotent-{len(config)}', random.Random(1)
     schemas = [shared.topic(topic, config), *(shared.register(f'{topic}-value') for _ in range(4))]
-    values = [b'text' if index in (0, 23, 24, 61) else order(generator.choice(schemas), str(index)) for index in range(100)]
+    values = [
+        b'text' if index in (0, 23, 24, 61) else order(generator.choice(schemas), str(index)) for index in range(100)
+    ]
     errors = send(shared.producer({'enable.idempotence': True, 'batch.num.messages': 1}), topic, values)
     assert [error and error.code() for error in errors] == [INVALID if value == b'text' else None for value in values]
     assert shared.stored(topic) == [value for value in values if value != b'text']
@@ -50,7 +53,9 @@ def test_a_transactional_producer_aborts_and_continues(shared, config):
     producer = shared.producer({'transactional.id': topic, 'batch.num.messages': 1, 'transaction.timeout.ms': 900_000})
     producer.init_transactions(WAIT_S)
     for before, after in itertools.product([0, 1, 7], [20, 1, 0]):
-        assert not commits(producer, topic, [order(schema, 'aborted')] * before + [b'text'] + [order(schema, 'aborted')] * after)
+        assert not commits(
+            producer, topic, [order(schema, 'aborted')] * before + [b'text'] + [order(schema, 'aborted')] * after
+        )
         values = [order(schema, str(len(expected) + index)) for index in range(10)]
         # If no batch was in flight behind the rejected one, librdkafka finds the gap in its sequence only now.
         assert commits(producer, topic, values) or commits(producer, topic, values)
@@ -61,9 +66,19 @@ def test_a_transactional_producer_aborts_and_continues(shared, config):
 @pytest.mark.long
 def test_javas_producers_continue(shared):
     schemas = [shared.topic(topic, PAYLOADS) for topic in ('java-idempotent', 'java-transactional')]
-    printed = shared.cluster.sandbox.run([*JAVA, '-cp', jars() / '*', ROOT / 'tests/compat/schema_validation/Producers.java', shared.cluster.bootstrap_servers,
-                                          *schemas])
-    assert printed.count('rejected: InvalidRecordException') == 4 and printed.count('note: the value ends too early') == 4, printed
+    printed = shared.cluster.sandbox.run(
+        [
+            *JAVA,
+            '-cp',
+            jars() / '*',
+            ROOT / 'tests/compat/schema_validation/Producers.java',
+            shared.cluster.bootstrap_servers,
+            *schemas,
+        ]
+    )
+    assert (
+        printed.count('rejected: InvalidRecordException') == 4 and printed.count('note: the value ends too early') == 4
+    ), printed
     # A valid record fails too if it shares a batch with an invalid one.
     acknowledged = [index for index, line in enumerate(printed.splitlines()[:30]) if line == 'stored']
     assert len(acknowledged) > 20 and all(index % 10 for index in acknowledged), printed
@@ -77,7 +92,10 @@ def test_only_unknown_ids_need_the_registry(shared, raw, how):
     known, unknown = shared.topic(topic, IDS), shared.register(f'{topic}-value')
     counted_schema = shared.topic(counted, {**IDS, 'schema.validation.mode': 'count'})
     assert raw.produce_with_retries(topic, [order(known, 'before')]).error == 0
-    first, second = (batch_of([order(schema, 'idempotent')], producer=(1 << 40, 0, sequence)) for sequence, schema in enumerate([unknown, known]))
+    first, second = (
+        batch_of([order(schema, 'idempotent')], producer=(1 << 40, 0, sequence))
+        for sequence, schema in enumerate([unknown, known])
+    )
 
     with unavailable(shared.registry, how), RawProducer(shared.brokers[0]) as other:
         # The partition does not know this producer, so it would accept the second batch as the first.
@@ -93,16 +111,26 @@ def test_only_unknown_ids_need_the_registry(shared, raw, how):
 
     for batch in (first, second):
         eventually(lambda: raw.submit(topic, batch) or raw.response().error == 0)
-    assert shared.stored(topic) == [order(known, 'before'), order(known, 'meanwhile'), order(unknown, 'idempotent'), order(known, 'idempotent')]
+    assert shared.stored(topic) == [
+        order(known, 'before'),
+        order(known, 'meanwhile'),
+        order(unknown, 'idempotent'),
+        order(known, 'idempotent'),
+    ]
 
 
-@pytest.mark.parametrize('settings', [{'enable.idempotence': True}, {'transactional.id': 'outage'}], ids=['idempotent', 'transactional'])
+@pytest.mark.parametrize(
+    'settings', [{'enable.idempotence': True}, {'transactional.id': 'outage'}], ids=['idempotent', 'transactional']
+)
 def test_librdkafka_outlasts_an_outage(shared, settings):
     topic, is_transactional = f'outage-{next(iter(settings))}', 'transactional.id' in settings
     known, unknown = shared.topic(topic, IDS), shared.register(f'{topic}-value')
     values = [order(unknown if index == 3 else known, str(index)) for index in range(20)]
-    producer = shared.producer({**settings, 'batch.num.messages': 1, 'transaction.timeout.ms': 600_000} if is_transactional else
-                               {**settings, 'batch.num.messages': 1})
+    producer = shared.producer(
+        {**settings, 'batch.num.messages': 1, 'transaction.timeout.ms': 600_000}
+        if is_transactional
+        else {**settings, 'batch.num.messages': 1}
+    )
     if is_transactional:
         producer.init_transactions(WAIT_S)
         producer.begin_transaction()
@@ -136,6 +164,9 @@ def test_followers_do_not_validate_and_a_new_leader_does():
         three.brokers[1].start()
         eventually(lambda: len(three.partitions('replicated')[0].isrs) == 3)
         three.brokers[0].stop()
-        assert [error and error.code() for error in send(producer, 'replicated', [b'new', order(schema, 'b')])] == [INVALID, None]
+        assert [error and error.code() for error in send(producer, 'replicated', [b'new', order(schema, 'b')])] == [
+            INVALID,
+            None,
+        ]
         eventually(lambda: three.partitions('replicated')[0].leader == 1)  # Another broker may learn it later.
         assert three.stored('replicated') == [b'old', order(schema, 'a'), order(schema, 'b')]

@@ -1,4 +1,5 @@
 """The broker's settings for the registry, and the topic settings in mirrors and in Apache Kafka."""
+
 import json
 import re
 import socket
@@ -12,7 +13,13 @@ from .validated import IDS, INVALID, PAYLOADS, RETRIABLE, RawProducer, order, wa
 
 
 def create(cluster, topic, config):
-    cluster.run('topics', '--create', '--topic', topic, *(word for name, value in config.items() for word in ('--config', f'{name}={value}')))
+    cluster.run(
+        'topics',
+        '--create',
+        '--topic',
+        topic,
+        *(word for name, value in config.items() for word in ('--config', f'{name}={value}')),
+    )
     wait_for_leader(cluster, topic)
 
 
@@ -31,7 +38,9 @@ def test_commands_of_the_guide(sandbox):
     brokers = re.search(r'(?m)^127\.0\.0\.1:\d+$', dev.log)[0]
 
     def run(script):
-        script = script.replace('--property', f'--property schema.registry.url={registry} --property').replace('localhost:9092', brokers)
+        script = script.replace('--property', f'--property schema.registry.url={registry} --property').replace(
+            'localhost:9092', brokers
+        )
         script = re.sub(r'bin/kafka-([a-z-]+)(\.sh)?', rf'{dohle.binary()} \1', script)
         return sandbox.run(['bash'], input=f'exec 2>&1\n{script}\ntrue', env={'PATH': '/usr/bin:/bin'})
 
@@ -43,29 +52,60 @@ def test_commands_of_the_guide(sandbox):
 
 
 def test_https_and_logins_with_confluents_names(dohle_broker):
-    registry, node, ca = dohle_broker.start_registry(https=True, logins={'broker': 'secret'}), dohle_broker.nodes[0], dohle_broker.credentials.ca_file
-    schema = request(f'{registry.url}/subjects/orders-value/versions', 'POST', json={'schema': json.dumps('string')}, auth=('broker', 'secret'),
-                     verify=str(ca)).json()['id']
+    registry, node, ca = (
+        dohle_broker.start_registry(https=True, logins={'broker': 'secret'}),
+        dohle_broker.nodes[0],
+        dohle_broker.credentials.ca_file,
+    )
+    schema = request(
+        f'{registry.url}/subjects/orders-value/versions',
+        'POST',
+        json={'schema': json.dumps('string')},
+        auth=('broker', 'secret'),
+        verify=str(ca),
+    ).json()['id']
     create(dohle_broker, 'orders', IDS)
     values = [order(schema, 'tea')]
-    steps = [({}, 'the broker has no confluent.schema.registry.url'),
-             ({'confluent.schema.registry.url': 'no URL'}, 'its startup log says why'),
-             ({'confluent.schema.registry.url': registry.url}, 'certificate'),
-             ({'confluent.ssl.truststore.type': 'PEM', 'confluent.ssl.truststore.location': ca}, '401')]
+    steps = [
+        ({}, 'the broker has no confluent.schema.registry.url'),
+        ({'confluent.schema.registry.url': 'no URL'}, 'its startup log says why'),
+        ({'confluent.schema.registry.url': registry.url}, 'certificate'),
+        ({'confluent.ssl.truststore.type': 'PEM', 'confluent.ssl.truststore.location': ca}, '401'),
+    ]
     for settings, reason in steps:
         response = produce_after_restart(node, settings, values)
         assert response.error == RETRIABLE and reason in response.message
-    for settings in ({'confluent.basic.auth.credentials.source': 'USER_INFO', 'confluent.basic.auth.user.info': 'broker:secret'},
-                     {'confluent.basic.auth.credentials.source': 'URL', 'confluent.schema.registry.url': registry.url.replace('//', '//broker:secret@')}):
+    for settings in (
+        {'confluent.basic.auth.credentials.source': 'USER_INFO', 'confluent.basic.auth.user.info': 'broker:secret'},
+        {
+            'confluent.basic.auth.credentials.source': 'URL',
+            'confluent.schema.registry.url': registry.url.replace('//', '//broker:secret@'),
+        },
+    ):
         produce_after_restart(node, settings, values)
         with RawProducer(node) as raw:
             assert raw.produce_with_retries('orders', values).error == 0
-    assert 'Schema validation is unavailable: schema.registry.url' in node.log and 'is not known and is ignored' not in node.log
-    assert 'secret@' not in node.log + dohle_broker.run('configs', '--describe', '--entity-type', 'brokers', '--entity-name', 0, '--all')
+    assert (
+        'Schema validation is unavailable: schema.registry.url' in node.log
+        and 'is not known and is ignored' not in node.log
+    )
+    assert 'secret@' not in node.log + dohle_broker.run(
+        'configs', '--describe', '--entity-type', 'brokers', '--entity-name', 0, '--all'
+    )
 
 
 def mirror_command(source, target, topic, *options):
-    return [dohle.binary(), 'mirror', '--from', source.bootstrap_servers, '--to', target.bootstrap_servers, '--topics', topic, *options]
+    return [
+        dohle.binary(),
+        'mirror',
+        '--from',
+        source.bootstrap_servers,
+        '--to',
+        target.bootstrap_servers,
+        '--topics',
+        topic,
+        *options,
+    ]
 
 
 def topic_with_an_invalid_record(shared, raw, topic):
@@ -94,25 +134,49 @@ def test_an_ordinary_copy_is_validated_only_after_its_promotion(shared, raw, doh
     eventually(lambda: 'run --promote for setting:confluent.value.schema.validation:moved' in mirror.log)
     mirror.stop()
     dohle_broker.sandbox.run([*command, '--promote'])
-    eventually(lambda: 'confluent.value.schema.validation=true' in dohle_broker.run('topics', '--describe', '--topic', 'moved'))
+    eventually(
+        lambda: 'confluent.value.schema.validation=true' in dohle_broker.run('topics', '--describe', '--topic', 'moved')
+    )
 
 
 def test_a_restore_is_not_validated(shared, raw, dohle_broker):
     """The target has no registry."""
     topic_with_an_invalid_record(shared, raw, 'restored')
     backups = dohle_broker.sandbox.directory / 'backups'
-    dohle_broker.sandbox.run([dohle.binary(), 'backup', '--from', shared.cluster.bootstrap_servers, '--to', backups, '--topics', 'restored'])
-    dohle_broker.sandbox.run([dohle.binary(), 'restore', '--from', backups, '--to', dohle_broker.bootstrap_servers, '--topics', 'restored'])
+    dohle_broker.sandbox.run(
+        [dohle.binary(), 'backup', '--from', shared.cluster.bootstrap_servers, '--to', backups, '--topics', 'restored']
+    )
+    dohle_broker.sandbox.run(
+        [dohle.binary(), 'restore', '--from', backups, '--to', dohle_broker.bootstrap_servers, '--topics', 'restored']
+    )
     assert end_offset(dohle_broker, 'restored') == '2'
     assert 'confluent.value.schema.validation=true' in dohle_broker.run('topics', '--describe', '--topic', 'restored')
 
 
 def test_mirrormaker_does_not_copy_the_settings(shared, raw, dohle_broker):
     topic_with_an_invalid_record(shared, raw, 'renamed-copy')
-    factors = {f'{topic}replication.factor': 1 for topic in ('', 'checkpoints.topic.', 'heartbeats.topic.', 'offset-syncs.topic.', 'offset.storage.',
-                                                             'status.storage.', 'config.storage.')}
-    file = dohle_broker.properties_file({'clusters': 'a,b', 'a.bootstrap.servers': shared.cluster.bootstrap_servers, 'a->b.enabled': True,
-                                         'b.bootstrap.servers': dohle_broker.bootstrap_servers, 'a->b.topics': 'renamed-copy', **factors})
+    factors = {
+        f'{topic}replication.factor': 1
+        for topic in (
+            '',
+            'checkpoints.topic.',
+            'heartbeats.topic.',
+            'offset-syncs.topic.',
+            'offset.storage.',
+            'status.storage.',
+            'config.storage.',
+        )
+    }
+    file = dohle_broker.properties_file(
+        {
+            'clusters': 'a,b',
+            'a.bootstrap.servers': shared.cluster.bootstrap_servers,
+            'a->b.enabled': True,
+            'b.bootstrap.servers': dohle_broker.bootstrap_servers,
+            'a->b.topics': 'renamed-copy',
+            **factors,
+        }
+    )
     dohle_broker.sandbox.spawn('mirror', [dohle.binary(), 'connect-mirror-maker', file])
     eventually(lambda: end_offset(dohle_broker, 'a.renamed-copy') == '2')
 
@@ -133,11 +197,22 @@ def test_a_mirror_to_apache_kafka_names_the_setting_to_exclude(shared, raw, kafk
 @pytest.mark.long
 def test_apache_kafka_opens_the_directory_and_does_not_validate(dohle_broker):
     node, sandbox = dohle_broker.nodes[0], dohle_broker.sandbox
-    create(dohle_broker, 'orders', {**PAYLOADS, 'confluent.value.subject.name.strategy': 'RecordNameStrategy', 'schema.validation.mode': 'reject'})
-    assert produce_after_restart(node, {'confluent.schema.registry.url': f'http://127.0.0.1:{sandbox.reserve_port()}'}, [b'text']).error == INVALID
+    create(
+        dohle_broker,
+        'orders',
+        {**PAYLOADS, 'confluent.value.subject.name.strategy': 'RecordNameStrategy', 'schema.validation.mode': 'reject'},
+    )
+    assert (
+        produce_after_restart(
+            node, {'confluent.schema.registry.url': f'http://127.0.0.1:{sandbox.reserve_port()}'}, [b'text']
+        ).error
+        == INVALID
+    )
     node.stop()
 
-    kafka = sandbox.spawn('kafka', [*JAVA, '-Xmx400m', '-cp', jars() / '*', 'kafka.Kafka', node.config_file], cwd=sandbox.directory)
+    kafka = sandbox.spawn(
+        'kafka', [*JAVA, '-Xmx400m', '-cp', jars() / '*', 'kafka.Kafka', node.config_file], cwd=sandbox.directory
+    )
     kafka.wait_until(lambda: socket.create_connection(node.addresses['PLAINTEXT'].split(':')))
     dohle_broker.run('console-producer', '--topic', 'orders', input='text\n')
     dohle_broker.run('configs', '--alter', '--topic', 'orders', '--add-config', 'retention.ms=86400000')

@@ -1,4 +1,5 @@
 """A cluster whose brokers validate with its registry, and two kinds of producers."""
+
 import contextlib
 import itertools
 import json
@@ -35,7 +36,12 @@ class Validated(Clients):
 
     def register(self, subject):
         """Returns the id of a new Avro schema."""
-        schema = {'type': 'record', 'name': 'Order', 'doc': str(next(self._schemas)), 'fields': [{'name': 'note', 'type': 'string'}]}
+        schema = {
+            'type': 'record',
+            'name': 'Order',
+            'doc': str(next(self._schemas)),
+            'fields': [{'name': 'note', 'type': 'string'}],
+        }
         return self.call_registry('POST', f'/subjects/{subject}/versions', {'schema': json.dumps(schema)})['id']
 
     def call_registry(self, method, path, body=None):
@@ -50,11 +56,20 @@ class Validated(Clients):
         return self.register(f'{name}-value')
 
     def configure(self, topic, settings):
-        self.cluster.run('configs', '--alter', '--topic', topic, '--add-config', ','.join(f'{name}={value}' for name, value in settings.items()))
+        self.cluster.run(
+            'configs',
+            '--alter',
+            '--topic',
+            topic,
+            '--add-config',
+            ','.join(f'{name}={value}' for name, value in settings.items()),
+        )
         self.wait_for_metadata()
 
     def producer(self, settings=None):
-        return Producer({**self.cluster.client_config(), 'log_level': 0, 'retry.backoff.max.ms': 200, **(settings or {})})
+        return Producer(
+            {**self.cluster.client_config(), 'log_level': 0, 'retry.backoff.max.ms': 200, **(settings or {})}
+        )
 
     def stored(self, topic):
         return [record.value() for record in self.read(topic)]
@@ -81,7 +96,9 @@ def send(producer, topic, records):
     producer.list_topics(topic, WAIT_S)
     for index, record in enumerate(records):
         arguments = record if isinstance(record, dict) else {'value': record}
-        producer.produce(topic, partition=0, on_delivery=lambda error, _, index=index: errors.update({index: error}), **arguments)
+        producer.produce(
+            topic, partition=0, on_delivery=lambda error, _, index=index: errors.update({index: error}), **arguments
+        )
     assert producer.flush(WAIT_S) == 0
     return [errors[index] for index in range(len(records))]
 
@@ -101,7 +118,15 @@ class RawProducer(wire.Connection):
 
     def submit(self, topic, batch):
         partition = struct.pack('>ii', 0, len(batch)) + batch
-        self.send(wire.request(wire.PRODUCE, 8, wire.text(None) + struct.pack('>hi', -1, 60_000) + wire.array([wire.text(topic) + wire.array([partition])])))
+        self.send(
+            wire.request(
+                wire.PRODUCE,
+                8,
+                wire.text(None)
+                + struct.pack('>hi', -1, 60_000)
+                + wire.array([wire.text(topic) + wire.array([partition])]),
+            )
+        )
 
     def response(self):
         data, at = self.answer(), 4

@@ -1,4 +1,5 @@
 """Our tools and library, Java, librdkafka and KafkaJS with each kind of credential, right and wrong."""
+
 from pathlib import Path
 from typing import NamedTuple
 
@@ -26,37 +27,91 @@ class Client(NamedTuple):
 
 ACCEPTED = {
     'PKCS12': Client('MUTUAL', keystore('{pki}/alice.p12')),
-    'legacy_PKCS12_TLSv1.2': Client('MUTUAL', {**keystore('{pki}/legacy.p12'), 'ssl.enabled.protocols': 'TLSv1.2',
-                                               'ssl.cipher.suites': 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256'}),
-    'encrypted_PEM': Client('MUTUAL', {'ssl.keystore.type': 'PEM', 'ssl.keystore.location': '{pki}/encrypted.pem', 'ssl.key.password': KEY_PASSWORD}),
-    'inline_PEM': Client('MUTUAL', {'ssl.keystore.type': 'PEM', 'ssl.keystore.key': '{key}', 'ssl.keystore.certificate.chain': '{crt}'}),
+    'legacy_PKCS12_TLSv1.2': Client(
+        'MUTUAL',
+        {
+            **keystore('{pki}/legacy.p12'),
+            'ssl.enabled.protocols': 'TLSv1.2',
+            'ssl.cipher.suites': 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
+        },
+    ),
+    'encrypted_PEM': Client(
+        'MUTUAL',
+        {'ssl.keystore.type': 'PEM', 'ssl.keystore.location': '{pki}/encrypted.pem', 'ssl.key.password': KEY_PASSWORD},
+    ),
+    'inline_PEM': Client(
+        'MUTUAL', {'ssl.keystore.type': 'PEM', 'ssl.keystore.key': '{key}', 'ssl.keystore.certificate.chain': '{crt}'}
+    ),
     'JAAS_file': Client('OPEN', {'sasl.mechanism': 'PLAIN'}),
     'PLAIN': Client('SASL', login('PLAIN')),
-    'SCRAM-SHA-256': Client('SASL', {**login('SCRAM-SHA-256'), 'seconds': '4'}),  # Java stays until it has to re-authenticate.
+    'SCRAM-SHA-256': Client(
+        'SASL', {**login('SCRAM-SHA-256'), 'seconds': '4'}
+    ),  # Java stays until it has to re-authenticate.
     'SCRAM-SHA-512': Client('SASL', login('SCRAM-SHA-512')),
-    'OAUTHBEARER': Client('SASL', {'sasl.mechanism': 'OAUTHBEARER', 'sasl.jaas.config': f'{OAUTH};', 'sasl.oauthbearer.token.endpoint.url': 'file://{pki}/token',
-                                   'sasl.login.callback.handler.class': f'{OAUTH_PACKAGE}.OAuthBearerLoginCallbackHandler'}),
-    'GSSAPI': Client('SASL', {'sasl.mechanism': 'GSSAPI', 'sasl.kerberos.service.name': 'kafka',
-                              'sasl.jaas.config': KERBEROS + ' keyTab="{kdc}/alice.keytab" principal=alice;'}),
+    'OAUTHBEARER': Client(
+        'SASL',
+        {
+            'sasl.mechanism': 'OAUTHBEARER',
+            'sasl.jaas.config': f'{OAUTH};',
+            'sasl.oauthbearer.token.endpoint.url': 'file://{pki}/token',
+            'sasl.login.callback.handler.class': f'{OAUTH_PACKAGE}.OAuthBearerLoginCallbackHandler',
+        },
+    ),
+    'GSSAPI': Client(
+        'SASL',
+        {
+            'sasl.mechanism': 'GSSAPI',
+            'sasl.kerberos.service.name': 'kafka',
+            'sasl.jaas.config': KERBEROS + ' keyTab="{kdc}/alice.keytab" principal=alice;',
+        },
+    ),
 }
 REJECTED = {
     'no_client_certificate': Client('MUTUAL', {}, TLS_ERROR, 'requires a client certificate'),
-    'foreign_client_certificate': Client('MUTUAL', keystore('{pki}/foreign.p12'), TLS_ERROR, 'rejected the certificate in'),
+    'foreign_client_certificate': Client(
+        'MUTUAL', keystore('{pki}/foreign.p12'), TLS_ERROR, 'rejected the certificate in'
+    ),
     'expired_server_certificate': Client('EXPIRED', {}, TLS_ERROR, 'CN=node expired on'),
-    'host_name_mismatch': Client('MUTUAL', {'bootstrap.servers': '127.0.0.1:{ports[MUTUAL]}'}, TLS_ERROR, 'not valid for the host 127.0.0.1'),
-    'untrusted_server': Client('MUTUAL', {'ssl.truststore.type': 'PEM', 'ssl.truststore.location': '{pki}/other.crt'}, TLS_ERROR, 'is not trusted by'),
-    'CVE-2026-110985_unsigned_token': Client('SASL', {'sasl.mechanism': 'OAUTHBEARER', 'sasl.jaas.config': f'{OAUTH} unsecuredLoginStringClaim_sub=alice;'},
-                                             SASL_ERROR, 'invalid_token'),
+    'host_name_mismatch': Client(
+        'MUTUAL', {'bootstrap.servers': '127.0.0.1:{ports[MUTUAL]}'}, TLS_ERROR, 'not valid for the host 127.0.0.1'
+    ),
+    'untrusted_server': Client(
+        'MUTUAL',
+        {'ssl.truststore.type': 'PEM', 'ssl.truststore.location': '{pki}/other.crt'},
+        TLS_ERROR,
+        'is not trusted by',
+    ),
+    'CVE-2026-110985_unsigned_token': Client(
+        'SASL',
+        {'sasl.mechanism': 'OAUTHBEARER', 'sasl.jaas.config': f'{OAUTH} unsecuredLoginStringClaim_sub=alice;'},
+        SASL_ERROR,
+        'invalid_token',
+    ),
     'wrong_password': Client('SASL', login('SCRAM-SHA-256', 'wrong-canary'), SASL_ERROR, 'invalid credentials'),
-    'wrong_mechanism': Client('OPEN', login('SCRAM-SHA-512', 'x'), 'UnsupportedSaslMechanismException', 'not enabled in the server'),
+    'wrong_mechanism': Client(
+        'OPEN', login('SCRAM-SHA-512', 'x'), 'UnsupportedSaslMechanismException', 'not enabled in the server'
+    ),
 }
 CLIENTS = ACCEPTED | REJECTED
 JAVA_IN_CI = ['inline_PEM', 'SCRAM-SHA-256', 'GSSAPI', 'wrong_password']
 LIBRDKAFKA = {
-    'certificate': Client('MUTUAL', {'ssl.key.location': '{pki}/alice.key', 'ssl.certificate.location': '{pki}/alice.crt'}),
-    **{mechanism: Client('SASL', {'sasl.mechanism': mechanism, 'sasl.username': 'alice', 'sasl.password': 'alice-canary'})
-       for mechanism in ('PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512')},
-    'OAUTHBEARER': Client('OPEN', {'sasl.mechanism': 'OAUTHBEARER', 'enable.sasl.oauthbearer.unsecure.jwt': 'true', 'sasl.oauthbearer.config': 'principal=alice'}),
+    'certificate': Client(
+        'MUTUAL', {'ssl.key.location': '{pki}/alice.key', 'ssl.certificate.location': '{pki}/alice.crt'}
+    ),
+    **{
+        mechanism: Client(
+            'SASL', {'sasl.mechanism': mechanism, 'sasl.username': 'alice', 'sasl.password': 'alice-canary'}
+        )
+        for mechanism in ('PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512')
+    },
+    'OAUTHBEARER': Client(
+        'OPEN',
+        {
+            'sasl.mechanism': 'OAUTHBEARER',
+            'enable.sasl.oauthbearer.unsecure.jwt': 'true',
+            'sasl.oauthbearer.config': 'principal=alice',
+        },
+    ),
     'GSSAPI': Client('SASL', {'sasl.mechanism': 'GSSAPI', 'sasl.kerberos.min.time.before.relogin': '0'}),
 }
 
@@ -73,8 +128,12 @@ def outcomes(output):
 def clients(node, pki, kdc):
     """The complete settings of CLIENTS."""
     inline = {part: (pki / f'alice.{part}').read_text().replace('\n', ' ') for part in ('key', 'crt')}
-    return {name: node.client(client.listener, filled(client.settings, pki=pki.directory, kdc=kdc.directory, ports=node.ports, **inline))
-            for name, client in CLIENTS.items()}
+    return {
+        name: node.client(
+            client.listener, filled(client.settings, pki=pki.directory, kdc=kdc.directory, ports=node.ports, **inline)
+        )
+        for name, client in CLIENTS.items()
+    }
 
 
 @pytest.fixture(scope='module')
@@ -84,14 +143,39 @@ def library_program(node):
     if not built('libdohle.a').exists():
         pytest.skip('this build has no libdohle.a')
     program = node.directory / 'library'
-    node.sandbox.run(['g++', '-std=c++20', '-I', ROOT / 'include', HERE / 'library.cc', '-o', program, '-L', built(), '-ldohle', '-lisal', '-pthread'])
+    node.sandbox.run(
+        [
+            'g++',
+            '-std=c++20',
+            '-I',
+            ROOT / 'include',
+            HERE / 'library.cc',
+            '-o',
+            program,
+            '-L',
+            built(),
+            '-ldohle',
+            '-lisal',
+            '-pthread',
+        ]
+    )
     return program
 
 
 def run_java(node, clients):
     """The outcomes of these clients, which share one JVM."""
-    class_path = ':'.join(str(jar) for name in ('kafka-clients', 'slf4j-api', 'jackson', 'jose4j') for jar in jars().glob(f'{name}-*.jar'))
-    command = [*JAVA, *node.java_options, '-Dfile.encoding=UTF-8', '-Dstdout.encoding=UTF-8', '-cp', class_path, HERE / 'Clients.java']
+    class_path = ':'.join(
+        str(jar) for name in ('kafka-clients', 'slf4j-api', 'jackson', 'jose4j') for jar in jars().glob(f'{name}-*.jar')
+    )
+    command = [
+        *JAVA,
+        *node.java_options,
+        '-Dfile.encoding=UTF-8',
+        '-Dstdout.encoding=UTF-8',
+        '-cp',
+        class_path,
+        HERE / 'Clients.java',
+    ]
     with dohle.Sandbox(timeout_s=600) as sandbox:
         for name, settings in clients.items():
             write_properties(sandbox.directory / name, settings)
@@ -112,7 +196,11 @@ def other_java(node, clients):
 def kafkajs(node, pki):
     node.run('topics', '--create', '--topic', 'kafkajs')
     env = {**node.client_env, 'NODE_PATH': kafkajs_modules(), 'KAFKAJS_NO_PARTITIONER_WARNING': '1'}
-    return outcomes(node.sandbox.run(['node', HERE / 'clients.js', pki.directory, node.addresses['MUTUAL'], node.addresses['SASL']], env=env))
+    return outcomes(
+        node.sandbox.run(
+            ['node', HERE / 'clients.js', pki.directory, node.addresses['MUTUAL'], node.addresses['SASL']], env=env
+        )
+    )
 
 
 @pytest.mark.parametrize('name', ACCEPTED)
@@ -131,8 +219,19 @@ def test_tools_name_the_cause_of_a_rejection(node, clients, name):
 def test_wrong_password_ends_the_consumer_and_is_counted(node, clients):
     node.run('topics', '--list')  # A listener has no counters before its first login.
     before = node.authentications('failed_authentication')
-    consumer = node.sandbox.spawn('consumer', node.tool_command('console-consumer', '--topic', 'any', '--partition', 0, '--offset', 'earliest',
-                                                                client=clients['wrong_password']))
+    consumer = node.sandbox.spawn(
+        'consumer',
+        node.tool_command(
+            'console-consumer',
+            '--topic',
+            'any',
+            '--partition',
+            0,
+            '--offset',
+            'earliest',
+            client=clients['wrong_password'],
+        ),
+    )
     consumer.wait()
     assert 'terminating consumer process: Authentication failed' in consumer.log
     assert node.authentications('failed_authentication') > before
@@ -141,7 +240,9 @@ def test_wrong_password_ends_the_consumer_and_is_counted(node, clients):
 @pytest.mark.parametrize('name', CLIENTS)
 def test_library(node, clients, library_program, name):
     arguments = [f'{key}={value}' for key, value in clients[name].items()]
-    assert CLIENTS[name].our_outcome in node.sandbox.run(['timeout', 50, library_program, *arguments], env=node.client_env)  # It must not retry a rejection.
+    assert CLIENTS[name].our_outcome in node.sandbox.run(
+        ['timeout', 50, library_program, *arguments], env=node.client_env
+    )  # It must not retry a rejection.
 
 
 @pytest.mark.parametrize('name', JAVA_IN_CI)
@@ -184,8 +285,14 @@ def test_registry_connects(node, clients, sandbox):
 
 def test_connect_worker_connects(node, clients, sandbox):
     worker = dohle.Service(sandbox, 'worker', 'connect-distributed', node.client_env, health_path='/connectors')
-    worker.settings = {'listeners': worker.url, 'group.id': 'connect', 'offset.storage.partitions': 1, 'status.storage.partitions': 1, **clients['SCRAM-SHA-512'],
-                       **dict.fromkeys(['key.converter', 'value.converter'], 'org.apache.kafka.connect.storage.StringConverter')}
+    worker.settings = {
+        'listeners': worker.url,
+        'group.id': 'connect',
+        'offset.storage.partitions': 1,
+        'status.storage.partitions': 1,
+        **clients['SCRAM-SHA-512'],
+        **dict.fromkeys(['key.converter', 'value.converter'], 'org.apache.kafka.connect.storage.StringConverter'),
+    }
     for store in ('config', 'offset', 'status'):
         worker.settings |= {f'{store}.storage.topic': store, f'{store}.storage.replication.factor': 1}
     worker.start()
@@ -193,12 +300,17 @@ def test_connect_worker_connects(node, clients, sandbox):
 
 
 def test_plaintext_on_a_tls_port_is_logged(node, sandbox):
-    sandbox.spawn('topics', node.tool_command('topics', '--list', client=node.client('MUTUAL', {'security.protocol': 'PLAINTEXT'})))
+    sandbox.spawn(
+        'topics',
+        node.tool_command('topics', '--list', client=node.client('MUTUAL', {'security.protocol': 'PLAINTEXT'})),
+    )
     node.wait_until(lambda: 'on MUTUAL: the peer does not speak TLS' in node.log)
 
 
 def test_subject_without_a_mapping_rule_is_logged_as_java_prints_it(node, pki, java, sandbox):
-    sandbox.spawn('topics', node.tool_command('topics', '--list', client=node.client('MUTUAL', keystore(pki / 'odd.p12'))))
+    sandbox.spawn(
+        'topics', node.tool_command('topics', '--list', client=node.client('MUTUAL', keystore(pki / 'odd.p12')))
+    )
     node.wait_until(lambda: f'applies to the certificate of {java["subject"]}' in node.log)
 
 

@@ -1,4 +1,5 @@
 """What no client library sends to a SASL_PLAINTEXT listener."""
+
 import base64
 import hashlib
 import hmac
@@ -41,7 +42,7 @@ class Connection:
     def authenticate(self, message):
         response = self.call(AUTHENTICATE, 1, struct.pack('>i', len(message)) + message)
         code, length = struct.unpack('>hh', response[:4])
-        return code, response[4 + max(length, 0) + 4:-8]
+        return code, response[4 + max(length, 0) + 4 : -8]
 
     def is_served(self):
         return self.call(METADATA, 1, struct.pack('>i', 0)) is not None
@@ -56,7 +57,11 @@ def scram(node, change_nonce):
     first = b'n=alice,r=abc'
     challenge = connection.authenticate(b'n,,' + first)[1]
     fields = dict(field.split(b'=', 1) for field in challenge.split(b','))
-    key = hmac.digest(hashlib.pbkdf2_hmac('sha256', b'alice-canary', base64.b64decode(fields[b's']), int(fields[b'i'])), b'Client Key', 'sha256')
+    key = hmac.digest(
+        hashlib.pbkdf2_hmac('sha256', b'alice-canary', base64.b64decode(fields[b's']), int(fields[b'i'])),
+        b'Client Key',
+        'sha256',
+    )
     final = b'c=biws,r=' + change_nonce(fields[b'r'])
     signature = hmac.digest(hashlib.sha256(key).digest(), b','.join([first, challenge, final]), 'sha256')
     return connection.authenticate(final + b',p=' + base64.b64encode(bytes(a ^ b for a, b in zip(key, signature))))[0]

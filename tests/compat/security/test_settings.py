@@ -1,4 +1,5 @@
 """Security settings that are rejected, and those that change while the node runs."""
+
 import base64
 import itertools
 import os
@@ -33,21 +34,31 @@ def plain_password(password):
     return f'{PASSWORDS}=[{PLAIN} user_alice="{password}";]'
 
 
-@pytest.mark.parametrize(('name', 'value', 'message'), [
-    ('ssl.keystore.password', 'wrong', 'node.p12: ssl.keystore.password is wrong'),
-    ('listener.name.mutual.ssl.key.password', 'wrong',
-     'listener MUTUAL: cannot load ssl.keystore.location={pki}/node.jks: the private key is encrypted, and ssl.key.password is wrong'),
-    ('ssl.truststore.location', '{pki}/token', 'it is not a JKS, PKCS12 or PEM store'),
-    ('listener.name.mutual.ssl.client.auth', 'yes', 'ssl.client.auth is yes'),
-    ('listener.name.mutual.ssl.client.auth', '', 'ssl.client.auth is empty'),
-    ('listener.name.sasl.ssl.keystore.location', '{pki}/foreign.p12', 'brokers could not connect to each other'),
-    ('listener.name.MUTUAL.ssl.keystore.password', 'other', 'Kafka would ignore it'),
-    ('ssl.cipher.suites', 'SSL_RSA_WITH_3DES_EDE_CBC_SHA,SSL_TYPO', 'unsupported suite SSL_TYPO'),
-    ('principal.builder.class', 'com.example.Builder', 'Java classes cannot be loaded'),
-    ('ssl.engine.factory.class', 'com.example.Engine', 'Java classes cannot be loaded'),
-    ('listener.name.open.plain.sasl.server.callback.handler.class', 'com.example.Ldap', 'com.example.Ldap'),
-    ('listener.name.open.oauthbearer.sasl.server.callback.handler.class', 'org.example.Validator', 'org.example.Validator'),
-])
+@pytest.mark.parametrize(
+    ('name', 'value', 'message'),
+    [
+        ('ssl.keystore.password', 'wrong', 'node.p12: ssl.keystore.password is wrong'),
+        (
+            'listener.name.mutual.ssl.key.password',
+            'wrong',
+            'listener MUTUAL: cannot load ssl.keystore.location={pki}/node.jks: the private key is encrypted, and ssl.key.password is wrong',
+        ),
+        ('ssl.truststore.location', '{pki}/token', 'it is not a JKS, PKCS12 or PEM store'),
+        ('listener.name.mutual.ssl.client.auth', 'yes', 'ssl.client.auth is yes'),
+        ('listener.name.mutual.ssl.client.auth', '', 'ssl.client.auth is empty'),
+        ('listener.name.sasl.ssl.keystore.location', '{pki}/foreign.p12', 'brokers could not connect to each other'),
+        ('listener.name.MUTUAL.ssl.keystore.password', 'other', 'Kafka would ignore it'),
+        ('ssl.cipher.suites', 'SSL_RSA_WITH_3DES_EDE_CBC_SHA,SSL_TYPO', 'unsupported suite SSL_TYPO'),
+        ('principal.builder.class', 'com.example.Builder', 'Java classes cannot be loaded'),
+        ('ssl.engine.factory.class', 'com.example.Engine', 'Java classes cannot be loaded'),
+        ('listener.name.open.plain.sasl.server.callback.handler.class', 'com.example.Ldap', 'com.example.Ldap'),
+        (
+            'listener.name.open.oauthbearer.sasl.server.callback.handler.class',
+            'org.example.Validator',
+            'org.example.Validator',
+        ),
+    ],
+)
 def test_invalid_setting_stops_the_start(sandbox, stores, kdc, shards, name, value, message):
     node = SecuredNode(sandbox, stores, kdc, shards)
     node.settings[name] = value.format(pki=stores.directory)
@@ -55,18 +66,35 @@ def test_invalid_setting_stops_the_start(sandbox, stores, kdc, shards, name, val
     assert message.format(pki=stores.directory) in failure_of(sandbox.run, node.command, env=node.client_env)
 
 
-@pytest.mark.parametrize(('settings', 'message'), [
-    pytest.param('listener.name.sasl.sasl.enabled.mechanisms=PLAIN', 'not in sasl.enabled.mechanisms', id='inter-broker mechanism disabled'),
-    pytest.param('listener.name.mutual.ssl.client.auth=', 'must be one of none, requested, required', id='empty client authentication'),
-    pytest.param('config.providers=env,listener.name.open.ssl.key.password=${env:SECRET}', 'config.providers does not declare', id='dynamic provider'),
-    pytest.param(plain_password('${env:SECRET}'), 'config.providers does not declare', id='undeclared provider'),
-])
+@pytest.mark.parametrize(
+    ('settings', 'message'),
+    [
+        pytest.param(
+            'listener.name.sasl.sasl.enabled.mechanisms=PLAIN',
+            'not in sasl.enabled.mechanisms',
+            id='inter-broker mechanism disabled',
+        ),
+        pytest.param(
+            'listener.name.mutual.ssl.client.auth=',
+            'must be one of none, requested, required',
+            id='empty client authentication',
+        ),
+        pytest.param(
+            'config.providers=env,listener.name.open.ssl.key.password=${env:SECRET}',
+            'config.providers does not declare',
+            id='dynamic provider',
+        ),
+        pytest.param(plain_password('${env:SECRET}'), 'config.providers does not declare', id='undeclared provider'),
+    ],
+)
 def test_invalid_change_is_rejected(node, settings, message):
     assert message in failure_of(alter, node, settings)
 
 
 def test_removal_of_listeners_is_rejected(node):
-    assert 'cannot change dynamically' in failure_of(alter, node, 'listeners=[SASL://{SASL},CONTROLLER://{CONTROLLER}]'.format(**node.addresses))
+    assert 'cannot change dynamically' in failure_of(
+        alter, node, 'listeners=[SASL://{SASL},CONTROLLER://{CONTROLLER}]'.format(**node.addresses)
+    )
 
 
 def test_unsuitable_store_is_rejected(node, pki):
@@ -80,7 +108,9 @@ def test_store_is_replaced_by_a_dynamic_setting(own_node, pki):
     alter(own_node, f'{STORE}={pki / "renewed.p12"}')
     eventually(lambda: pki.is_served('renewed', own_node.ports['EXPIRED']))
     expiry = pki.openssl('x509 -enddate -noout -in renewed.crt').decode().strip().removeprefix('notAfter=')
-    assert metric(own_node, 'expiry_timestamp_seconds{listener="EXPIRED",store="keystore"}') == ssl.cert_time_to_seconds(expiry)
+    assert metric(
+        own_node, 'expiry_timestamp_seconds{listener="EXPIRED",store="keystore"}'
+    ) == ssl.cert_time_to_seconds(expiry)
     restart(own_node)
     assert pki.is_served('renewed', own_node.ports['EXPIRED'])
 
@@ -98,7 +128,9 @@ def test_stored_variable_closes_the_listener_until_it_is_replaced(own_node):
     alter_unvalidated(own_node, '--add-config', plain_password('${file:/secrets:alice}'))
     own_node.wait_until(lambda: f'listener OPEN: {PASSWORDS}: a variable names a provider' in own_node.log)
     eventually(lambda: metric(own_node, 'dohle_listener_closed{listener="OPEN"}') == 1)
-    assert 'plain.sasl.jaas.config: a variable names a provider' in failure_of(alter, own_node, 'listener.name.open.sasl.enabled.mechanisms=PLAIN')
+    assert 'plain.sasl.jaas.config: a variable names a provider' in failure_of(
+        alter, own_node, 'listener.name.open.sasl.enabled.mechanisms=PLAIN'
+    )
     alter_unvalidated(own_node, '--add-config', plain_password('next-canary'))
     retried(own_node.run, 'topics', '--list', client=own_node.client('OPEN', login('PLAIN', 'next-canary')))
 
@@ -114,7 +146,9 @@ def test_conflict_in_other_settings_does_not_restore_the_static_password(own_nod
 def test_store_file_is_replaced_while_a_producer_reauthenticates(own_node, pki):
     node, numbers = own_node, itertools.count()
     read_end, write_end = os.pipe()
-    command = node.tool_command('console-producer', '--topic', 'load', client=node.client('SASL', login('SCRAM-SHA-512')))
+    command = node.tool_command(
+        'console-producer', '--topic', 'load', client=node.client('SASL', login('SCRAM-SHA-512'))
+    )
     with open(read_end) as source, open(write_end, 'w') as lines:
         producer = node.sandbox.spawn('producer', command, stdin=source)
 

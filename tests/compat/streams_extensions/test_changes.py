@@ -1,4 +1,5 @@
 """The cases of changes.cc: changed topologies, lost topics and offsets, classic groups and topic patterns."""
+
 from pathlib import Path
 
 import dohle
@@ -14,7 +15,9 @@ QUICK_CLEANING = {'log.cleaner.backoff.ms': 200, 'log.retention.check.interval.m
 @pytest.fixture
 def run_changes(library, tmp_path, record_property):
     program = library.compile(Path(__file__).with_name('changes.cc'))
-    return lambda broker, *arguments: record_property('cases', library.run_cases(program, broker.bootstrap_servers, tmp_path, *arguments))
+    return lambda broker, *arguments: record_property(
+        'cases', library.run_cases(program, broker.bootstrap_servers, tmp_path, *arguments)
+    )
 
 
 @pytest.mark.parametrize('arguments', ['streams', 'classic', 'streams cleaning'])

@@ -1,4 +1,5 @@
 """An application in a shared library that dlopen loads, with oversized results and a failing state disk."""
+
 import re
 import resource
 import sys
@@ -13,14 +14,14 @@ from fixtures.kafka import QUICK_GROUPS
 pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
 # Loads two shared libraries, and runs the second.
-LOADER = '''#include <dlfcn.h>
+LOADER = """#include <dlfcn.h>
 #include <cstdio>
 int main(int count, char** arguments) {
   void* plugin = dlopen(arguments[1], RTLD_NOW) ? dlopen(arguments[2], RTLD_NOW) : nullptr;
   if (!plugin) return std::puts(dlerror()), 2;
   return reinterpret_cast<int (*)(int, char**)>(dlsym(plugin, "run_application"))(count - 2, arguments + 2);
 }
-'''
+"""
 
 
 @pytest.fixture(scope='module')
@@ -32,7 +33,11 @@ def word_count(library):
 def command(library, word_count):
     (library.directory / 'loader.cc').write_text(LOADER)
     library.shell('g++ loader.cc -o loader')
-    return [library.directory / 'loader', word_count, library.compile(Path(__file__).with_name('plugin.cc'), '-fPIC -shared -Wl,-z,defs')]
+    return [
+        library.directory / 'loader',
+        word_count,
+        library.compile(Path(__file__).with_name('plugin.cc'), '-fPIC -shared -Wl,-z,defs'),
+    ]
 
 
 class Application:
@@ -45,16 +50,39 @@ class Application:
 
     def start(self, *settings):
         # With SIGXFSZ ignored, a write beyond the limit on file size fails. The log goes through a pipe, which has no limit.
-        self.process = self.broker.sandbox.spawn('application', [
-            'bash', '-c', 'trap "" XFSZ; exec "$@" > >(cat) 2>&1', 'bash', *self.command, 'application.id=app',
-            f'bootstrap.servers={self.broker.bootstrap_servers}', f'state.dir={self.broker.sandbox.directory}/state', 'commit.interval.ms=100',
-            'state.checkpoint.interval.ms=100', 'max.request.size=200000', 'processing.guarantee=exactly_once_v2', *settings])
+        self.process = self.broker.sandbox.spawn(
+            'application',
+            [
+                'bash',
+                '-c',
+                'trap "" XFSZ; exec "$@" > >(cat) 2>&1',
+                'bash',
+                *self.command,
+                'application.id=app',
+                f'bootstrap.servers={self.broker.bootstrap_servers}',
+                f'state.dir={self.broker.sandbox.directory}/state',
+                'commit.interval.ms=100',
+                'state.checkpoint.interval.ms=100',
+                'max.request.size=200000',
+                'processing.guarantee=exactly_once_v2',
+                *settings,
+            ],
+        )
 
     def send(self, *sizes):
-        self.broker.run('console-producer', '--topic', 'in', '--reader-property', 'parse.key=true', input=''.join(f'k\t{size}\n' for size in sizes))
+        self.broker.run(
+            'console-producer',
+            '--topic',
+            'in',
+            '--reader-property',
+            'parse.key=true',
+            input=''.join(f'k\t{size}\n' for size in sizes),
+        )
 
     def wait_for_results(self, *sizes):
-        eventually(lambda: self.clients.read('out'), lambda records: tuple(len(record.value()) for record in records) == sizes)
+        eventually(
+            lambda: self.clients.read('out'), lambda records: tuple(len(record.value()) for record in records) == sizes
+        )
 
     def wait_for_error(self, text):
         assert self.process.wait() == 1

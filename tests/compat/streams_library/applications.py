@@ -1,4 +1,5 @@
 """Runs Streams applications against a broker, writes their input and reads their committed output."""
+
 import collections
 import concurrent.futures
 import contextlib
@@ -26,7 +27,9 @@ class Applications(Clients):
         super().__init__(broker)
         self.compiled = compiled
         self.state = broker.sandbox.directory / 'state'
-        self._producer = Producer({**broker.client_config(), 'enable.idempotence': True, 'partitioner': 'murmur2', 'log_level': 0})
+        self._producer = Producer(
+            {**broker.client_config(), 'enable.idempotence': True, 'partitioner': 'murmur2', 'log_level': 0}
+        )
 
     def start(self, name, program, settings=None):
         """An exactly-once instance whose state directory is `state / name`."""
@@ -57,7 +60,10 @@ class Words:
 
     def __init__(self, apps):
         self._apps = apps
-        self._input, self._output = apps.create_topic('streams-plaintext-input', 4), apps.create_topic('streams-wordcount-output', 4)
+        self._input, self._output = (
+            apps.create_topic('streams-plaintext-input', 4),
+            apps.create_topic('streams-wordcount-output', 4),
+        )
         self._expected = collections.Counter()
 
     def feed(self, count):
@@ -69,6 +75,7 @@ class Words:
     @contextlib.contextmanager
     def flowing(self):
         """Feeds before, during and after the block, so that it meets open transactions."""
+
         def feed_until_done():
             while not done.wait(0.1):
                 self.feed(100)

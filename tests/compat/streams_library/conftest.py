@@ -12,7 +12,9 @@ EXAMPLES = 'usr/share/doc/dohle/examples/streams'
 @pytest.fixture(scope='session')
 def compiled(library):
     """compiled(name) is a program. A source of this folder is built with pkg-config, and an example with find_package."""
-    library.shell(f'cmake -S {EXAMPLES} -B programs -DCMAKE_PREFIX_PATH="$PWD/usr" -DCMAKE_CXX_COMPILER=g++ -DCMAKE_CXX_FLAGS="-Wall -Wextra -Wpedantic -Werror"')
+    library.shell(
+        f'cmake -S {EXAMPLES} -B programs -DCMAKE_PREFIX_PATH="$PWD/usr" -DCMAKE_CXX_COMPILER=g++ -DCMAKE_CXX_FLAGS="-Wall -Wextra -Wpedantic -Werror"'
+    )
 
     @functools.cache
     def program(name):
@@ -20,10 +22,15 @@ def compiled(library):
             return library.compile(source, f'-I {EXAMPLES}')
         library.shell(f'cmake --build programs --target {name}')
         return library.directory / 'programs' / name
+
     return program
 
 
 @pytest.fixture
 def apps(compiled, shards):
-    with dohle.Broker(shards=shards, listeners={'PLAINTEXT': 'PLAINTEXT', 'SSL': 'SSL'}, settings={**BROKER_SETTINGS, 'ssl.client.auth': 'required'}) as broker:
+    with dohle.Broker(
+        shards=shards,
+        listeners={'PLAINTEXT': 'PLAINTEXT', 'SSL': 'SSL'},
+        settings={**BROKER_SETTINGS, 'ssl.client.auth': 'required'},
+    ) as broker:
         yield Applications(broker, compiled)

@@ -1,4 +1,5 @@
 """Runs each case of cases.cc in a process of its own."""
+
 import base64
 import http.server
 import os
@@ -16,8 +17,10 @@ from .applications import BROKER_SETTINGS
 pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
 CASES = re.findall(r'(?m)^void (\w+)\(\) \{', Path(__file__).with_name('cases.cc').read_text())
-TOPICS_BY_PARTITIONS = {1: 'single sizes encoded renewed doomed poisoned dead visits quiet idle slow blocked waiting replaced growing pending',
-                        2: 'reused paused restored replicated articles sales'}
+TOPICS_BY_PARTITIONS = {
+    1: 'single sizes encoded renewed doomed poisoned dead visits quiet idle slow blocked waiting replaced growing pending',
+    2: 'reused paused restored replicated articles sales',
+}
 
 
 class FailingRegistry(http.server.BaseHTTPRequestHandler):
@@ -39,11 +42,19 @@ def failing_registry():
 def broker(shards):
     with dohle.Broker(shards=shards, settings=BROKER_SETTINGS, registry=True, timeout_s=300) as started:
         clients = Clients(started)
-        results(clients.admin.create_topics([NewTopic(name, count) for count, names in TOPICS_BY_PARTITIONS.items() for name in names.split()]))
+        results(
+            clients.admin.create_topics(
+                [NewTopic(name, count) for count, names in TOPICS_BY_PARTITIONS.items() for name in names.split()]
+            )
+        )
         yield started
 
 
 @pytest.mark.parametrize('case', CASES)
 def test_case(compiled, broker, failing_registry, tmp_path, case):
-    env = {**os.environ, 'FAILING_REGISTRY': failing_registry, 'UNUSED_ADDRESS': f'127.0.0.1:{broker.sandbox.reserve_port()}'}
+    env = {
+        **os.environ,
+        'FAILING_REGISTRY': failing_registry,
+        'UNUSED_ADDRESS': f'127.0.0.1:{broker.sandbox.reserve_port()}',
+    }
     broker.sandbox.run([compiled('cases'), broker.bootstrap_servers, tmp_path, broker.registry_url, case], env=env)

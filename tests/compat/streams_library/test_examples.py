@@ -1,4 +1,5 @@
 """The installed examples. CI compiles only the word count."""
+
 import shutil
 
 import dohle
@@ -22,7 +23,9 @@ def test_only_streams_needs_rocksdb(library, sandbox):
 def test_counts_stay_exact_while_instances_and_the_broker_are_killed(apps):
     words = Words(apps)
     first = apps.start('first', 'word_count')
-    second = apps.start('second', 'word_count', {'num.stream.threads': 2, 'state.checkpoint.interval.ms': 200, **PURGE_OFTEN})
+    second = apps.start(
+        'second', 'word_count', {'num.stream.threads': 2, 'state.checkpoint.interval.ms': 200, **PURGE_OFTEN}
+    )
     wait_until_running(first, second)
     id_file = apps.state / 'first/streams-wordcount/dohle-process-id'
     process_id = id_file.read_bytes()
@@ -59,7 +62,16 @@ def test_paused_instance_is_fenced_and_the_repartition_topic_is_purged(apps):
 
 def test_static_member_with_a_client_certificate_is_restarted_and_replaced(apps):
     def set_session_timeout(ms):
-        apps.cluster.run('configs', '--alter', '--entity-type', 'groups', '--entity-name', 'static', '--add-config', f'streams.session.timeout.ms={ms}')
+        apps.cluster.run(
+            'configs',
+            '--alter',
+            '--entity-type',
+            'groups',
+            '--entity-name',
+            'static',
+            '--add-config',
+            f'streams.session.timeout.ms={ms}',
+        )
 
     def assert_member_counts():
         words.feed(10)
@@ -67,7 +79,11 @@ def test_static_member_with_a_client_certificate_is_restarted_and_replaced(apps)
 
     words = Words(apps)
     set_session_timeout(600_000)  # A restart that waited for the session would fail the test.
-    member = apps.start('static', 'word_count', {**apps.cluster.java_config(listener='SSL'), 'application.id': 'static', 'group.instance.id': 'pod'})
+    member = apps.start(
+        'static',
+        'word_count',
+        {**apps.cluster.java_config(listener='SSL'), 'application.id': 'static', 'group.instance.id': 'pod'},
+    )
     assert_member_counts()
     member.kill()
     member.start()
@@ -120,7 +136,10 @@ def test_either_instance_serves_a_query(apps):
     assert predecessor.stop() == 0
 
     addresses = {name: f'localhost:{apps.cluster.sandbox.reserve_port()}' for name in 'ab'}
-    servers = {f'http://{address}': apps.start(name, 'query_server', {'application.server': address}) for name, address in addresses.items()}
+    servers = {
+        f'http://{address}': apps.start(name, 'query_server', {'application.server': address})
+        for name, address in addresses.items()
+    }
     for url, server in servers.items():
         server.wait_until(lambda: request(f'{url}/counts/all').text.strip() == '1000')
         assert 'kafka_streams_active_tasks' in request(f'{url}/metrics').text

@@ -1,4 +1,5 @@
 """Our instances and a Java instance in one group share the tasks, and take over each other's state."""
+
 import shutil
 from pathlib import Path
 
@@ -12,7 +13,9 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')
 
 def start_java(apps, application):
     command = [*JAVA, '-Xmx300m', '-cp', jars('streams') / '*', Path(__file__).with_name('Peer.java')]
-    return apps.cluster.sandbox.spawn('java', [*command, apps.cluster.bootstrap_servers, apps.state / 'java', application])
+    return apps.cluster.sandbox.spawn(
+        'java', [*command, apps.cluster.bootstrap_servers, apps.state / 'java', application]
+    )
 
 
 def wait_for_tasks(java, count):
@@ -41,6 +44,7 @@ def test_word_count_moves_to_java_and_back(apps):
 
 def test_joins_move_to_java_and_back(apps):
     """Some payments arrive after the instance that stored their orders has gone."""
+
     def write(kind, start, stop):
         apps.write(f'{kind}s', {f'k{number}': f'{kind}{number}' for number in range(start, stop)})
 

@@ -1,4 +1,5 @@
 """A broker with a registry, a worker and a console that have the same users and grants. Every secret here contains SECRET."""
+
 import json
 import secrets
 
@@ -9,11 +10,18 @@ from fixtures import WAIT_S, eventually
 
 ROLES = ['viewer', 'operator', 'administrator']
 # The users that are named after a role have it for the names pay-*.
-GRANTS = {'root': ('administrator', '*'), 'outsider': ('administrator', '*:other-*'), 'on-call': ('operator', '*'),
-          **{role: (role, '*:pay-*') for role in ROLES}}
+GRANTS = {
+    'root': ('administrator', '*'),
+    'outsider': ('administrator', '*:other-*'),
+    'on-call': ('operator', '*'),
+    **{role: (role, '*:pay-*') for role in ROLES},
+}
 PASSWORDS = dict.fromkeys([*GRANTS, 'nobody'], 'SECRET')
-GRANT_SETTINGS = {f'authorization.{user}.{field}': value for user, (role, resources) in GRANTS.items()
-                  for field, value in {'members': user, 'role': role, 'resources': resources}.items()}
+GRANT_SETTINGS = {
+    f'authorization.{user}.{field}': value
+    for user, (role, resources) in GRANTS.items()
+    for field, value in {'members': user, 'role': role, 'resources': resources}.items()
+}
 
 
 class Server:
@@ -31,7 +39,9 @@ class Server:
                 assert self.request(user, 'POST', '/login', {'user': user, 'password': PASSWORDS[user]}).ok
             else:
                 session.auth = user, PASSWORDS[user]
-        content = {'data': body, 'headers': {'Content-Type': 'application/json'}} if isinstance(body, str) else {'json': body}
+        content = (
+            {'data': body, 'headers': {'Content-Type': 'application/json'}} if isinstance(body, str) else {'json': body}
+        )
         return self._sessions[user].request(method, self.process.url + self.prefix + path, **content, timeout=WAIT_S)
 
     def call(self, user, method, path, body=None):
@@ -44,10 +54,20 @@ class Server:
         marker = f'marker-{secrets.token_hex(8)}'
         with requests.Session() as session:
             session.trust_env = False
-            session.get(f'{self.process.url}{self.prefix}/topics/{marker}', headers={'Origin': 'https://foreign.invalid'}, timeout=WAIT_S)
-        text = eventually(self.process.settings['audit.log.file'].read_text, lambda text: marker in text and text.endswith('\n'))
+            session.get(
+                f'{self.process.url}{self.prefix}/topics/{marker}',
+                headers={'Origin': 'https://foreign.invalid'},
+                timeout=WAIT_S,
+            )
+        text = eventually(
+            self.process.settings['audit.log.file'].read_text, lambda text: marker in text and text.endswith('\n')
+        )
         assert 'SECRET' not in text
-        return [event for event in map(json.loads, text.splitlines()) if event['category'] != 'login' and 'marker-' not in event.get('resource', {}).get('name', '')]
+        return [
+            event
+            for event in map(json.loads, text.splitlines())
+            if event['category'] != 'login' and 'marker-' not in event.get('resource', {}).get('name', '')
+        ]
 
     def audited(self, user, method, path, body=None):
         """The response, and the events that the request has caused."""
@@ -57,7 +77,10 @@ class Server:
 
 @pytest.fixture(scope='package')
 def cluster():
-    authorizer = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer', 'super.users': 'User:ANONYMOUS'}
+    authorizer = {
+        'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'super.users': 'User:ANONYMOUS',
+    }
     with dohle.Broker(settings=authorizer) as started:
         yield started
 
@@ -69,8 +92,21 @@ def servers(cluster):
 
     registry = cluster.start_registry(settings('registry'), logins=PASSWORDS)
     worker = cluster.start_connect(settings('connect') | {'plugin.path': 'connect-file'}, logins=PASSWORDS)
-    console = cluster.start_console({
-        **settings('console'), 'audit.log.categories': 'denial,change,read', 'password.file': registry.settings['rest.password.file'],
-        'schema.registry.url': registry.url, 'schema.registry.basic.auth.user.info': 'root:SECRET',
-        'connect.url': worker.url, 'connect.basic.auth.user.info': 'root:SECRET', 'request.timeout.ms': 50_000, 'default.api.timeout.ms': 50_000})
-    return {'registry': Server(registry), 'connect': Server(worker), 'console': Server(console, '/api/v1/clusters/local')}
+    console = cluster.start_console(
+        {
+            **settings('console'),
+            'audit.log.categories': 'denial,change,read',
+            'password.file': registry.settings['rest.password.file'],
+            'schema.registry.url': registry.url,
+            'schema.registry.basic.auth.user.info': 'root:SECRET',
+            'connect.url': worker.url,
+            'connect.basic.auth.user.info': 'root:SECRET',
+            'request.timeout.ms': 50_000,
+            'default.api.timeout.ms': 50_000,
+        }
+    )
+    return {
+        'registry': Server(registry),
+        'connect': Server(worker),
+        'console': Server(console, '/api/v1/clusters/local'),
+    }

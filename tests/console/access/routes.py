@@ -1,4 +1,5 @@
 """The route tables of the console, the registry and Connect, as (method, path), from their sources."""
+
 import re
 
 from fixtures import ROOT
@@ -8,7 +9,9 @@ def console():
     """The tier console/web_lint checks that the description equals the server's routes."""
     for path, block in re.findall(r'(?m)^  (/.*):\n((?:    .*\n)+)', (ROOT / 'web/openapi.yaml').read_text()):
         if path not in ('/clusters', '/login', '/logout') and not path.startswith('/oidc'):
-            yield from ((method.upper(), path) for method in re.findall(r'(?m)^    (get|put|post|patch|delete):', block))
+            yield from (
+                (method.upper(), path) for method in re.findall(r'(?m)^    (get|put|post|patch|delete):', block)
+            )
 
 
 def registry():
@@ -17,7 +20,7 @@ def registry():
     for call in re.finditer(r'table\.(?:reads|writes)\(\s*(.*)', source):
         method, literal, name = re.match(r'"(\w+)", (?:(?:fmt::format\()?"([^"]+)"|(kVersion|path))', call[1]).groups()
         if name == 'path':
-            loop = re.findall(r'path : \{(.*)\}\)', source[:call.start()])[-1]
+            loop = re.findall(r'path : \{(.*)\}\)', source[: call.start()])[-1]
             yield from ((method, path) for path in re.findall(r'"([^"]+)"', loop))
         else:
             yield method, (literal or '{}').replace('{}', version)

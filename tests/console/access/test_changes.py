@@ -1,4 +1,5 @@
 """Each changing route needs its role, and its request can be reconstructed from the audit log."""
+
 import json
 from typing import NamedTuple
 from urllib.parse import parse_qsl
@@ -18,16 +19,55 @@ class Case(NamedTuple):
     query: str = ''
 
 
-NAMES = {'topic': 'pay-ledger', 'group': 'pay-batch', 'broker': '0', 'partition': '0', 'offset': '0', 'user': '지민', 'mechanism': 'SCRAM-SHA-256', 'task': '0',
-         'name': 'pay-export', 'connector': 'pay-sink', 'subject': 'pay-value', 'version': '1', 'logger': 'root', 'context': 'empty'}
+NAMES = {
+    'topic': 'pay-ledger',
+    'group': 'pay-batch',
+    'broker': '0',
+    'partition': '0',
+    'offset': '0',
+    'user': '지민',
+    'mechanism': 'SCRAM-SHA-256',
+    'task': '0',
+    'name': 'pay-export',
+    'connector': 'pay-sink',
+    'subject': 'pay-value',
+    'version': '1',
+    'logger': 'root',
+    'context': 'empty',
+}
 # They change nothing, although their method is not GET.
-QUERIES = ('/search', '/preview', '/plan', '/record-template', '/validate', 'POST /subjects/{subject}', '/compatibility/subjects/{subject}/versions',
-           '/compatibility/subjects/{subject}/versions/{version}')
-SCHEMA = {'schemaType': 'AVRO', 'schema': json.dumps({'type': 'record', 'name': 'Payment', 'doc': 'SECRET', 'fields': []})}
+QUERIES = (
+    '/search',
+    '/preview',
+    '/plan',
+    '/record-template',
+    '/validate',
+    'POST /subjects/{subject}',
+    '/compatibility/subjects/{subject}/versions',
+    '/compatibility/subjects/{subject}/versions/{version}',
+)
+SCHEMA = {
+    'schemaType': 'AVRO',
+    'schema': json.dumps({'type': 'record', 'name': 'Payment', 'doc': 'SECRET', 'fields': []}),
+}
 SINK = {'connector.class': 'FileStreamSink', 'topics': 'pay-in', 'file': '/dev/null', 'connection.password': 'SECRET'}
-SINK_OFFSETS = {'offsets': [{'partition': {'kafka_topic': 'pay-in', 'kafka_partition': 0}, 'offset': {'kafka_offset': 17}}]}
-ACLS = {'acls': [{'resourceType': 'TOPIC', 'resourceName': f'acl-{number}', 'patternType': 'LITERAL', 'principal': f'User:u{number}', 'host': '*',
-                  'operation': 'READ', 'permission': 'ALLOW'} for number in range(12)]}
+SINK_OFFSETS = {
+    'offsets': [{'partition': {'kafka_topic': 'pay-in', 'kafka_partition': 0}, 'offset': {'kafka_offset': 17}}]
+}
+ACLS = {
+    'acls': [
+        {
+            'resourceType': 'TOPIC',
+            'resourceName': f'acl-{number}',
+            'patternType': 'LITERAL',
+            'principal': f'User:u{number}',
+            'host': '*',
+            'operation': 'READ',
+            'permission': 'ALLOW',
+        }
+        for number in range(12)
+    ]
+}
 ACL_TOPICS = ' '.join(f'TOPIC:acl-{number}' for number in range(12))
 RECORD = {'format': 'text', 'text': 'SECRET'}
 
@@ -36,7 +76,12 @@ def connector_cases(prefix, parameter):
     one, name = f'{prefix}/connectors/{{{parameter}}}', NAMES[parameter]
     target = f'CONNECTOR:{name}'
     return [
-        Case(f'POST {prefix}/connectors', 'administrator', target, {'name': name, 'config': SINK, 'initial_state': 'PAUSED'}),
+        Case(
+            f'POST {prefix}/connectors',
+            'administrator',
+            target,
+            {'name': name, 'config': SINK, 'initial_state': 'PAUSED'},
+        ),
         Case(f'PUT {one}/resume', 'operator', target),
         Case(f'PUT {one}/config', 'administrator', target, SINK | {'tasks.max': '2'}),
         Case(f'POST {one}/restart', 'operator', target, query='includeTasks=true'),
@@ -45,49 +90,129 @@ def connector_cases(prefix, parameter):
         Case(f'PUT {one}/stop', 'operator', target),
         Case(f'PATCH {one}/offsets', 'administrator', target, SINK_OFFSETS),
         Case(f'DELETE {one}/offsets', 'administrator', target),
-        *([] if prefix else [Case(f'PATCH {one}/config', 'administrator', target, {'tasks.max': '3'}), Case(f'PUT {one}/topics/reset', 'administrator', target)]),
+        *(
+            []
+            if prefix
+            else [
+                Case(f'PATCH {one}/config', 'administrator', target, {'tasks.max': '3'}),
+                Case(f'PUT {one}/topics/reset', 'administrator', target),
+            ]
+        ),
         Case(f'DELETE {one}', 'administrator', target),
     ]
 
 
 CASES = {
     'console': [
-        Case('POST /topics', 'operator', 'TOPIC:pay-ledger', {'name': 'pay-ledger', 'partitions': 2, 'replicationFactor': 1, 'configs': {'retention.ms': '7000000'}}),
+        Case(
+            'POST /topics',
+            'operator',
+            'TOPIC:pay-ledger',
+            {'name': 'pay-ledger', 'partitions': 2, 'replicationFactor': 1, 'configs': {'retention.ms': '7000000'}},
+        ),
         Case('POST /topics/{topic}/partitions', 'operator', 'TOPIC:pay-ledger', {'count': 3}),
-        Case('PATCH /topics/{topic}/configs', 'operator', 'TOPIC:pay-ledger', {'configs': {'retention.ms': None, 'segment.ms': '8000000'}}),
-        Case('POST /topics/{topic}/records', 'operator', 'TOPIC:pay-ledger', {'partition': 0, 'key': RECORD, 'value': RECORD}),
-        Case('POST /topics/{topic}/records/{partition}/{offset}/resend', 'operator', 'TOPIC:pay-copy', {'topic': 'pay-copy', 'value': RECORD}),
-        Case('PUT /groups/{group}/offsets', 'operator', 'GROUP:pay-batch GROUP:pay-batch',
-             {'offsets': [{'topic': 'pay-ledger', 'partition': 2, 'offset': 41}, {'topic': 'pay-copy', 'partition': 0, 'offset': 42}]}),
+        Case(
+            'PATCH /topics/{topic}/configs',
+            'operator',
+            'TOPIC:pay-ledger',
+            {'configs': {'retention.ms': None, 'segment.ms': '8000000'}},
+        ),
+        Case(
+            'POST /topics/{topic}/records',
+            'operator',
+            'TOPIC:pay-ledger',
+            {'partition': 0, 'key': RECORD, 'value': RECORD},
+        ),
+        Case(
+            'POST /topics/{topic}/records/{partition}/{offset}/resend',
+            'operator',
+            'TOPIC:pay-copy',
+            {'topic': 'pay-copy', 'value': RECORD},
+        ),
+        Case(
+            'PUT /groups/{group}/offsets',
+            'operator',
+            'GROUP:pay-batch GROUP:pay-batch',
+            {
+                'offsets': [
+                    {'topic': 'pay-ledger', 'partition': 2, 'offset': 41},
+                    {'topic': 'pay-copy', 'partition': 0, 'offset': 42},
+                ]
+            },
+        ),
         Case('POST /groups/{group}/offsets/delete', 'operator', 'GROUP:pay-batch', {'topic': 'pay-copy'}),
-        Case('PATCH /groups/{group}/configs', 'operator', 'GROUP:pay-batch', {'configs': {'consumer.session.timeout.ms': '50000'}}),
+        Case(
+            'PATCH /groups/{group}/configs',
+            'operator',
+            'GROUP:pay-batch',
+            {'configs': {'consumer.session.timeout.ms': '50000'}},
+        ),
         Case('DELETE /groups/{group}', 'operator', 'GROUP:pay-batch'),
-        Case('POST /topics/{topic}/delete-records', 'administrator', 'TOPIC:pay-ledger', {'partitions': [0], 'before': 1}),
-        Case('POST /reassignments', 'on-call', 'CLUSTER:local TOPIC:pay-copy TOPIC:pay-ledger',
-             {'partitions': [{'topic': topic, 'partition': 0, 'replicas': [0]} for topic in ('pay-ledger', 'pay-copy')], 'throttle': 5000, 'additional': True}),
-        Case('POST /reassignments/cancel', 'on-call', 'CLUSTER:local TOPIC:pay-ledger', {'partitions': [{'topic': 'pay-ledger', 'partition': 1}]}),
+        Case(
+            'POST /topics/{topic}/delete-records', 'administrator', 'TOPIC:pay-ledger', {'partitions': [0], 'before': 1}
+        ),
+        Case(
+            'POST /reassignments',
+            'on-call',
+            'CLUSTER:local TOPIC:pay-copy TOPIC:pay-ledger',
+            {
+                'partitions': [
+                    {'topic': topic, 'partition': 0, 'replicas': [0]} for topic in ('pay-ledger', 'pay-copy')
+                ],
+                'throttle': 5000,
+                'additional': True,
+            },
+        ),
+        Case(
+            'POST /reassignments/cancel',
+            'on-call',
+            'CLUSTER:local TOPIC:pay-ledger',
+            {'partitions': [{'topic': 'pay-ledger', 'partition': 1}]},
+        ),
         Case('POST /leader-elections', 'on-call', 'CLUSTER:local', {'topics': ['pay-ledger']}),
         Case('DELETE /topics/{topic}', 'administrator', 'TOPIC:pay-ledger'),
         Case('POST /balancer', 'root', 'CLUSTER:local', {'command': 'pause'}),
-        Case('PATCH /brokers/{broker}/configs', 'root', 'BROKER:0', {'configs': {'log.cleanup.policy': 'delete', 'plugin.key': 'SECRET', 'num.io.threads': '9'}}),
+        Case(
+            'PATCH /brokers/{broker}/configs',
+            'root',
+            'BROKER:0',
+            {'configs': {'log.cleanup.policy': 'delete', 'plugin.key': 'SECRET', 'num.io.threads': '9'}},
+        ),
         Case('PATCH /broker-defaults/configs', 'root', 'BROKER:', {'configs': {'log.retention.ms': '900000000'}}),
         Case('POST /acls', 'root', ACL_TOPICS, ACLS),
         Case('POST /acls/delete', 'root', ACL_TOPICS, ACLS),
         Case('PUT /users/{user}/{mechanism}', 'root', 'USER:지민', {'password': 'SECRET', 'iterations': 4097}),
         Case('DELETE /users/{user}/{mechanism}', 'root', 'USER:지민'),
-        Case('PUT /quotas', 'root', 'CLIENT_QUOTA:user=jo', {'entity': {'user': 'jo'}, 'values': {'producer_byte_rate': 1024}}),
+        Case(
+            'PUT /quotas',
+            'root',
+            'CLIENT_QUOTA:user=jo',
+            {'entity': {'user': 'jo'}, 'values': {'producer_byte_rate': 1024}},
+        ),
         *connector_cases('/connect', 'name'),
         Case('POST /registry/subjects/{subject}/versions', 'operator', 'SUBJECT:pay-value', SCHEMA),
         Case('PUT /registry/config/{subject}', 'administrator', 'SUBJECT:pay-value', {'compatibility': 'NONE'}),
         Case('DELETE /registry/subjects/{subject}/versions/{version}', 'administrator', 'SUBJECT:pay-value'),
         Case('DELETE /registry/subjects/{subject}', 'administrator', 'SUBJECT:pay-value', query='permanent=true'),
     ],
-    'connect': [*connector_cases('', 'connector'), Case('PUT /admin/loggers/{logger}', 'root', 'LOGGER:root', {'level': 'INFO'}, 'scope=cluster')],
+    'connect': [
+        *connector_cases('', 'connector'),
+        Case('PUT /admin/loggers/{logger}', 'root', 'LOGGER:root', {'level': 'INFO'}, 'scope=cluster'),
+    ],
     'registry': [
         Case('POST /subjects/{subject}/versions', 'operator', 'SUBJECT:pay-value', SCHEMA),
-        Case('POST /subjects/{subject}/versions/{version}/tags', 'operator', 'SUBJECT:pay-value',
-             {'tagsToAdd': [{'schemaEntity': {'entityPath': 'Payment', 'entityType': 'sr_record'}, 'tags': ['PII']}], 'metadata': {'properties': {'key': 'SECRET'}}}),
-        Case('PUT /config/{subject}', 'administrator', 'SUBJECT:pay-value', {'compatibility': 'FULL', 'normalize': True}),
+        Case(
+            'POST /subjects/{subject}/versions/{version}/tags',
+            'operator',
+            'SUBJECT:pay-value',
+            {
+                'tagsToAdd': [{'schemaEntity': {'entityPath': 'Payment', 'entityType': 'sr_record'}, 'tags': ['PII']}],
+                'metadata': {'properties': {'key': 'SECRET'}},
+            },
+        ),
+        Case(
+            'PUT /config/{subject}', 'administrator', 'SUBJECT:pay-value', {'compatibility': 'FULL', 'normalize': True}
+        ),
         Case('DELETE /config/{subject}', 'administrator', 'SUBJECT:pay-value'),
         Case('PUT /mode/{subject}', 'administrator', 'SUBJECT:pay-value', {'mode': 'READONLY'}),
         Case('DELETE /mode/{subject}', 'administrator', 'SUBJECT:pay-value'),
@@ -101,7 +226,12 @@ CASES = {
         Case('DELETE /contexts/{context}', 'root', 'SUBJECT::.empty:*'),
     ],
 }
-RENAMED = {'partitions': 'partition_count', 'count': 'partition_count', 'replicationFactor': 'replication_factor', 'patternType': 'pattern'}
+RENAMED = {
+    'partitions': 'partition_count',
+    'count': 'partition_count',
+    'replicationFactor': 'replication_factor',
+    'patternType': 'pattern',
+}
 DENIED = {'operator': ['viewer'], 'administrator': ROLES[:2], 'on-call': ROLES, 'root': [*ROLES, 'on-call']}
 
 
@@ -111,7 +241,11 @@ def facts(value, key=''):
         if key in ('configs', 'quotas') and 'name' in value:
             return facts(value.get('value'), value['name'])
         return {fact for name, member in value.items() if name != 'summary' for fact in facts(member, name)}
-    return {fact for item in value for fact in facts(item, key)} if isinstance(value, list) else {(key, str(value).lower())}
+    return (
+        {fact for item in value for fact in facts(item, key)}
+        if isinstance(value, list)
+        else {(key, str(value).lower())}
+    )
 
 
 def resource_of(event):
@@ -123,14 +257,28 @@ def missing_facts(case, events):
     parameters = {name: value for name, value in NAMES.items() if f'{{{name}}}' in case.route}
     sent = facts([parameters, dict(parse_qsl(case.query)), case.body or {}])
     logged = facts([event.get('details', {}) for event in events])
-    names = {text.lower() for event in events for text in (event['resource']['type'], event['resource']['name'].rpartition('=')[2])}
-    return {(key, value) for key, value in sent if 'secret' not in value and key != 'format' and not {(key, value), (RENAMED.get(key), value)} & logged
-            and not (key in ('name', 'resourceName', 'resourceType', *NAMES) and value in names)}
+    names = {
+        text.lower()
+        for event in events
+        for text in (event['resource']['type'], event['resource']['name'].rpartition('=')[2])
+    }
+    return {
+        (key, value)
+        for key, value in sent
+        if 'secret' not in value
+        and key != 'format'
+        and not {(key, value), (RENAMED.get(key), value)} & logged
+        and not (key in ('name', 'resourceName', 'resourceType', *NAMES) and value in names)
+    }
 
 
 @pytest.mark.parametrize('name', CASES)
 def test_each_changing_route_has_a_case(name):
-    changing = {route for method, path in ROUTES[name] if method != 'GET' and not (route := f'{method} {path}').endswith(QUERIES)}
+    changing = {
+        route
+        for method, path in ROUTES[name]
+        if method != 'GET' and not (route := f'{method} {path}').endswith(QUERIES)
+    }
     assert changing == {case.route for case in CASES[name]}
 
 
@@ -151,14 +299,18 @@ def test_a_change_needs_its_role_and_can_be_reconstructed(servers, name):
         for user in ['nobody', 'outsider', *DENIED[case.user]]:
             response, events = server.audited(user, *request)
             assert response.status_code == 403, (user, case.route, response.text)
-            assert {(each['category'], each['action'], each['outcome'], each['principal']) for each in events} == {('change', action, 'denied', f'User:{user}')}
+            assert {(each['category'], each['action'], each['outcome'], each['principal']) for each in events} == {
+                ('change', action, 'denied', f'User:{user}')
+            }
             assert set(case.resources.split()) <= set(map(resource_of, events)), (user, case.route)
 
         response, events = server.audited(case.user, *request)
         assert response.ok, (case.route, response.text)
         assert sorted(map(resource_of, events)) == sorted(case.resources.split()), case.route
         cluster = {'console': 'local', 'connect': 'connect-cluster', 'registry': 'schema-registry'}[name]
-        assert {(each['action'], each['outcome'], each['principal'], each['cluster']) for each in events} == {(action, 'success', f'User:{case.user}', cluster)}
+        assert {(each['action'], each['outcome'], each['principal'], each['cluster']) for each in events} == {
+            (action, 'success', f'User:{case.user}', cluster)
+        }
         assert not missing_facts(case, events), (case.route, events)
         assert not any('summary' in each.get('details', {}) for each in events[1:]), case.route
 
@@ -167,15 +319,21 @@ def test_routine_requests_are_not_changes(servers):
     register = 'POST', '/subjects/pay-routine/versions', SCHEMA
     response, [event] = servers['registry'].audited('operator', *register)
     assert (event['details']['id'], event['details']['new_version']) == (response.json()['id'], 1)
-    for name, request in [('registry', register), ('connect', ('PUT', '/connector-plugins/FileStreamSink/config/validate', SINK)),
-                          ('console', ('PUT', '/connect/connector-plugins/FileStreamSink/config/validate', SINK)), ('console', ('GET', '/overview'))]:
+    for name, request in [
+        ('registry', register),
+        ('connect', ('PUT', '/connector-plugins/FileStreamSink/config/validate', SINK)),
+        ('console', ('PUT', '/connect/connector-plugins/FileStreamSink/config/validate', SINK)),
+        ('console', ('GET', '/overview')),
+    ]:
         response, events = servers[name].audited('administrator', *request)
         assert (response.status_code, events) == (200, []), request
 
 
 def test_a_rejected_value_is_not_recorded(servers):
-    for name, request in [('console', ('PATCH', '/topics/pay-in/configs', {'configs': {'retention.ms': 'SECRET'}})),
-                          ('connect', ('PUT', '/connectors/pay-bad/config', SINK | {'tasks.max': 'SECRET'}))]:
+    for name, request in [
+        ('console', ('PATCH', '/topics/pay-in/configs', {'configs': {'retention.ms': 'SECRET'}})),
+        ('connect', ('PUT', '/connectors/pay-bad/config', SINK | {'tasks.max': 'SECRET'})),
+    ]:
         response, [event] = servers[name].audited('root', *request)
         assert (response.status_code, event['outcome']) == (400, 'failure')
 
@@ -187,7 +345,9 @@ def test_a_malformed_request_names_its_subject(servers):
 
 def test_reading_and_exporting_records(cluster, servers):
     cluster.run('console-producer', '--topic', 'pay-in', input='SECRET\n' * 3)
-    _, [event] = servers['console'].audited('viewer', 'POST', '/topics/pay-in/records/search', {'search': 'SECRET', 'limit': 2, 'export': True})
+    _, [event] = servers['console'].audited(
+        'viewer', 'POST', '/topics/pay-in/records/search', {'search': 'SECRET', 'limit': 2, 'export': True}
+    )
     assert (event['category'], resource_of(event), event['details']['export']) == ('read', 'TOPIC:pay-in', True)
     assert event['details']['partitions'] == [{'partition': 0, 'first': 1, 'last': 2, 'records': 2}]
     assert servers['console'].audited('viewer', 'POST', '/topics/pay-in/records/search', {'from': 'tail'})[1] == []

@@ -1,4 +1,5 @@
 """Cases for the console's API: cases.py BOOTSTRAP FOLDER PID_OF_NODE_3 REGISTRY_PORT CONNECT_PORT SASL_BOOTSTRAP"""
+
 import concurrent.futures
 import copy
 import json
@@ -14,8 +15,33 @@ import traceback
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from console_process import quoted
-from record_cases import a_resent_record_keeps_what_was_not_edited, newest_filters_and_end_times_span_all_partitions, newest_reports_records_behind_a_backfill, records_are_produced_tailed_and_resent_unchanged, records_with_schemas_are_edited_and_resent, records_with_schemas_are_produced_and_searched, resend, searches_find_what_a_consumer_reads
-from steps import BOOTSTRAP, Console, DOHLE, HOSTILE, NODE_3, REGISTRY, SASL, WORK, WORKER, await_metadata, eventually, open_transaction, problems, produce, rejection
+from record_cases import (
+    a_resent_record_keeps_what_was_not_edited,
+    newest_filters_and_end_times_span_all_partitions,
+    newest_reports_records_behind_a_backfill,
+    records_are_produced_tailed_and_resent_unchanged,
+    records_with_schemas_are_edited_and_resent,
+    records_with_schemas_are_produced_and_searched,
+    resend,
+    searches_find_what_a_consumer_reads,
+)
+from steps import (
+    BOOTSTRAP,
+    Console,
+    DOHLE,
+    HOSTILE,
+    NODE_3,
+    REGISTRY,
+    SASL,
+    WORK,
+    WORKER,
+    await_metadata,
+    eventually,
+    open_transaction,
+    problems,
+    produce,
+    rejection,
+)
 
 
 def records_are_deleted_only_as_specified(api):
@@ -25,8 +51,17 @@ def records_are_deleted_only_as_specified(api):
     api.call('POST', '/topics', name='kept', partitions=2)
     for partition, count in enumerate([6, 2]):
         produce('kept', ['k|v'] * count, '-p', str(partition))
-    for body in ({}, {'offset': '2'}, {'before': '2'}, {'partitions': [0]}, {'partitions': [], 'before': '1'}, {'partitions': 'all', 'before': -1},
-                 {'partitions': 'all', 'before': None}, {'partitions': 'all', 'before': '5'}, {'partitions': [0, 2], 'before': '1'}):
+    for body in (
+        {},
+        {'offset': '2'},
+        {'before': '2'},
+        {'partitions': [0]},
+        {'partitions': [], 'before': '1'},
+        {'partitions': 'all', 'before': -1},
+        {'partitions': 'all', 'before': None},
+        {'partitions': 'all', 'before': '5'},
+        {'partitions': [0, 2], 'before': '1'},
+    ):
         rejection(api, 'POST', '/topics/kept/delete-records', **body)
     eventually(lambda: starts() == ['0', '0'])
     api.call('POST', '/topics/kept/delete-records', partitions='all', before='2')
@@ -40,11 +75,15 @@ def every_route_rejects_unknown_fields_and_missing_targets(api):
     for line in api.request('GET', '/api/v1/openapi.yaml')[1].decode().splitlines():
         if match := re.fullmatch(r'  (/.*):', line):
             path = re.sub(r'{\w+}', '0', match[1])
-        elif (match := re.fullmatch(r'    (put|post|patch|delete):', line)) and not re.search('^/logout|^/connect.*/config', path):
+        elif (match := re.fullmatch(r'    (put|post|patch|delete):', line)) and not re.search(
+            '^/logout|^/connect.*/config', path
+        ):
             assert 'Unknown field typo' in rejection(api, match[1].upper(), path, typo=1), path
             checked += 1
     assert checked > 30
-    assert 'headers[].value.txt' in rejection(api, 'POST', '/topics/kept/records', value=None, headers=[{'key': 'h', 'value': {'txt': ''}}])
+    assert 'headers[].value.txt' in rejection(
+        api, 'POST', '/topics/kept/records', value=None, headers=[{'key': 'h', 'value': {'txt': ''}}]
+    )
     rejection(api, 'POST', '/topics', name='typed', configs=['retention.ms=1'])
     rejection(api, 'POST', '/topics/kept/records/search', regex='true')
     rejection(api, 'POST', '/topics/kept/records', key={'text': 'no tombstone by default'})
@@ -62,21 +101,37 @@ def fields_are_read_and_searched_as_they_are_shown(api):
     for text in ('ff0001', '8000000000000000', '3fc00000', b'{"a":"Z\\u00fcrich"}'.hex()):
         api.call('POST', '/topics/shown/records', value={'format': 'hex', 'text': text})
     assert values(search='FF0001') == ['ff0001'] and len(values(search='zürich')) == 1
-    assert values(valueFormat='integer')[:3] == ['ff0001', str(-2**63), str(0x3fc00000)]
+    assert values(valueFormat='integer')[:3] == ['ff0001', str(-(2**63)), str(0x3FC00000)]
     assert values(valueFormat='float', search='1.5') == ['1.5']
     assert values(valueFormat='text')[2] == '?\ufffd\ufffd\ufffd' and values(valueFormat='hex')[3].startswith('7b22')
 
 
 def topics_are_created_changed_and_deleted(api):
-    api.call('POST', '/topics', name='orders', partitions=2, replicationFactor=3, configs={'retention.ms': '9007199254740993'})
+    api.call(
+        'POST',
+        '/topics',
+        name='orders',
+        partitions=2,
+        replicationFactor=3,
+        configs={'retention.ms': '9007199254740993'},
+    )
     assert api.status_of('POST', '/topics', name='orders') == 409
     assert api.status_of('POST', '/topics', name='a b') == 400
     api.call('POST', '/topics/orders/partitions', count=3)
     assert len(api.get('/topics/orders')['partitions']) == 3
     api.call('PATCH', '/topics/orders/configs', configs={'cleanup.policy': 'compact'})
-    eventually(lambda: {c['name']: c['value'] for c in api.get('/topics/orders/configs')['configs'] if c['source'] == 'topic'}
-               == {'retention.ms': '9007199254740993', 'cleanup.policy': 'compact'})
-    eventually(lambda: [(t['cleanupPolicy'], t['retentionMs']) for t in api.get('/topics')['topics'] if t['name'] == 'orders'] == [('compact', '9007199254740993')])
+    eventually(
+        lambda: (
+            {c['name']: c['value'] for c in api.get('/topics/orders/configs')['configs'] if c['source'] == 'topic'}
+            == {'retention.ms': '9007199254740993', 'cleanup.policy': 'compact'}
+        )
+    )
+    eventually(
+        lambda: (
+            [(t['cleanupPolicy'], t['retentionMs']) for t in api.get('/topics')['topics'] if t['name'] == 'orders']
+            == [('compact', '9007199254740993')]
+        )
+    )
     await_metadata(api)
     assert 'cleanup.policy' in rejection(api, 'POST', '/topics/orders/delete-records', partitions='all', before='end')
     assert api.status_of('PATCH', '/brokers/1/configs', configs={'log.dirs': '/x'}) == 400
@@ -86,18 +141,43 @@ def topics_are_created_changed_and_deleted(api):
 
 def masks_and_connector_secrets_are_hidden_and_never_written(api):
     api.call('POST', '/topics', name='secrets', partitions=1)
-    settings = {'properties': {'name': 'c', 'connection.password': 's3cret', 'source.cluster.sasl.jaas.config': 's3cret'}}
-    produce('secrets', [f'connector-c|{json.dumps(settings)}', f'task-c-0|{json.dumps(settings)}', 'session-key|{"key":"s3cret","algorithm":"HmacSHA256"}',
-                        'status-task-c-0|{"state":"FAILED","trace":"No suitable driver found for jdbc:x://db?password=s3cret"}'])
+    settings = {
+        'properties': {'name': 'c', 'connection.password': 's3cret', 'source.cluster.sasl.jaas.config': 's3cret'}
+    }
+    produce(
+        'secrets',
+        [
+            f'connector-c|{json.dumps(settings)}',
+            f'task-c-0|{json.dumps(settings)}',
+            'session-key|{"key":"s3cret","algorithm":"HmacSHA256"}',
+            'status-task-c-0|{"state":"FAILED","trace":"No suitable driver found for jdbc:x://db?password=s3cret"}',
+        ],
+    )
     produce('edited', ['k|{"card":"s3cret"}'], '-p', '0')
-    with Console('--bootstrap-server', BOOTSTRAP, '--override', 'mask.cards.topics=edit.*', '--override', 'mask.cards.fields=value.card', log=subprocess.DEVNULL) as masking:
+    with Console(
+        '--bootstrap-server',
+        BOOTSTRAP,
+        '--override',
+        'mask.cards.topics=edit.*',
+        '--override',
+        'mask.cards.fields=value.card',
+        log=subprocess.DEVNULL,
+    ) as masking:
         for topic in ('secrets', 'edited'):
             for form in ('auto', 'text', 'hex'):
                 shown = json.dumps(masking.records(topic, valueFormat=form))
                 assert '[hidden]' in shown and 's3cret' not in shown and b's3cret'.hex() not in shown
-            assert not masking.records(topic, search='s3cret') and not masking.records(topic, filter='value contains "s3cret"')
+            assert not masking.records(topic, search='s3cret') and not masking.records(
+                topic, filter='value contains "s3cret"'
+            )
             record = masking.records(topic, search='"[hidden]"', **{'from': 'oldest'})[0]
-            rejection(masking, 'POST', f'/topics/{topic}/records', key={'text': record['key']['text']}, value={'text': record['value']['text']})
+            rejection(
+                masking,
+                'POST',
+                f'/topics/{topic}/records',
+                key={'text': record['key']['text']},
+                value={'text': record['value']['text']},
+            )
             for edits in ({'topic': 'bytes'}, {'key': {'text': 'plain'}}):
                 rejection(masking, 'POST', f'/topics/{topic}/records/0/{record["offset"]}/resend', **edits)
         resend(masking, {'topic': 'edited', **record})
@@ -105,10 +185,21 @@ def masks_and_connector_secrets_are_hidden_and_never_written(api):
 
 
 def coordinator_records_are_decoded(api):
-    eventually(lambda: api.status_of('PUT', '/groups/decoded/offsets', offsets=[{'topic': 'bytes', 'partition': 0, 'offset': '1'}]) == 200)
-    [commit, *_] = api.records('__consumer_offsets', filter='key.group = "decoded" and key.type = "OffsetCommitKey"', columns=['key.topic', 'value.offset'])
+    eventually(
+        lambda: (
+            api.status_of('PUT', '/groups/decoded/offsets', offsets=[{'topic': 'bytes', 'partition': 0, 'offset': '1'}])
+            == 200
+        )
+    )
+    [commit, *_] = api.records(
+        '__consumer_offsets',
+        filter='key.group = "decoded" and key.type = "OffsetCommitKey"',
+        columns=['key.topic', 'value.offset'],
+    )
     assert commit['columns'] == ['bytes', '1']
-    assert api.records('__transaction_state', filter='key.transactionalId = "mixed" and value.transactionPartitions.topic = "mixed"')
+    assert api.records(
+        '__transaction_state', filter='key.transactionalId = "mixed" and value.transactionPartitions.topic = "mixed"'
+    )
 
 
 def a_tail_follows_added_partitions_and_reports_a_recreated_topic(api):
@@ -142,14 +233,21 @@ def lag_ignores_markers_and_offsets_are_reset(api):
     eventually(lambda: problems(api).get('offsets_beyond_end') == [HOSTILE])
     api.call('DELETE', group)
     assert api.status_of('GET', group) == 404
-    assert '\nINFO forged' not in (WORK / 'console.log').read_text() and 'ledger-0=0' in (WORK / 'console.log').read_text()
+    assert (
+        '\nINFO forged' not in (WORK / 'console.log').read_text() and 'ledger-0=0' in (WORK / 'console.log').read_text()
+    )
 
 
 def share_groups_show_their_lag(api):
     api.call('POST', '/topics', name='jobs', partitions=1)
     produce('jobs', [f'k|{number}' for number in range(5)])
     for tool in ('share-groups --reset-offsets --to-earliest --execute', 'console-share-consumer --max-messages 2'):
-        subprocess.run([DOHLE, *tool.split(), '--bootstrap-server', BOOTSTRAP, '--group', 'pool', '--topic', 'jobs'], check=True, capture_output=True, timeout=90)
+        subprocess.run(
+            [DOHLE, *tool.split(), '--bootstrap-server', BOOTSTRAP, '--group', 'pool', '--topic', 'jobs'],
+            check=True,
+            capture_output=True,
+            timeout=90,
+        )
     eventually(lambda: [(o['committed'], o['lag']) for o in api.get('/groups/pool')['offsets']] == [('2', '3')])
     assert [(g['type'], g['lag']) for g in api.get('/groups')['groups'] if g['id'] == 'pool'] == [('share', '3')]
 
@@ -170,13 +268,18 @@ def broker_settings(api, broker):
 
 def reassignments_run_with_a_throttle_that_is_removed(api):
     def throttles():
-        return [c for c in api.get('/topics/moved/configs')['configs'] + api.get('/brokers/1/configs')['configs']
-                if 'throttled' in c['name'] and c['source'] != 'default']
+        return [
+            c
+            for c in api.get('/topics/moved/configs')['configs'] + api.get('/brokers/1/configs')['configs']
+            if 'throttled' in c['name'] and c['source'] != 'default'
+        ]
 
     api.call('POST', '/topics', name='moved', partitions=2, replicationFactor=1)
     produce('moved', [f'{key}|{"x" * 100_000}' for key in range(80)])
     # No plan is made while a broker's disk stalls.
-    plan = eventually(lambda: api.call('POST', '/reassignments/plan', goal='replicationFactor', replicationFactor=3, topics=['moved']))['partitions']
+    plan = eventually(
+        lambda: api.call('POST', '/reassignments/plan', goal='replicationFactor', replicationFactor=3, topics=['moved'])
+    )['partitions']
     plan = [{key: row[key] for key in ('topic', 'partition', 'replicas')} for row in plan]
     assert api.status_of('POST', '/reassignments', partitions=[plan[0], {**plan[1], 'replicas': [9]}]) == 400
     assert api.status_of('POST', '/reassignments', throttle=2048) == 400
@@ -211,38 +314,73 @@ def reassignments_run_with_a_throttle_that_is_removed(api):
 
 
 def start_registry_and_worker(log):
-    (WORK / 'worker.properties').write_text(f'bootstrap.servers={BOOTSTRAP}\nlisteners=http://127.0.0.1:{WORKER}\noffset.storage.file.filename={WORK}/offsets\nplugin.path=connect-file\n'
-                                            'key.converter=org.apache.kafka.connect.json.JsonConverter\nvalue.converter=org.apache.kafka.connect.json.JsonConverter\n')
-    return [subprocess.Popen([DOHLE, *arguments], stderr=log.open('a')) for arguments in (
-        ['schema-registry', '--override', f'kafkastore.bootstrap.servers={BOOTSTRAP}', '--override', f'listeners=http://127.0.0.1:{REGISTRY}',
-         '--override', 'kafkastore.timeout.ms=30000'],
-        ['connect-standalone', str(WORK / 'worker.properties')])]
+    (WORK / 'worker.properties').write_text(
+        f'bootstrap.servers={BOOTSTRAP}\nlisteners=http://127.0.0.1:{WORKER}\noffset.storage.file.filename={WORK}/offsets\nplugin.path=connect-file\n'
+        'key.converter=org.apache.kafka.connect.json.JsonConverter\nvalue.converter=org.apache.kafka.connect.json.JsonConverter\n'
+    )
+    return [
+        subprocess.Popen([DOHLE, *arguments], stderr=log.open('a'))
+        for arguments in (
+            [
+                'schema-registry',
+                '--override',
+                f'kafkastore.bootstrap.servers={BOOTSTRAP}',
+                '--override',
+                f'listeners=http://127.0.0.1:{REGISTRY}',
+                '--override',
+                'kafkastore.timeout.ms=30000',
+            ],
+            ['connect-standalone', str(WORK / 'worker.properties')],
+        )
+    ]
 
 
 def registry_and_connect_are_partial_while_down_and_then_work(api):
-    assert 'connect' in [gap['part'] for gap in api.get('/overview')['gaps']] and api.status_of('GET', '/registry/subjects') == 503
+    assert (
+        'connect' in [gap['part'] for gap in api.get('/overview')['gaps']]
+        and api.status_of('GET', '/registry/subjects') == 503
+    )
     log = WORK / 'servers.log'
     servers = start_registry_and_worker(log)
     try:
         records_with_schemas_are_produced_and_searched(api)
         records_with_schemas_are_edited_and_resent(api)
         assert api.status_of('GET', '/registry/subjects/%2E%2E/versions') == 400
-        config = {'connector.class': 'FileStreamSink', 'topics': 'typed', 'file': str(WORK / 'sink'), 'my.secret.value': 's3cret'}  # the worker does not hide this name; the console does
+        config = {
+            'connector.class': 'FileStreamSink',
+            'topics': 'typed',
+            'file': str(WORK / 'sink'),
+            'my.secret.value': 's3cret',
+        }  # the worker does not hide this name; the console does
         eventually(lambda: api.call('PUT', '/connect/connectors/sink/config', **config))
         assert 's3cret' not in json.dumps(api.get('/connect/connectors?expand=info'))
         api.call('PUT', '/connect/connectors/sink/config', **api.get('/connect/connectors/sink')['config'])
-        assert 's3cret' in subprocess.check_output(['curl', '-s', f'http://127.0.0.1:{WORKER}/connectors/sink'], text=True)
+        assert 's3cret' in subprocess.check_output(
+            ['curl', '-s', f'http://127.0.0.1:{WORKER}/connectors/sink'], text=True
+        )
         eventually(lambda: problems(api).get('failed_connectors') == ['sink'])
         api.call('PUT', '/connect/connectors/sink/config', **{**config, 'my.secret.value': ''})
-        assert 's3cret' in subprocess.check_output(['curl', '-s', f'http://127.0.0.1:{WORKER}/connectors/sink'], text=True)
+        assert 's3cret' in subprocess.check_output(
+            ['curl', '-s', f'http://127.0.0.1:{WORKER}/connectors/sink'], text=True
+        )
         masked = {**config, 'my.secret.value': '[hidden]'}
         assert 'mask' in rejection(api, 'POST', '/connect/connectors', name='copy', config=masked)
         assert 'mask' in rejection(api, 'PUT', '/connect/connectors/copy/config', **masked)
-        assert 'mask' in rejection(api, 'PUT', '/connect/connectors/sink/config', **config, **{'other.password': '[hidden]'})
+        assert 'mask' in rejection(
+            api, 'PUT', '/connect/connectors/sink/config', **config, **{'other.password': '[hidden]'}
+        )
         servers[0].kill()
-        api.call('PUT', '/connect/connectors/waiting/config', **{
-            'connector.class': 'io.confluent.kafka.connect.datagen.DatagenConnector', 'kafka.topic': 'typed', 'quickstart': 'users',
-            'value.converter': 'io.confluent.connect.avro.AvroConverter', 'value.converter.schema.registry.url': f'http://127.0.0.1:{REGISTRY}'})
+        api.call(
+            'PUT',
+            '/connect/connectors/waiting/config',
+            **{
+                'connector.class': 'io.confluent.kafka.connect.datagen.DatagenConnector',
+                'kafka.topic': 'typed',
+                'quickstart': 'users',
+                'value.converter': 'io.confluent.connect.avro.AvroConverter',
+                'value.converter.schema.registry.url': f'http://127.0.0.1:{REGISTRY}',
+            },
+        )
         eventually(lambda: problems(api).get('blocked_connectors') == ['waiting'])
     except Exception as error:
         error.add_note(log.read_text()[-3000:])
@@ -260,7 +398,9 @@ def users_and_quotas_are_managed(api):
     for value in ('', '[hidden]', '••••••'):
         rejection(api, 'PUT', '/users/alice/SCRAM-SHA-512', password=value)
         for path in ('/brokers/1/configs', '/broker-defaults/configs'):
-            assert re.search('mask|is empty', rejection(api, 'PATCH', path, configs={'listener.name.sasl.ssl.key.password': value}))
+            assert re.search(
+                'mask|is empty', rejection(api, 'PATCH', path, configs={'listener.name.sasl.ssl.key.password': value})
+            )
     api.call('DELETE', '/users/alice/SCRAM-SHA-512')
     quota = {'entity': {'user': None}, 'values': {'producer_byte_rate': '123456789'}}
     api.call('PUT', '/quotas', **quota)
@@ -274,14 +414,46 @@ def foreign_pages_and_bad_input_are_rejected(api):
         for header in ({'Origin': 'https://other.example'}, {'Origin': 'null'}, {'Host': 'other.example'}):
             assert api.request('GET', path, headers=header)[0].status == 403, (path, header)
     assert "script-src 'self'" in api.request('GET', '/')[0].getheader('Content-Security-Policy')
-    assert api.request('POST', '/api/v1/clusters/local/topics', '{"name":"x"}', {'Content-Type': 'text/plain'})[0].status == 415
+    assert (
+        api.request('POST', '/api/v1/clusters/local/topics', '{"name":"x"}', {'Content-Type': 'text/plain'})[0].status
+        == 415
+    )
     assert api.status_of('GET', '/topics/' + 'x' * 5000 + '/configs') == 400
     draw = random.Random(2)
-    values = [None, -1, 0, 2**63, 1.5, '', '7', 'bytes', 'x' * 40_000, [], [0], [-1], ['bytes'], [{}], {}, {'text': 5}, {'x' * 40_000: 'y'}, True]
-    routes = {'POST /topics/bytes/records/search': 'partitions from offset time cursor limit search keyFormat', 'POST /topics/bytes/records': 'key value headers',
-              'POST /topics/bytes/records/0/0/resend': 'topic partition', 'POST /reassignments/plan': 'goal topics brokers', 'POST /reassignments': 'partitions',
-              'POST /reassignments/cancel': 'partitions', 'POST /acls': 'acls', 'PUT /quotas': 'entity values', 'PUT /groups/g/offsets': 'offsets',
-              'PATCH /topics/bytes/configs': 'configs', 'POST /topics': 'name partitions configs', 'POST /topics/kept/delete-records': 'partitions before'}
+    values = [
+        None,
+        -1,
+        0,
+        2**63,
+        1.5,
+        '',
+        '7',
+        'bytes',
+        'x' * 40_000,
+        [],
+        [0],
+        [-1],
+        ['bytes'],
+        [{}],
+        {},
+        {'text': 5},
+        {'x' * 40_000: 'y'},
+        True,
+    ]
+    routes = {
+        'POST /topics/bytes/records/search': 'partitions from offset time cursor limit search keyFormat',
+        'POST /topics/bytes/records': 'key value headers',
+        'POST /topics/bytes/records/0/0/resend': 'topic partition',
+        'POST /reassignments/plan': 'goal topics brokers',
+        'POST /reassignments': 'partitions',
+        'POST /reassignments/cancel': 'partitions',
+        'POST /acls': 'acls',
+        'PUT /quotas': 'entity values',
+        'PUT /groups/g/offsets': 'offsets',
+        'PATCH /topics/bytes/configs': 'configs',
+        'POST /topics': 'name partitions configs',
+        'POST /topics/kept/delete-records': 'partitions before',
+    }
     for _ in range(300):
         route, names = draw.choice(list(routes.items()))
         method, path = route.split()
@@ -291,8 +463,18 @@ def foreign_pages_and_bad_input_are_rejected(api):
 
 def a_login_and_the_read_only_mode_are_enforced(_):
     (WORK / 'passwords').write_bytes('\ufeffann: sésame \r\n'.encode())
-    with Console('--bootstrap-server', BOOTSTRAP, '--read-only', '--override', f'password.file={WORK}/passwords', log=subprocess.DEVNULL) as api:
-        assert api.status_of('GET', '/topics') == 401 and api.status_of('POST', '/login', user='ann', password='sésamesésame') == 401
+    with Console(
+        '--bootstrap-server',
+        BOOTSTRAP,
+        '--read-only',
+        '--override',
+        f'password.file={WORK}/passwords',
+        log=subprocess.DEVNULL,
+    ) as api:
+        assert (
+            api.status_of('GET', '/topics') == 401
+            and api.status_of('POST', '/login', user='ann', password='sésamesésame') == 401
+        )
         api.call('POST', '/login', user='ann', password='sésame')
         assert api.records('bytes') and api.status_of('DELETE', '/topics/bytes') == 403
         cookie = api.cookie
@@ -306,13 +488,18 @@ def a_session_ends_with_its_user_or_password(admin):
     passwords = WORK / 'changing-passwords'
 
     def set_scram(password):
-        admin.call('PUT' if password else 'DELETE', '/users/bob/SCRAM-SHA-512', **({'password': password} if password else {}))
+        admin.call(
+            'PUT' if password else 'DELETE', '/users/bob/SCRAM-SHA-512', **({'password': password} if password else {})
+        )
 
     def set_file(password):
         passwords.write_text(f'bob: {password}' if password else 'other: x')
 
     set_file(None)
-    for set_password, arguments in ((set_scram, scram), (set_file, ['--bootstrap-server', BOOTSTRAP, '--override', f'password.file={passwords}'])):
+    for set_password, arguments in (
+        (set_scram, scram),
+        (set_file, ['--bootstrap-server', BOOTSTRAP, '--override', f'password.file={passwords}']),
+    ):
         with Console(*arguments, log=subprocess.DEVNULL) as api:
             set_password('first')
             for old, new in (('first', 'second'), ('second', None)):
@@ -329,7 +516,11 @@ def polling_does_not_prolong_a_session(_):
 
         def poll():
             api.request('GET', '/api/v1/clusters')
-            return api.request('GET', '/api/v1/clusters/local/brokers', headers={'X-Idle-Ms': str(int((time.monotonic() - began) * 1000))})[0].status
+            return api.request(
+                'GET',
+                '/api/v1/clusters/local/brokers',
+                headers={'X-Idle-Ms': str(int((time.monotonic() - began) * 1000))},
+            )[0].status
 
         eventually(lambda: poll() == 401)
 
@@ -338,11 +529,34 @@ def a_stuck_partition_is_reported(api):
     api.call('POST', '/topics', name='poisoned', partitions=2)
     for partition in (0, 1):
         produce('poisoned', ['k|v'] * 3, '-p', str(partition))
-    api.call('PUT', '/groups/sick/offsets', offsets=[{'topic': 'poisoned', 'partition': p, 'offset': o} for p, o in ((0, '3'), (1, '1'))])
-    with subprocess.Popen([DOHLE, 'console-consumer', '--bootstrap-server', BOOTSTRAP, '--topic', 'poisoned', '--group', 'sick',
-                           '--consumer-property', 'enable.auto.commit=false'], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as consumer:
+    api.call(
+        'PUT',
+        '/groups/sick/offsets',
+        offsets=[{'topic': 'poisoned', 'partition': p, 'offset': o} for p, o in ((0, '3'), (1, '1'))],
+    )
+    with subprocess.Popen(
+        [
+            DOHLE,
+            'console-consumer',
+            '--bootstrap-server',
+            BOOTSTRAP,
+            '--topic',
+            'poisoned',
+            '--group',
+            'sick',
+            '--consumer-property',
+            'enable.auto.commit=false',
+        ],
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    ) as consumer:
         try:
-            eventually(lambda: [p['details'] for p in api.get('/overview')['problems'] if p['kind'] == 'stuck_partitions'] == [['sick: poisoned-1']])
+            eventually(
+                lambda: (
+                    [p['details'] for p in api.get('/overview')['problems'] if p['kind'] == 'stuck_partitions']
+                    == [['sick: poisoned-1']]
+                )
+            )
             assert api.status_of('POST', '/groups/sick/offsets/delete', topic='poisoned') == 409
             assert api.status_of('POST', '/groups/sick/offsets/delete', topic='bytes') == 404
         finally:
@@ -352,7 +566,9 @@ def a_stuck_partition_is_reported(api):
 
 def failed_logins_delay_no_other_user_and_graphs_survive_a_logout(_):
     with Console(*SASL, log=subprocess.DEVNULL) as api, concurrent.futures.ThreadPoolExecutor(24) as pool:
-        attempts = [pool.submit(copy.copy(api).status_of, 'POST', '/login', user='ada', password='wrong') for _ in range(24)]
+        attempts = [
+            pool.submit(copy.copy(api).status_of, 'POST', '/login', user='ada', password='wrong') for _ in range(24)
+        ]
         eventually(lambda: any(attempt.done() and attempt.result() == 429 for attempt in attempts))
         api.call('POST', '/login', user='admin', password='secret')
         first = eventually(lambda: api.get('/overview')['graphs']['times'])[0]
@@ -372,31 +588,75 @@ def a_dead_broker_gives_partial_results(api):
     api.call('POST', '/topics', name='fragile', partitions=3, replicationFactor=1)
     produce('fragile', [f'{key}|v' for key in range(30)])
     for name, least in (('strict', '3'), ('loose', '2')):
-        api.call('POST', '/topics', name=name, partitions=1, replicationFactor=3, configs={'min.insync.replicas': least})
+        api.call(
+            'POST', '/topics', name=name, partitions=1, replicationFactor=3, configs={'min.insync.replicas': least}
+        )
     os.kill(NODE_3, signal.SIGKILL)
-    eventually(lambda: problems(api).get('broker_down') == ['3'] and 'fragile' in problems(api).get('offline_partitions', []))
+    eventually(
+        lambda: problems(api).get('broker_down') == ['3'] and 'fragile' in problems(api).get('offline_partitions', [])
+    )
     eventually(lambda: problems(api).get('under_min_isr_partitions') == ['strict'])
     await_metadata(api)
-    assert {p['cause'] for p in api.get('/overview')['problems'] if p['kind'].startswith(('offline_', 'under_'))} == {'broker_down'}
+    assert {p['cause'] for p in api.get('/overview')['problems'] if p['kind'].startswith(('offline_', 'under_'))} == {
+        'broker_down'
+    }
     page = api.call('POST', '/topics/fragile/records/search')
     assert page['records'] and len(page['errors']) == 1 and api.get('/topics')['gaps']
     assert [api.get('/topics/fragile')['topic'][key] for key in ('records', 'bytes')] == [None, None]
 
 
 def main():
-    with open(WORK / 'console.log', 'w') as log, Console(
-            '--bootstrap-server', BOOTSTRAP, '--schema-registry', f'127.0.0.1:{REGISTRY}', '--connect', f'127.0.0.1:{WORKER}',
-            '--override', 'hanging.transaction.ms=500', '--override', 'lag.warning.ms=2000', '--override', 'refresh.interval.ms=1000', log=log) as api:
-        eventually(lambda: len(api.get('/brokers')['brokers']) == 3 and not {'broker_down', 'no_active_controller'} & problems(api).keys())
-        for case in (topics_are_created_changed_and_deleted, records_are_deleted_only_as_specified, every_route_rejects_unknown_fields_and_missing_targets,
-                     fields_are_read_and_searched_as_they_are_shown, searches_find_what_a_consumer_reads, records_are_produced_tailed_and_resent_unchanged,
-                     a_resent_record_keeps_what_was_not_edited, newest_filters_and_end_times_span_all_partitions, newest_reports_records_behind_a_backfill,
-                     masks_and_connector_secrets_are_hidden_and_never_written, coordinator_records_are_decoded,
-                     a_tail_follows_added_partitions_and_reports_a_recreated_topic, lag_ignores_markers_and_offsets_are_reset, share_groups_show_their_lag,
-                     a_hanging_transaction_is_reported, reassignments_run_with_a_throttle_that_is_removed,
-                     registry_and_connect_are_partial_while_down_and_then_work, users_and_quotas_are_managed, foreign_pages_and_bad_input_are_rejected,
-                     a_login_and_the_read_only_mode_are_enforced, a_session_ends_with_its_user_or_password, polling_does_not_prolong_a_session,
-                     a_stuck_partition_is_reported, failed_logins_delay_no_other_user_and_graphs_survive_a_logout, a_dead_broker_gives_partial_results):
+    with (
+        open(WORK / 'console.log', 'w') as log,
+        Console(
+            '--bootstrap-server',
+            BOOTSTRAP,
+            '--schema-registry',
+            f'127.0.0.1:{REGISTRY}',
+            '--connect',
+            f'127.0.0.1:{WORKER}',
+            '--override',
+            'hanging.transaction.ms=500',
+            '--override',
+            'lag.warning.ms=2000',
+            '--override',
+            'refresh.interval.ms=1000',
+            log=log,
+        ) as api,
+    ):
+        eventually(
+            lambda: (
+                len(api.get('/brokers')['brokers']) == 3
+                and not {'broker_down', 'no_active_controller'} & problems(api).keys()
+            )
+        )
+        for case in (
+            topics_are_created_changed_and_deleted,
+            records_are_deleted_only_as_specified,
+            every_route_rejects_unknown_fields_and_missing_targets,
+            fields_are_read_and_searched_as_they_are_shown,
+            searches_find_what_a_consumer_reads,
+            records_are_produced_tailed_and_resent_unchanged,
+            a_resent_record_keeps_what_was_not_edited,
+            newest_filters_and_end_times_span_all_partitions,
+            newest_reports_records_behind_a_backfill,
+            masks_and_connector_secrets_are_hidden_and_never_written,
+            coordinator_records_are_decoded,
+            a_tail_follows_added_partitions_and_reports_a_recreated_topic,
+            lag_ignores_markers_and_offsets_are_reset,
+            share_groups_show_their_lag,
+            a_hanging_transaction_is_reported,
+            reassignments_run_with_a_throttle_that_is_removed,
+            registry_and_connect_are_partial_while_down_and_then_work,
+            users_and_quotas_are_managed,
+            foreign_pages_and_bad_input_are_rejected,
+            a_login_and_the_read_only_mode_are_enforced,
+            a_session_ends_with_its_user_or_password,
+            polling_does_not_prolong_a_session,
+            a_stuck_partition_is_reported,
+            failed_logins_delay_no_other_user_and_graphs_survive_a_logout,
+            a_dead_broker_gives_partial_results,
+        ):
             try:
                 case(api)
                 print('ok     ', case.__name__, flush=True)

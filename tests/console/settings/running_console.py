@@ -1,4 +1,5 @@
 """A console that is started from the bytes of a settings file."""
+
 import os
 import signal
 import subprocess
@@ -15,8 +16,14 @@ class RunningConsole:
         (directory / 'console.properties').write_bytes(content)
         self.log = directory / 'console.log'
         with self.log.open('w') as log:
-            self.process = subprocess.Popen([dohle.binary(), 'console', 'console.properties', *options], cwd=directory, stdout=subprocess.PIPE, stderr=log,
-                                            text=True, env={name: value for name, value in os.environ.items() if not name.startswith('CONSOLE_')})
+            self.process = subprocess.Popen(
+                [dohle.binary(), 'console', 'console.properties', *options],
+                cwd=directory,
+                stdout=subprocess.PIPE,
+                stderr=log,
+                text=True,
+                env={name: value for name, value in os.environ.items() if not name.startswith('CONSOLE_')},
+            )
         self.url = self.process.stdout.readline().strip().removeprefix('Console: ')
         self.error = None
         if not self.url:
@@ -35,7 +42,9 @@ class RunningConsole:
         assert self.error or self.process.returncode == 0
 
     def request(self, method, path, body=None, cluster='production', **options):
-        return self.session.request(method, f'{self.url}/api/v1/clusters/{cluster}{path}', json=body, timeout=WAIT_S, **options)
+        return self.session.request(
+            method, f'{self.url}/api/v1/clusters/{cluster}{path}', json=body, timeout=WAIT_S, **options
+        )
 
     def cluster(self):
         """What the page learns about the first cluster and its user."""

@@ -1,4 +1,5 @@
 """Each setting of the manual's table "Protective settings", with each prefix and in each way of saving a file, protects or stops the start."""
+
 import itertools
 import json
 import re
@@ -19,12 +20,17 @@ from .running_console import RunningConsole
 pytestmark = pytest.mark.shards(1)
 
 SECTION = page_text('CONSOLE.md').split('\n### Protective settings\n')[1].split('\n#')[0]
-SCOPES = {name: scope for names, scope in re.findall(r'(?m)^\| (`.*?) \| (a cluster|the console)', SECTION) for name in re.findall('`(.*?)`', names)}
+SCOPES = {
+    name: scope
+    for names, scope in re.findall(r'(?m)^\| (`.*?) \| (a cluster|the console)', SECTION)
+    for name in re.findall('`(.*?)`', names)
+}
 GROUP = 'CN=운영팀,OU=Groups,DC=example,DC=com'
 
 
 class Trial(NamedTuple):
     """The setting under test, the others that it needs, and a function that tells whether a running console is protected."""
+
     key: str
     value: str
     others: dict
@@ -37,29 +43,72 @@ class Site:
         self.port = broker.sandbox.reserve_port()
         (directory / '사용자').write_text('ann: secret\n')
         (directory / 'users').write_text('ann: secret\n')
-        self.oidc = {'oidc.issuer.url': provider.url, 'oidc.client.id': 'console', 'oidc.redirect.uri': f'http://127.0.0.1:{self.port}/api/v1/oidc/callback'}
+        self.oidc = {
+            'oidc.issuer.url': provider.url,
+            'oidc.client.id': 'console',
+            'oidc.redirect.uri': f'http://127.0.0.1:{self.port}/api/v1/oidc/callback',
+        }
 
     def trials(self):
-        sasl = {'security.protocol': 'SASL_PLAINTEXT', 'sasl.mechanism': 'PLAIN', 'sasl.username': 'console', 'sasl.password': 'secret'}
-        https = {'listeners': f'https://localhost:{self.port}', **prefixed('listeners.https.', {
-            **keystore(self.pki / 'node.p12'), 'ssl.truststore.location': self.pki / 'ca.crt', 'ssl.truststore.type': 'PEM'})}
+        sasl = {
+            'security.protocol': 'SASL_PLAINTEXT',
+            'sasl.mechanism': 'PLAIN',
+            'sasl.username': 'console',
+            'sasl.password': 'secret',
+        }
+        https = {
+            'listeners': f'https://localhost:{self.port}',
+            **prefixed(
+                'listeners.https.',
+                {
+                    **keystore(self.pki / 'node.p12'),
+                    'ssl.truststore.location': self.pki / 'ca.crt',
+                    'ssl.truststore.type': 'PEM',
+                },
+            ),
+        }
         audit_file = self.directory / f'감사-{uuid.uuid4()}'
         reads_file = self.directory / f'reads-{uuid.uuid4()}'
         without_issuer = {name: value for name, value in self.oidc.items() if name != 'oidc.issuer.url'}
         return {
-            'read.only': Trial('read.only', 'true', {}, lambda console: console.request('DELETE', '/topics/absent').status_code == 403),
-            'kafka.login': Trial('kafka.login', 'true', sasl, lambda console: console.request('GET', '/topics').status_code == 401),
-            'mask.*': Trial('mask.private.fields', 'value.고객, value.iban', {}, lambda console: 'PRIVATE' not in json.dumps(console.records('customers'))),
+            'read.only': Trial(
+                'read.only', 'true', {}, lambda console: console.request('DELETE', '/topics/absent').status_code == 403
+            ),
+            'kafka.login': Trial(
+                'kafka.login', 'true', sasl, lambda console: console.request('GET', '/topics').status_code == 401
+            ),
+            'mask.*': Trial(
+                'mask.private.fields',
+                'value.고객, value.iban',
+                {},
+                lambda console: 'PRIVATE' not in json.dumps(console.records('customers')),
+            ),
             'oidc.role.*': Trial('oidc.role.operator', GROUP, {**self.oidc, 'oidc.role.viewer': '*'}, self.has_role),
-            'oidc.*': Trial('oidc.issuer.url', self.provider.url, {**without_issuer, 'oidc.role.viewer': '*'}, needs_login),
+            'oidc.*': Trial(
+                'oidc.issuer.url', self.provider.url, {**without_issuer, 'oidc.role.viewer': '*'}, needs_login
+            ),
             'password.file': Trial('password.file', '사용자', {}, needs_login),
             'login.timeout.ms': Trial('login.timeout.ms', '1000', {'password.file': 'users'}, ends_idle_session),
-            'listeners.https.ssl.client.auth': Trial('listeners.https.ssl.client.auth', 'required', https, self.needs_certificate),
-            'audit.log.file': Trial('audit.log.file', audit_file.name, {}, lambda console: records_change(console, audit_file.read_text)),
-            'audit.log.topic': Trial('audit.log.topic', 'audit', {'audit.log.producer.bootstrap.servers': self.broker.bootstrap_servers},
-                                     lambda console: records_change(console, lambda: self.last_audit_events(console))),
-            'audit.log.categories': Trial('audit.log.categories', 'read', {'audit.log.file': reads_file.name},
-                                          lambda console: console.records('customers') and eventually(lambda: 'customers' in reads_file.read_text())),
+            'listeners.https.ssl.client.auth': Trial(
+                'listeners.https.ssl.client.auth', 'required', https, self.needs_certificate
+            ),
+            'audit.log.file': Trial(
+                'audit.log.file', audit_file.name, {}, lambda console: records_change(console, audit_file.read_text)
+            ),
+            'audit.log.topic': Trial(
+                'audit.log.topic',
+                'audit',
+                {'audit.log.producer.bootstrap.servers': self.broker.bootstrap_servers},
+                lambda console: records_change(console, lambda: self.last_audit_events(console)),
+            ),
+            'audit.log.categories': Trial(
+                'audit.log.categories',
+                'read',
+                {'audit.log.file': reads_file.name},
+                lambda console: (
+                    console.records('customers') and eventually(lambda: 'customers' in reads_file.read_text())
+                ),
+            ),
         }
 
     def has_role(self, console):
@@ -79,8 +128,13 @@ class Site:
         return console.request('POST', '/topics/audit/records/search', {'from': 'newest'}).text
 
     def start(self, trial, key, save):
-        settings = {'clusters': 'production', 'bootstrap.servers': self.broker.bootstrap_servers, 'listeners': f'127.0.0.1:{self.port}',
-                    'request.timeout.ms': 50_000, 'default.api.timeout.ms': 50_000}
+        settings = {
+            'clusters': 'production',
+            'bootstrap.servers': self.broker.bootstrap_servers,
+            'listeners': f'127.0.0.1:{self.port}',
+            'request.timeout.ms': 50_000,
+            'default.api.timeout.ms': 50_000,
+        }
         # First, where a byte order mark sticks to it.
         return RunningConsole(self.directory, save({key: trial.value, **settings, **trial.others}))
 
@@ -127,8 +181,12 @@ READABLE = {
 FOREIGN = {
     'JSON': lambda settings: json.dumps(settings, indent=2, default=str).encode(),
     'YAML': lambda settings: nested_yaml(settings).encode(),
-    'INI': lambda settings: ('[production]\n' + lines(settings) + '[staging]\nbootstrap.servers=localhost:1\n').encode(),
-    'XML': lambda settings: ('<properties>\n' + lines(settings, '<entry key="{}">{}</entry>') + '</properties>').encode(),
+    'INI': lambda settings: (
+        '[production]\n' + lines(settings) + '[staging]\nbootstrap.servers=localhost:1\n'
+    ).encode(),
+    'XML': lambda settings: (
+        '<properties>\n' + lines(settings, '<entry key="{}">{}</entry>') + '</properties>'
+    ).encode(),
     'UTF-16': lambda settings: lines(settings).encode('utf-16-le'),
     'UTF-32': lambda settings: lines(settings).encode('utf-32'),
 }
@@ -136,7 +194,9 @@ FOREIGN = {
 
 def with_first(form):
     """Only the setting under test has this form."""
-    return lambda settings: (lines(dict(list(settings.items())[:1]), form) + lines(dict(list(settings.items())[1:]))).encode()
+    return lambda settings: (
+        lines(dict(list(settings.items())[:1]), form) + lines(dict(list(settings.items())[1:]))
+    ).encode()
 
 
 # These may do either.
@@ -151,8 +211,15 @@ DOUBTFUL = {
 }
 SAVES = READABLE | FOREIGN | DOUBTFUL
 PREFIXES = ['', 'production.', 'prod.', 'Production.', 'console.', 'clusters.production.']
-MISSPELLINGS = [str.upper, lambda key: key.replace('.', '_'), lambda key: key.replace('.', '-'), lambda key: key.title().replace('.', ''),
-                lambda key: key[:-2] + key[-1] + key[-2], lambda key: key[:2] + key[3:], lambda key: key.replace('.', 's.', 1)]
+MISSPELLINGS = [
+    str.upper,
+    lambda key: key.replace('.', '_'),
+    lambda key: key.replace('.', '-'),
+    lambda key: key.title().replace('.', ''),
+    lambda key: key[:-2] + key[-1] + key[-2],
+    lambda key: key[:2] + key[3:],
+    lambda key: key.replace('.', 's.', 1),
+]
 
 
 @pytest.fixture(scope='module')
@@ -179,7 +246,9 @@ def check(site, name, prefix, save, misspell=None):
         elif console.error:
             assert not (is_correct and save in READABLE), case
         elif name == 'audit.log.file' and save in DOUBTFUL:  # Any text is a file's name.
-            assert records_change(console, lambda: ''.join(file.read_text() for file in site.directory.glob(f'*{trial.value[3:]}*'))), case
+            assert records_change(
+                console, lambda: ''.join(file.read_text() for file in site.directory.glob(f'*{trial.value[3:]}*'))
+            ), case
         else:
             assert trial.is_protected(console), case
 
@@ -205,7 +274,9 @@ def test_each_prefix_in_each_way_of_saving(site, name):
         check(site, name, prefix, save)
 
 
-@pytest.mark.parametrize('name', ['read.only', 'mask.*', 'oidc.role.*', 'password.file', 'listeners.https.ssl.client.auth'])
+@pytest.mark.parametrize(
+    'name', ['read.only', 'mask.*', 'oidc.role.*', 'password.file', 'listeners.https.ssl.client.auth']
+)
 def test_trial_fails_without_its_setting(site, name):
     trial = site.trials()[name]
     with site.start(trial, 'unrelated', READABLE['UTF-8']) as console:

@@ -1,4 +1,5 @@
 """Compares the operations of web/openapi.yaml with the routes that src/console/api registers."""
+
 import pathlib
 import re
 import sys
@@ -16,7 +17,9 @@ def described():
 
 
 def registered():
-    source = ''.join(path.read_text() for path in (ROOT / 'src/console/api').glob('*.cc') if not path.stem.endswith('_test'))
+    source = ''.join(
+        path.read_text() for path in (ROOT / 'src/console/api').glob('*.cc') if not path.stem.endswith('_test')
+    )
     yield from re.findall(r'api\.add\(\s*"(\w+)", "([^"]+)"', source)
     for method, path in re.findall(r'\broute\("(\w+)", "([^"]*)"', source):
         yield method, path.removeprefix('/{cluster}') or '/clusters'

@@ -1,4 +1,5 @@
 """A node whose log directory is a file system in an image, which can be copied as it is at one instant."""
+
 import os
 from pathlib import Path
 

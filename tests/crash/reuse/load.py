@@ -2,6 +2,7 @@
 
 All batches of a partition have one size, so the stale batches in a reused file start exactly where the new ones end.
 """
+
 import contextlib
 import fcntl
 import itertools
@@ -15,8 +16,12 @@ from fixtures import WAIT_S, eventually
 
 TOPIC = 'busy'
 SEGMENT_BYTES = 1 << 20
-SETTINGS = {'log.retention.check.interval.ms': 200, 'log.segment.delete.delay.ms': 0, 'log.segment.bytes': SEGMENT_BYTES,
-            'log.retention.bytes': 2 * SEGMENT_BYTES}
+SETTINGS = {
+    'log.retention.check.interval.ms': 200,
+    'log.segment.delete.delay.ms': 0,
+    'log.segment.bytes': SEGMENT_BYTES,
+    'log.retention.bytes': 2 * SEGMENT_BYTES,
+}
 # By partition: batches that start at a block, and batches whose headers sometimes cross a sector boundary.
 BATCH_BYTES = (16384, 20011)
 PARTITIONS = range(len(BATCH_BYTES))
@@ -80,8 +85,17 @@ class Load:
     @contextlib.contextmanager
     def producer(self, acks='all'):
         """Records that are in flight at the end are abandoned."""
-        self._producer = Producer({**self.config, 'acks': acks, 'retries': 0, 'batch.num.messages': 1, 'linger.ms': 0, 'log_level': 0,
-                                   'socket.nagle.disable': True})
+        self._producer = Producer(
+            {
+                **self.config,
+                'acks': acks,
+                'retries': 0,
+                'batch.num.messages': 1,
+                'linger.ms': 0,
+                'log_level': 0,
+                'socket.nagle.disable': True,
+            }
+        )
         try:
             yield
         finally:
@@ -96,6 +110,7 @@ class Load:
             def note(error, message, sequence=sequence):
                 if not error:
                     self.acknowledged[message.partition()][message.offset()] = sequence
+
             self._producer.produce(TOPIC, value_of(partition, sequence), partition=partition, on_delivery=note)
 
     def flush(self):
@@ -115,13 +130,17 @@ class Load:
     def run_until_reuse(self, rolls=1):
         """Until every replica has reused that many more files."""
         targets = [len(segments.reused) + rolls for segments in self.segments]
-        self.run_until(lambda: all(len(segments.reused) >= target for segments, target in zip(self.segments, targets, strict=True)))
+        self.run_until(
+            lambda: all(len(segments.reused) >= target for segments, target in zip(self.segments, targets, strict=True))
+        )
 
     def rest_in_reused_file(self, segments):
         """Returns with nothing in flight, and with stale batches in the active segment."""
+
         def has_stale_batches():
             self.flush()
             return segments.stale_bytes() > SEGMENT_BYTES // 2
+
         self.run_until(has_stale_batches)
 
     def start_burst(self):
@@ -131,7 +150,13 @@ class Load:
         self._producer.poll(0)
 
     def leader_of(self, partition):
-        return Producer({**self.config, 'log_level': 0}).list_topics(TOPIC, WAIT_S).topics[TOPIC].partitions[partition].leader
+        return (
+            Producer({**self.config, 'log_level': 0})
+            .list_topics(TOPIC, WAIT_S)
+            .topics[TOPIC]
+            .partitions[partition]
+            .leader
+        )
 
     def verify(self, acknowledged=None):
         """Checks every record from the log start, and returns the sequence numbers by partition and offset."""
@@ -149,8 +174,15 @@ class Load:
     def _read(self):
         """None if retention has overtaken the consumer."""
         logs = [{} for _ in PARTITIONS]
-        settings = {'group.id': 'verifier', 'enable.auto.commit': False, 'enable.partition.eof': True, 'check.crcs': True, 'auto.offset.reset': 'error',
-                    'fetch.wait.max.ms': 10, 'log_level': 0}
+        settings = {
+            'group.id': 'verifier',
+            'enable.auto.commit': False,
+            'enable.partition.eof': True,
+            'check.crcs': True,
+            'auto.offset.reset': 'error',
+            'fetch.wait.max.ms': 10,
+            'log_level': 0,
+        }
         with contextlib.closing(Consumer({**self.config, **settings})) as consumer:
             consumer.assign([TopicPartition(TOPIC, partition, -2) for partition in PARTITIONS])
             unfinished = set(PARTITIONS)

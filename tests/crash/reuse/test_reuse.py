@@ -1,4 +1,5 @@
 """A busy log overwrites the files of its expired segments. No stale batch may reappear, and no reader may notice."""
+
 import contextlib
 import copy
 import os
@@ -24,7 +25,9 @@ long = pytest.mark.long
 @pytest.fixture
 def reusable_files():
     directory = tempfile.gettempdir()
-    kind = subprocess.check_output(['findmnt', '--noheadings', '--first-only', '--output', 'FSTYPE', '--target', directory], text=True).strip()
+    kind = subprocess.check_output(
+        ['findmnt', '--noheadings', '--first-only', '--output', 'FSTYPE', '--target', directory], text=True
+    ).strip()
     if kind not in ('ext4', 'xfs'):
         pytest.skip(f'segment reuse needs ext4 or XFS, and {directory} is on {kind}')
     usage = shutil.disk_usage(directory)
@@ -49,7 +52,7 @@ def batches_in(data):
         offset, length = struct.unpack_from('>qi', data, position)
         if position + 12 + length > len(data):
             return
-        yield offset, data[position:position + 12 + length]
+        yield offset, data[position : position + 12 + length]
         position += 12 + length
 
 
@@ -89,9 +92,13 @@ def test_others_read_the_directory_after_a_kill(reusable_files, shards, with_kaf
         report = broker.sandbox.run([dohle.binary(), 'doctor', node.log_dirs[0]])
         assert 'intact: yes' in report
         if with_kafka:
-            theirs = broker.sandbox.run([*JAVA, '-cp', jars('tools') / '*', 'org.apache.kafka.tools.DumpLogSegments', '--files', active])
+            theirs = broker.sandbox.run(
+                [*JAVA, '-cp', jars('tools') / '*', 'org.apache.kafka.tools.DumpLogSegments', '--files', active]
+            )
             assert theirs.splitlines() == [line for line in dump.splitlines() if 'not corruption' not in line]
-            kafka = broker.sandbox.spawn('kafka', [*JAVA, '-Xmx400m', '-cp', jars() / '*', 'kafka.Kafka', node.config_file])
+            kafka = broker.sandbox.spawn(
+                'kafka', [*JAVA, '-Xmx400m', '-cp', jars() / '*', 'kafka.Kafka', node.config_file]
+            )
             host, port = broker.bootstrap_servers.split(':')
             kafka.wait_until(lambda: socket.create_connection((host, int(port))))
             assert [max(log) for log in load.verify()] == [max(offsets) for offsets in load.acknowledged]
@@ -129,8 +136,12 @@ def fetch_without_reading(broker, partition, offset):
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
     connection.settimeout(WAIT_S)
     connection.connect((host, int(port)))
-    request = (struct.pack('>hhih', 1, 4, 1, -1) + struct.pack('>iiiibih', -1, 0, 1, 1 << 20, 0, 1, len(TOPIC)) + TOPIC.encode()
-               + struct.pack('>iiqi', 1, partition, offset, 1 << 17))
+    request = (
+        struct.pack('>hhih', 1, 4, 1, -1)
+        + struct.pack('>iiiibih', -1, 0, 1, 1 << 20, 0, 1, len(TOPIC))
+        + TOPIC.encode()
+        + struct.pack('>iiqi', 1, partition, offset, 1 << 17)
+    )
     connection.sendall(struct.pack('>i', len(request)) + request)
     connection.recv(1, socket.MSG_PEEK)
     return connection
@@ -138,7 +149,15 @@ def fetch_without_reading(broker, partition, offset):
 
 def test_readers_of_expired_segments_and_the_time_limit(reusable_files, shards):
     """A hard link, an open file and a stalled consumer each hold a different segment. Afterwards the topic is idle."""
-    with busy_node(shards, {'log.segment.reuse.max.ms': 4000, 'socket.send.buffer.bytes': 200_000}) as (broker, node, load), contextlib.ExitStack() as stack:
+    with (
+        busy_node(shards, {'log.segment.reuse.max.ms': 4000, 'socket.send.buffer.bytes': 200_000}) as (
+            broker,
+            node,
+            load,
+        ),
+        contextlib.ExitStack() as stack,
+    ):
+
         def newest_closed(partition):
             load.run_until_reuse()
             load.flush()
@@ -159,7 +178,7 @@ def test_readers_of_expired_segments_and_the_time_limit(reusable_files, shards):
         response = stream.read(*struct.unpack('>i', stream.read(4)))
         assert_is_start_of(linked, link.read_bytes(), load, 0)
         assert_is_start_of(opened, file.read(), load, 1)
-        assert_is_start_of(last, response[48 + len(TOPIC):], load, 0)
+        assert_is_start_of(last, response[48 + len(TOPIC) :], load, 0)
 
         idle_since = time.monotonic()
         eventually(lambda: not any(segments.spares() or segments.stale_bytes() for segments in load.segments))
@@ -167,7 +186,9 @@ def test_readers_of_expired_segments_and_the_time_limit(reusable_files, shards):
         load.verify()
 
 
-@pytest.mark.parametrize(('file_system', 'copies'), [('ext4', 2), pytest.param('xfs', 12, marks=long), pytest.param('ext4', 12, marks=long)])
+@pytest.mark.parametrize(
+    ('file_system', 'copies'), [('ext4', 2), pytest.param('xfs', 12, marks=long), pytest.param('ext4', 12, marks=long)]
+)
 def test_power_loss(shards, file_system, copies):
     with dohle.Broker(shards=shards, settings=SETTINGS) as broker:
         node, disk = broker.nodes[0], Disk(broker, file_system)
@@ -208,7 +229,11 @@ def test_filling_disk_gives_up_the_spares(shards):
 @long
 def test_replica_truncates_a_reused_file(reusable_files, shards):
     """The leader appends records that its frozen followers never receive, and truncates them when it has lost the leadership."""
-    settings = SETTINGS | {'broker.session.timeout.ms': 3000, 'broker.heartbeat.interval.ms': 500, 'replica.fetch.wait.max.ms': 50}
+    settings = SETTINGS | {
+        'broker.session.timeout.ms': 3000,
+        'broker.heartbeat.interval.ms': 500,
+        'replica.fetch.wait.max.ms': 50,
+    }
     with dohle.Cluster(controllers=1, shards=shards, settings=settings) as cluster:
         brokers = cluster.nodes[:3]
         load = Load(cluster, [node.log_dirs[0] for node in brokers])
@@ -242,7 +267,11 @@ def test_replica_truncates_a_reused_file(reusable_files, shards):
                 load.flush()
             assert load.verify()[0].get(lost[0]) != lost[1]
             for partition in PARTITIONS:
-                eventually(lambda partition=partition: len({last_batches(each) for each in load.segments[partition::len(PARTITIONS)]}) == 1)
+                eventually(
+                    lambda partition=partition: (
+                        len({last_batches(each) for each in load.segments[partition :: len(PARTITIONS)]}) == 1
+                    )
+                )
         for node in brokers:
             assert not re.findall(r'.*(?:damaged|is offline).*', node.log)
 

@@ -22,7 +22,9 @@ def test_sample_flows_through_all_servers(start, shards, tmp_path):
     assert 'dohle-sample-sink' in dev.call('console', f'{CONSOLE}/connect/connectors').text
     assert 'Invalid value' in dev.tool('console-producer --topic sample-orders', 'plain text\n')
     assert 'cleanup.policy=compact' in dev.tool('topics --describe --topic sample-stock')
-    eventually(lambda: re.search(r'orders( +\d+){3} +[1-9]', dev.tool('consumer-groups --describe --group sample-shipping')))
+    eventually(
+        lambda: re.search(r'orders( +\d+){3} +[1-9]', dev.tool('consumer-groups --describe --group sample-shipping'))
+    )
     eventually(lambda: any('customer=' in file.read_text() for file in tmp_path.glob('sample-orders.txt')))
     eventually(lambda: '"bytesIn":{' in dev.call('console', f'{CONSOLE}/overview').text)
     dev.stop()
@@ -79,7 +81,12 @@ def test_twenty_copies_start_at_once_and_end_with_their_input(start, sandbox):
     copies = [start('--all', '--host', '127.0.0.93', variables={}) for _ in range(20)]
     assert len({address for dev in copies for address in dev.addresses.values()}) == 100
     for dev in copies:
-        for server, path in {'registry': '/subjects', 'connect': '/connectors', 'rest': '/topics', 'console': '/'}.items():
+        for server, path in {
+            'registry': '/subjects',
+            'connect': '/connectors',
+            'rest': '/topics',
+            'console': '/',
+        }.items():
             assert dev.call(server, path).ok
         dev.input.close()
     for dev in copies:

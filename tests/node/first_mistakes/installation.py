@@ -1,4 +1,5 @@
 """A copy of bin/ and config/ in which the manual's commands run, with free loopback ports and a node id of its own."""
+
 import contextlib
 import itertools
 import os
@@ -44,7 +45,13 @@ class Command:
     def __init__(self, line, log, **options):
         self.line, self.log = line, log
         with log.open('w') as output:
-            self.process = subprocess.Popen(['bash', '-o', 'pipefail', '-c', line], stdin=subprocess.DEVNULL, stdout=output, stderr=output, **options)
+            self.process = subprocess.Popen(
+                ['bash', '-o', 'pipefail', '-c', line],
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                **options,
+            )
 
     def __repr__(self):
         return f'$ {self.line}\n{self.output}'
@@ -81,10 +88,23 @@ class Installation:
         for name in ('config', 'elsewhere', 'tmp'):
             (home / name).mkdir()
         for file in (CHECKOUT / 'config').glob('*.properties'):
-            self.configure(file.stem, file.read_text().replace('://:', '://127.0.0.1:').replace('=/tmp/', f'={home}/tmp/'))
-        self.configure('server', f'node.id={self.node_id}', f'shards={shards}', 'group.initial.rebalance.delay.ms=0',
-                       'offsets.topic.num.partitions=1', 'log.dir.reserve.bytes=0', 'log.dir.journal.bytes=1048576')
-        self.environment = {'PATH': os.environ['PATH'], 'DOHLE_BINARY': os.path.abspath(os.environ['DOHLE']), 'TMPDIR': str(home / 'tmp')}
+            self.configure(
+                file.stem, file.read_text().replace('://:', '://127.0.0.1:').replace('=/tmp/', f'={home}/tmp/')
+            )
+        self.configure(
+            'server',
+            f'node.id={self.node_id}',
+            f'shards={shards}',
+            'group.initial.rebalance.delay.ms=0',
+            'offsets.topic.num.partitions=1',
+            'log.dir.reserve.bytes=0',
+            'log.dir.journal.bytes=1048576',
+        )
+        self.environment = {
+            'PATH': os.environ['PATH'],
+            'DOHLE_BINARY': os.path.abspath(os.environ['DOHLE']),
+            'TMPDIR': str(home / 'tmp'),
+        }
         for server, port in (('CONNECT', 8083), ('SCHEMA_REGISTRY', 8081), ('KAFKA_REST', 8082), ('CONSOLE', 9000)):
             self.environment[f'{server}_LISTENERS'] = f'http://127.0.0.1:{self.ports[port]}'
 
@@ -97,11 +117,17 @@ class Installation:
 
     def run(self, line, elsewhere=False):
         line = line.replace(STOP, f'{STOP} --node-id={self.node_id}')
-        line = line.replace('dohle.sh dev', 'dohle.sh dev --host 127.0.0.1 --port 9092 --override offsets.topic.num.partitions=1')
+        line = line.replace(
+            'dohle.sh dev', 'dohle.sh dev --host 127.0.0.1 --port 9092 --override offsets.topic.num.partitions=1'
+        )
         if elsewhere:
             line = re.sub(r'\b(bin/|config/|my\.properties)', r'../\1', line)
-        return Command(self.with_ports(line), self.home / f'output-{next(self.numbers)}', env=self.environment,
-                       cwd=self.home / 'elsewhere' if elsewhere else self.home)
+        return Command(
+            self.with_ports(line),
+            self.home / f'output-{next(self.numbers)}',
+            env=self.environment,
+            cwd=self.home / 'elsewhere' if elsewhere else self.home,
+        )
 
     def processes(self):
         """The ids of all running processes that run() has started, daemons included."""

@@ -2,6 +2,7 @@
 
 The commands are read from the pages. A mistake must be harmless, unless its sequence lists the step that notices it.
 """
+
 import dataclasses
 import re
 
@@ -21,6 +22,7 @@ class Step:
 @dataclasses.dataclass
 class Fails:
     """The step exits with an error that matches `message`."""
+
     step: str
     message: str
 
@@ -28,6 +30,7 @@ class Fails:
 @dataclasses.dataclass
 class Waits:
     """The step prints `message`, and completes once the mistaken step has been done properly."""
+
     step: str
     message: str = ''
 
@@ -35,6 +38,7 @@ class Waits:
 @dataclasses.dataclass
 class Reports:
     """The step prints `message`, but keeps running or exits with 0, as Kafka's counterpart does."""
+
     step: str
     message: str
 
@@ -42,7 +46,9 @@ class Reports:
 def documented(page, words, *expected, **options):
     """The first command of the page that contains `words`."""
     text = (CHECKOUT / f'docs/{page}.md').read_text().replace('\\\n', '')
-    lines = re.findall(r'^ *(?:\$ )?((?:bin/|echo |printf |curl |g\+\+ ).*)', text, re.MULTILINE) + re.findall(r'`(bin/[^`]+)`', text)
+    lines = re.findall(r'^ *(?:\$ )?((?:bin/|echo |printf |curl |g\+\+ ).*)', text, re.MULTILINE) + re.findall(
+        r'`(bin/[^`]+)`', text
+    )
     return Step(next(line for line in lines if words in line), *expected, **options)
 
 

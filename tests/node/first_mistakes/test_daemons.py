@@ -1,4 +1,5 @@
 """The start and stop scripts report the outcome."""
+
 import os
 import socket
 
@@ -8,8 +9,13 @@ from .installation import FORMAT, START, STOP, accepts
 
 pytestmark = [pytest.mark.short, pytest.mark.shards(1)]
 
-DAEMONS = {'server': 'kafka-server-start', 'connect-standalone': 'connect-standalone', 'connect-distributed': 'connect-distributed',
-           'connect-mirror-maker': 'connect-mirror-maker', 'schema-registry': 'schema-registry-start'}
+DAEMONS = {
+    'server': 'kafka-server-start',
+    'connect-standalone': 'connect-standalone',
+    'connect-distributed': 'connect-distributed',
+    'connect-mirror-maker': 'connect-mirror-maker',
+    'schema-registry': 'schema-registry-start',
+}
 STILL_STARTING = 'waiting for other nodes'
 
 
@@ -20,12 +26,22 @@ def start(name):
 @pytest.mark.parametrize('script', DAEMONS.values())
 def test_missing_file_is_reported_without_earlier_errors(dohle, script):
     dohle.run(f'bin/{script}.sh -daemon first.properties').fails('cannot read first.properties')
-    assert 'first.properties' not in dohle.run(f'bin/{script}.sh -daemon second.properties').fails('cannot read second.properties').output
+    assert (
+        'first.properties'
+        not in dohle.run(f'bin/{script}.sh -daemon second.properties').fails('cannot read second.properties').output
+    )
     assert not os.listdir(dohle.home / 'tmp')
 
 
-@pytest.mark.parametrize('name, setting', [('server', 'num.partitions'), ('connect-standalone', 'task.shutdown.graceful.timeout.ms'),
-                                           ('connect-distributed', 'offset.storage.partitions'), ('schema-registry', 'schema.compatibility.level')])
+@pytest.mark.parametrize(
+    'name, setting',
+    [
+        ('server', 'num.partitions'),
+        ('connect-standalone', 'task.shutdown.graceful.timeout.ms'),
+        ('connect-distributed', 'offset.storage.partitions'),
+        ('schema-registry', 'schema.compatibility.level'),
+    ],
+)
 def test_invalid_setting_is_reported(dohle, name, setting):
     dohle.configure(name, f'{setting}=many')
     dohle.run(start(name)).fails(setting)
@@ -36,8 +52,17 @@ def test_invalid_connector_is_reported(dohle):
     dohle.run(start('connect-standalone') + ' config/typo.properties').fails('no connector FileSauce')
 
 
-@pytest.mark.parametrize('name, port', [('server', 9092), ('server', 9093), ('server', 9404), ('connect-standalone', 8083),
-                                        ('connect-distributed', 8083), ('schema-registry', 8081)])
+@pytest.mark.parametrize(
+    'name, port',
+    [
+        ('server', 9092),
+        ('server', 9093),
+        ('server', 9404),
+        ('connect-standalone', 8083),
+        ('connect-distributed', 8083),
+        ('schema-registry', 8081),
+    ],
+)
 def test_port_in_use_is_reported(dohle, name, port):
     dohle.configure('server', 'metrics.listener=127.0.0.1:9404')
     dohle.run(FORMAT).succeeds()
@@ -56,7 +81,9 @@ def test_start_does_not_wait_for_a_quorum_or_brokers(dohle):
     assert len(dohle.processes()) == len(commands) - 1
 
 
-@pytest.mark.parametrize('name, port', [('connect-standalone', 8083), ('connect-distributed', 8083), ('schema-registry', 8081)])
+@pytest.mark.parametrize(
+    'name, port', [('connect-standalone', 8083), ('connect-distributed', 8083), ('schema-registry', 8081)]
+)
 def test_silent_start_means_that_the_server_listens(running, name, port):
     output = running.run(start(name)).succeeds().output
     assert STILL_STARTING in output or (not output and accepts('127.0.0.1', running.ports[port]))

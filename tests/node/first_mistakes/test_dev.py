@@ -1,4 +1,5 @@
 """The addresses and the disk space of a throw-away node."""
+
 import pathlib
 import re
 import socket
@@ -14,7 +15,11 @@ pytestmark = [pytest.mark.short, pytest.mark.shards(1)]
 def listening_hosts(pid):
     sockets = {str(link.resolve()).rpartition('socket:')[2] for link in pathlib.Path(f'/proc/{pid}/fd').iterdir()}
     rows = [line.split() for line in pathlib.Path('/proc/net/tcp').read_text().splitlines()]
-    return sorted(socket.inet_ntoa(int(row[1][:8], 16).to_bytes(4, sys.byteorder)) for row in rows if row[3] == '0A' and f'[{row[9]}]' in sockets)
+    return sorted(
+        socket.inet_ntoa(int(row[1][:8], 16).to_bytes(4, sys.byteorder))
+        for row in rows
+        if row[3] == '0A' and f'[{row[9]}]' in sockets
+    )
 
 
 def test_host_applies_to_every_server(dohle):
@@ -47,5 +52,7 @@ def test_dev_needs_little_disk_space(dohle):
 def test_reserve_follows_its_setting(dohle):
     dohle.run(FORMAT).succeeds()
     for size in (1 << 20, 0):
-        dohle.run(f'{START} --override log.dir.reserve.bytes={size} && bin/kafka-topics.sh --bootstrap-server localhost:9092 --list && {STOP}').succeeds()
+        dohle.run(
+            f'{START} --override log.dir.reserve.bytes={size} && bin/kafka-topics.sh --bootstrap-server localhost:9092 --list && {STOP}'
+        ).succeeds()
         assert size <= sum(file.stat().st_blocks * 512 for file in dohle.home.glob('data/.dohle-reserve')) <= 2 * size

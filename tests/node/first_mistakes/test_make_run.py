@@ -1,4 +1,5 @@
 """The script of `make run`, with a stand-in for the build."""
+
 import json
 import pathlib
 
@@ -9,18 +10,25 @@ from .test_dev import listening_hosts
 
 
 def make_run(dohle):
-    dohle.run('mkdir -p tools/dev build/release && ln -s /bin/true tools/dev/build.py && '
-              'ln -s "$DOHLE_BINARY" build/release/dohle && ln -s dohle build/release/dohle-node').succeeds()
+    dohle.run(
+        'mkdir -p tools/dev build/release && ln -s /bin/true tools/dev/build.py && '
+        'ln -s "$DOHLE_BINARY" build/release/dohle && ln -s dohle build/release/dohle-node'
+    ).succeeds()
     (dohle.home / 'tools/dev/run.sh').write_text((CHECKOUT / 'tools/dev/run.sh').read_text())
     return dohle.run('exec bash tools/dev/run.sh').prints('Processed a total of 3')
+
 
 pytestmark = [pytest.mark.short, pytest.mark.shards(1)]
 
 
 def test_a_later_run_serves_after_earlier_records_have_been_deleted(running):
     running.run('seq 3 | bin/kafka-console-producer.sh --bootstrap-server localhost:9092 --topic hello').succeeds()
-    (running.home / 'offsets.json').write_text(json.dumps({'version': 1, 'partitions': [{'topic': 'hello', 'partition': 0, 'offset': 3}]}))
-    running.run(f'bin/kafka-delete-records.sh --bootstrap-server localhost:9092 --offset-json-file offsets.json && {STOP}').succeeds()
+    (running.home / 'offsets.json').write_text(
+        json.dumps({'version': 1, 'partitions': [{'topic': 'hello', 'partition': 0, 'offset': 3}]})
+    )
+    running.run(
+        f'bin/kafka-delete-records.sh --bootstrap-server localhost:9092 --offset-json-file offsets.json && {STOP}'
+    ).succeeds()
 
     run = make_run(running).prints('Console: http')
     running.run('bin/kafka-get-offsets.sh --bootstrap-server localhost:9092 --topic hello').prints('hello:0:6')
@@ -29,8 +37,12 @@ def test_a_later_run_serves_after_earlier_records_have_been_deleted(running):
 
 
 def test_it_follows_the_file_and_listens_on_loopback(dohle):
-    dohle.configure('server', 'listeners=PLAINTEXT://:19092,CONTROLLER://:9093', 'log.dirs=moved',
-                    'advertised.listeners=PLAINTEXT://localhost:19092,CONTROLLER://localhost:9093')
+    dohle.configure(
+        'server',
+        'listeners=PLAINTEXT://:19092,CONTROLLER://:9093',
+        'log.dirs=moved',
+        'advertised.listeners=PLAINTEXT://localhost:19092,CONTROLLER://localhost:9093',
+    )
     run = make_run(dohle).prints(f'Broker: localhost:{dohle.ports[19092]}').prints('Open the console')
     [server] = [pid for pid in dohle.processes() if b'--all' in pathlib.Path(f'/proc/{pid}/cmdline').read_bytes()]
     assert listening_hosts(server) == ['127.0.0.1'] * 7

@@ -1,4 +1,5 @@
 """The first sequences of the manual, with each mistake at each step."""
+
 import pytest
 
 from .sequence import DEV, IN_USE, MISTAKES, NO_BROKER, Fails, Reports, Step, Waits, documented, run_with_mistake
@@ -13,81 +14,109 @@ NODE_MISTAKES = {
     'move start': Fails('start', 'relative to the working directory, /.*/elsewhere'),
 }
 SEQUENCES = {
-    'install': ({
-        'format': documented('INSTALL', ' format '),
-        'start': documented('INSTALL', 'server-start'),
-        'create': documented('INSTALL', '--create', 'Created topic'),
-        'produce': documented('INSTALL', 'console-producer'),
-        'consume': documented('INSTALL', 'console-consumer', 'hello'),
-        'stop': documented('INSTALL', 'server-stop'),
-    }, NODE_MISTAKES | {
-        'omit start': Waits('create', NO_BROKER),
-        'repeat create': Fails('create', 'already exists'),
-        'omit produce': Waits('consume'),
-        'repeat stop': Fails('stop', 'No kafka server'),
-    }),
-    'operations': ({
-        'copy': Step('cp config/server.properties my.properties'),
-        'format': documented('OPERATIONS', ' format '),
-        'start': documented('OPERATIONS', 'server-start', 'Kafka Server started', is_server=True),
-    }, NODE_MISTAKES | {
-        'omit copy': Fails('format', 'my.properties: [Nn]o such file'),
-    }),
-    'tour': ({
-        'dev': documented('GETTING-STARTED', 'dohle.sh dev', 'Connect: ', is_server=True),
-        'create': documented('GETTING-STARTED', '--create', 'Created topic'),
-        'describe': documented('GETTING-STARTED', '--describe --topic', 'PartitionCount: 3'),
-        'produce': documented('GETTING-STARTED', 'printf'),
-        'consume': documented('GETTING-STARTED', 'print.key', 'anna\ttwo apples'),
-        'join': documented('GETTING-STARTED', '--group shop --from-beginning', 'total of 2 messages'),
-        'lag': documented('GETTING-STARTED', '--describe --group', 'shop +orders'),
-        'reset': documented('GETTING-STARTED', '--reset-offsets', 'shop +orders +0 +0'),
-    }, {
-        'omit dev': Waits('create', NO_BROKER),
-        'repeat dev': Fails('dev', IN_USE),
-        'omit create': Fails('describe', 'does not exist'),
-        'repeat create': Fails('create', 'already exists'),
-        'omit produce': Waits('consume'),
-        'omit join': Reports('lag', 'shop.*not (found|exist)'),
-        'repeat join': Reports('join', 'apples|pear|melon'),
-    }),
-    'datagen': ({
-        'dev': documented('GETTING-STARTED', 'dohle.sh dev', 'Connect: ', is_server=True),
-        'connector': documented('GETTING-STARTED', '/connectors', '"type":"source"'),
-        'consume': documented('GETTING-STARTED', '--topic users', 'total of 3 messages'),
-    }, {
-        'omit dev': Fails('connector', 'Failed to connect'),
-        'repeat dev': Fails('dev', IN_USE),
-        'omit connector': Waits('consume'),
-        'repeat connector': Reports('connector', 'connector users already'),
-    }),
-    'connect': ({
-        'dev': DEV,
-        'worker': documented('CONNECT', 'connect-standalone.sh', 'Kafka Connect started', is_server=True),
-        'append': documented('CONNECT', '>>test.txt'),
-        'read': Step('until grep -s hello test.sink.txt; do sleep 0.05; done'),
-    }, {
-        'omit dev': Reports('worker', NO_BROKER),
-        'repeat dev': Fails('dev', IN_USE),
-        'omit worker': Waits('read'),
-        'repeat worker': Fails('worker', IN_USE),
-        'move worker': Reports('worker', 'elsewhere/test.txt'),
-        'omit append': Waits('read'),
-        'move append': Waits('read'),
-    }),
-    'registry': ({
-        'dev': DEV,
-        'registry': documented('SCHEMA-REGISTRY', 'schema-registry-start', 'Schema Registry serves', is_server=True),
-        'register': documented('SCHEMA-REGISTRY', '/versions', '"id":1'),
-    }, {
-        'omit dev': Waits('registry', NO_BROKER),
-        'repeat dev': Fails('dev', IN_USE),
-        'omit registry': Fails('register', 'Failed to connect'),
-        'repeat registry': Fails('registry', IN_USE),
-    }),
+    'install': (
+        {
+            'format': documented('INSTALL', ' format '),
+            'start': documented('INSTALL', 'server-start'),
+            'create': documented('INSTALL', '--create', 'Created topic'),
+            'produce': documented('INSTALL', 'console-producer'),
+            'consume': documented('INSTALL', 'console-consumer', 'hello'),
+            'stop': documented('INSTALL', 'server-stop'),
+        },
+        NODE_MISTAKES
+        | {
+            'omit start': Waits('create', NO_BROKER),
+            'repeat create': Fails('create', 'already exists'),
+            'omit produce': Waits('consume'),
+            'repeat stop': Fails('stop', 'No kafka server'),
+        },
+    ),
+    'operations': (
+        {
+            'copy': Step('cp config/server.properties my.properties'),
+            'format': documented('OPERATIONS', ' format '),
+            'start': documented('OPERATIONS', 'server-start', 'Kafka Server started', is_server=True),
+        },
+        NODE_MISTAKES
+        | {
+            'omit copy': Fails('format', 'my.properties: [Nn]o such file'),
+        },
+    ),
+    'tour': (
+        {
+            'dev': documented('GETTING-STARTED', 'dohle.sh dev', 'Connect: ', is_server=True),
+            'create': documented('GETTING-STARTED', '--create', 'Created topic'),
+            'describe': documented('GETTING-STARTED', '--describe --topic', 'PartitionCount: 3'),
+            'produce': documented('GETTING-STARTED', 'printf'),
+            'consume': documented('GETTING-STARTED', 'print.key', 'anna\ttwo apples'),
+            'join': documented('GETTING-STARTED', '--group shop --from-beginning', 'total of 2 messages'),
+            'lag': documented('GETTING-STARTED', '--describe --group', 'shop +orders'),
+            'reset': documented('GETTING-STARTED', '--reset-offsets', 'shop +orders +0 +0'),
+        },
+        {
+            'omit dev': Waits('create', NO_BROKER),
+            'repeat dev': Fails('dev', IN_USE),
+            'omit create': Fails('describe', 'does not exist'),
+            'repeat create': Fails('create', 'already exists'),
+            'omit produce': Waits('consume'),
+            'omit join': Reports('lag', 'shop.*not (found|exist)'),
+            'repeat join': Reports('join', 'apples|pear|melon'),
+        },
+    ),
+    'datagen': (
+        {
+            'dev': documented('GETTING-STARTED', 'dohle.sh dev', 'Connect: ', is_server=True),
+            'connector': documented('GETTING-STARTED', '/connectors', '"type":"source"'),
+            'consume': documented('GETTING-STARTED', '--topic users', 'total of 3 messages'),
+        },
+        {
+            'omit dev': Fails('connector', 'Failed to connect'),
+            'repeat dev': Fails('dev', IN_USE),
+            'omit connector': Waits('consume'),
+            'repeat connector': Reports('connector', 'connector users already'),
+        },
+    ),
+    'connect': (
+        {
+            'dev': DEV,
+            'worker': documented('CONNECT', 'connect-standalone.sh', 'Kafka Connect started', is_server=True),
+            'append': documented('CONNECT', '>>test.txt'),
+            'read': Step('until grep -s hello test.sink.txt; do sleep 0.05; done'),
+        },
+        {
+            'omit dev': Reports('worker', NO_BROKER),
+            'repeat dev': Fails('dev', IN_USE),
+            'omit worker': Waits('read'),
+            'repeat worker': Fails('worker', IN_USE),
+            'move worker': Reports('worker', 'elsewhere/test.txt'),
+            'omit append': Waits('read'),
+            'move append': Waits('read'),
+        },
+    ),
+    'registry': (
+        {
+            'dev': DEV,
+            'registry': documented(
+                'SCHEMA-REGISTRY', 'schema-registry-start', 'Schema Registry serves', is_server=True
+            ),
+            'register': documented('SCHEMA-REGISTRY', '/versions', '"id":1'),
+        },
+        {
+            'omit dev': Waits('registry', NO_BROKER),
+            'repeat dev': Fails('dev', IN_USE),
+            'omit registry': Fails('register', 'Failed to connect'),
+            'repeat registry': Fails('registry', IN_USE),
+        },
+    ),
 }
 # `read` only observes the result.
-CASES = [(name, mistake, step) for name, (steps, _) in SEQUENCES.items() for step in steps if step != 'read' for mistake in MISTAKES]
+CASES = [
+    (name, mistake, step)
+    for name, (steps, _) in SEQUENCES.items()
+    for step in steps
+    if step != 'read'
+    for mistake in MISTAKES
+]
 
 
 @pytest.mark.parametrize('sequence, mistake, mistaken', CASES)

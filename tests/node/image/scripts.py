@@ -1,4 +1,5 @@
 """Runs the image's scripts without an engine, with their paths moved into a directory and their ports to loopback."""
+
 import re
 import tempfile
 from pathlib import Path
@@ -6,7 +7,9 @@ from pathlib import Path
 import dohle
 from fixtures import ROOT
 
-IMAGE_PATHS = re.compile(r'(?<![\w/.-])/(opt/kafka|etc/kafka|mnt/shared|var/lib/kafka|tmp/kafka-logs|tmp/kraft-combined-logs|bitnami|kafka(?![\w-])|docker-entrypoint-initdb)')
+IMAGE_PATHS = re.compile(
+    r'(?<![\w/.-])/(opt/kafka|etc/kafka|mnt/shared|var/lib/kafka|tmp/kafka-logs|tmp/kraft-combined-logs|bitnami|kafka(?![\w-])|docker-entrypoint-initdb)'
+)
 
 
 class Container:
@@ -37,7 +40,11 @@ class Container:
     def spawn(self, variables):
         self.starts += 1
         environment = {'PATH': '/usr/bin:/bin', 'KAFKA_SHARDS': 1, 'KAFKA_LOG_DIRS': self.data} | variables
-        return self.sandbox.spawn(f'{self.root.name}-{self.starts}', [self.scripts / 'run'], env={name: str(value) for name, value in environment.items()})
+        return self.sandbox.spawn(
+            f'{self.root.name}-{self.starts}',
+            [self.scripts / 'run'],
+            env={name: str(value) for name, value in environment.items()},
+        )
 
     def start(self, variables):
         process = self.spawn(variables)
@@ -54,7 +61,9 @@ class Container:
 
     def tool(self, name, *arguments, settings=None):
         config = self.write('client.properties', ''.join(f'{key}={value}\n' for key, value in (settings or {}).items()))
-        return self.sandbox.run([dohle.binary(), name, '--bootstrap-server', self.address, '--command-config', config, *arguments])
+        return self.sandbox.run(
+            [dohle.binary(), name, '--bootstrap-server', self.address, '--command-config', config, *arguments]
+        )
 
     def accepts(self, settings=None):
         """For a client that must be rejected: tool() waits longer."""
@@ -65,12 +74,22 @@ class Container:
 
     def kraft(self, prefix, protocol, listener='CLIENT', internal_protocol='PLAINTEXT'):
         """The variables of a combined node."""
-        variables = {'PROCESS_ROLES': 'controller,broker', 'NODE_ID': 0, 'CONTROLLER_QUORUM_VOTERS': f'0@{self.controller}',
-                     'CONTROLLER_LISTENER_NAMES': 'CONTROLLER', 'INTER_BROKER_LISTENER_NAME': 'INTERNAL',
-                     'LISTENERS': f'{listener}://{self.address},INTERNAL://{self.internal},CONTROLLER://{self.controller}',
-                     'LISTENER_SECURITY_PROTOCOL_MAP': f'{listener}:{protocol},INTERNAL:{internal_protocol},CONTROLLER:{internal_protocol}'}
+        variables = {
+            'PROCESS_ROLES': 'controller,broker',
+            'NODE_ID': 0,
+            'CONTROLLER_QUORUM_VOTERS': f'0@{self.controller}',
+            'CONTROLLER_LISTENER_NAMES': 'CONTROLLER',
+            'INTER_BROKER_LISTENER_NAME': 'INTERNAL',
+            'LISTENERS': f'{listener}://{self.address},INTERNAL://{self.internal},CONTROLLER://{self.controller}',
+            'LISTENER_SECURITY_PROTOCOL_MAP': f'{listener}:{protocol},INTERNAL:{internal_protocol},CONTROLLER:{internal_protocol}',
+        }
         return {prefix + name: value for name, value in variables.items()}
 
 
 def login(mechanism, user, password):
-    return {'security.protocol': 'SASL_PLAINTEXT', 'sasl.mechanism': mechanism, 'sasl.username': user, 'sasl.password': password.replace('\\', '\\\\')}
+    return {
+        'security.protocol': 'SASL_PLAINTEXT',
+        'sasl.mechanism': mechanism,
+        'sasl.username': user,
+        'sasl.password': password.replace('\\', '\\\\'),
+    }

@@ -1,4 +1,5 @@
 """remote_overload.py HOST:PORT PROCESS LIMIT: many consumers of remote records on a node with tiered storage."""
+
 import concurrent.futures
 import os
 import struct
@@ -43,7 +44,7 @@ def consume(offset):
             assert time.monotonic() < deadline, f'no records at offset {offset}'
             error, records = wire.fetched(connection.ask(wire.fetch('remote', offset, 10 * MIB, wait_ms=500)))
             assert error == 0, f'error {error}'
-    assert struct.unpack_from('>q', records)[0] == offset and records[16:len(BATCH)] == BATCH[16:]
+    assert struct.unpack_from('>q', records)[0] == offset and records[16 : len(BATCH)] == BATCH[16:]
 
 
 def check_limit(memory):

@@ -1,4 +1,5 @@
 """Hashes in users files, made by other programs, and settings that were meant to turn a login on."""
+
 import base64
 import hashlib
 import random
@@ -26,14 +27,24 @@ def hashes(sandbox, pki):
     salt, generator = 'abcdefghijklmnopqrstuu', random.Random(80)
     bcrypt = system_hash(sandbox, PASSWORD, f'$2a$04${salt}')
     stored = {
-        'md5': 'MD5:' + hashlib.md5(PASSWORD.encode()).hexdigest(), 'sha': '{SHA}' + base64.b64encode(hashlib.sha1(PASSWORD.encode()).digest()).decode(),
-        'des': 'CRYPT:' + system_hash(sandbox, PASSWORD, 'de'), 'spring': '{bcrypt}' + bcrypt, 'bcrypt': system_hash(sandbox, PASSWORD, f'$2y$05${salt}'),
-        'yescrypt': system_hash(sandbox, PASSWORD, '$y$j75$abcdefgh$'), 'noop': '{noop}' + PASSWORD,
-        **{f'crypt{kind}': pki.openssl(f'passwd -{kind}', PASSWORD).decode().strip() for kind in '156'}}
-    users = {user: (PASSWORD, text) for user, text in stored.items()} | {'obf': ('keypwd', 'OBF:1u2u1wml1z7s1z7a1wnl1u2g')}
+        'md5': 'MD5:' + hashlib.md5(PASSWORD.encode()).hexdigest(),
+        'sha': '{SHA}' + base64.b64encode(hashlib.sha1(PASSWORD.encode()).digest()).decode(),
+        'des': 'CRYPT:' + system_hash(sandbox, PASSWORD, 'de'),
+        'spring': '{bcrypt}' + bcrypt,
+        'bcrypt': system_hash(sandbox, PASSWORD, f'$2y$05${salt}'),
+        'yescrypt': system_hash(sandbox, PASSWORD, '$y$j75$abcdefgh$'),
+        'noop': '{noop}' + PASSWORD,
+        **{f'crypt{kind}': pki.openssl(f'passwd -{kind}', PASSWORD).decode().strip() for kind in '156'},
+    }
+    users = {user: (PASSWORD, text) for user, text in stored.items()} | {
+        'obf': ('keypwd', 'OBF:1u2u1wml1z7s1z7a1wnl1u2g')
+    }
     for size in 1, 2, 7, 15, 16, 17, 33, 100:
         password = ''.join(generator.choices('aZ9$ é한', k=size))
-        users[f'apr{size}'] = (password, pki.openssl('passwd -apr1 -stdin', input=password.encode() + b'\n').decode().strip())
+        users[f'apr{size}'] = (
+            password,
+            pki.openssl('passwd -apr1 -stdin', input=password.encode() + b'\n').decode().strip(),
+        )
     return users
 
 
@@ -44,7 +55,11 @@ def status_of(server, user, password):
 def start_registry(broker, sandbox, text):
     (sandbox.directory / 'users').write_text(text, encoding='utf-8')
     server = dohle.Service(sandbox, 'registry', 'schema-registry', {})
-    server.settings = {'listeners': server.url, 'kafkastore.bootstrap.servers': broker.bootstrap_servers, 'rest.password.file': sandbox.directory / 'users'}
+    server.settings = {
+        'listeners': server.url,
+        'kafkastore.bootstrap.servers': broker.bootstrap_servers,
+        'rest.password.file': sandbox.directory / 'users',
+    }
     server.start(wait=False)
     server.wait_until(lambda: request(f'{server.url}/subjects').status_code == 401)
     return server
@@ -57,8 +72,12 @@ def test_password_logs_in_and_its_hash_does_not(broker, sandbox, pki):
         attempts = [(user, text), (user, password), (user, password), (user, 'x' + password), ('nobody', password)]
         assert [status_of(server, *attempt) for attempt in attempts] == [401, 200, 200, 401, 401], user
     console = broker.start_console({'password.file': sandbox.directory / 'users'})
-    assert [request(f'{console.url}/api/v1/clusters/local/login', 'POST', json={'user': 'bcrypt', 'password': password}).status_code
-            for password in users['bcrypt']] == [200, 401]
+    assert [
+        request(
+            f'{console.url}/api/v1/clusters/local/login', 'POST', json={'user': 'bcrypt', 'password': password}
+        ).status_code
+        for password in users['bcrypt']
+    ] == [200, 401]
 
 
 def test_hash_without_a_prefix_gets_one_warning(broker, sandbox):
@@ -66,7 +85,12 @@ def test_hash_without_a_prefix_gets_one_warning(broker, sandbox):
     users = {**bare, 'crypt': 'CRYPT:' + bare['bare0'], 'noop': '{noop}' + bare['bare0'], 'plain': 'secret'}
     (sandbox.directory / 'users').write_text(''.join(f'{user}:{text}\n' for user, text in users.items()))
     console = broker.start_console({'password.file': sandbox.directory / 'users'})
-    assert request(f'{console.url}/api/v1/clusters/local/login', 'POST', json={'user': 'plain', 'password': 'secret'}).status_code == 200
+    assert (
+        request(
+            f'{console.url}/api/v1/clusters/local/login', 'POST', json={'user': 'plain', 'password': 'secret'}
+        ).status_code
+        == 200
+    )
     assert console.stop() == 0
     assert re.findall(r'user (\w+) is used as a plain password', console.log) == list(bare)
     assert not any(text in console.log for text in bare.values())
@@ -85,14 +109,27 @@ def test_slow_hash_is_computed_once_and_delays_no_other_request(broker, sandbox)
 
 def failure_with(broker, sandbox, setting):
     file = sandbox.directory / 'registry.properties'
-    file.write_text(f'kafkastore.bootstrap.servers={broker.bootstrap_servers}\nlisteners=http://127.0.0.1:{sandbox.reserve_port()}\n{setting}\n')
+    file.write_text(
+        f'kafkastore.bootstrap.servers={broker.bootstrap_servers}\nlisteners=http://127.0.0.1:{sandbox.reserve_port()}\n{setting}\n'
+    )
     status, output = outcome_of(sandbox.run, [dohle.binary(), 'schema-registry', file])
     assert status == 1
     return output
 
 
-@pytest.mark.parametrize('text', ['$argon2id$v=19$m=16,t=2,p=1$c2FsdHNhbHQ$AAAA', '{SSHA}AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA', '{pbkdf2}00ff', 'MD5:00ff',
-                                  '$2y$05$truncated', 'pbkdf2_sha256$600000$salt$AAAAAAAA', 'SHA256:' + '0' * 64, 'MD5:' + '0' * 32 + ',admin'])
+@pytest.mark.parametrize(
+    'text',
+    [
+        '$argon2id$v=19$m=16,t=2,p=1$c2FsdHNhbHQ$AAAA',
+        '{SSHA}AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA',
+        '{pbkdf2}00ff',
+        'MD5:00ff',
+        '$2y$05$truncated',
+        'pbkdf2_sha256$600000$salt$AAAAAAAA',
+        'SHA256:' + '0' * 64,
+        'MD5:' + '0' * 32 + ',admin',
+    ],
+)
 def test_unknown_or_damaged_hash_stops_the_start(broker, sandbox, text):
     (sandbox.directory / 'users').write_text(f'ann: {text}\n')
     output = failure_with(broker, sandbox, f'rest.password.file={sandbox.directory}/users')
@@ -100,7 +137,16 @@ def test_unknown_or_damaged_hash_stops_the_start(broker, sandbox, text):
     assert text not in output
 
 
-@pytest.mark.parametrize('key', ['password.file', 'rest.passwords.file', 'rest.users.file', 'kafkastore.rest.password.file', 'REST_PASSWORD_FILE',
-                                 'authentication_method'])
+@pytest.mark.parametrize(
+    'key',
+    [
+        'password.file',
+        'rest.passwords.file',
+        'rest.users.file',
+        'kafkastore.rest.password.file',
+        'REST_PASSWORD_FILE',
+        'authentication_method',
+    ],
+)
 def test_misspelt_login_stops_the_start(broker, sandbox, key):
     assert f'{key} is not a setting' in failure_with(broker, sandbox, f'{key}=BASIC')

@@ -13,10 +13,14 @@ from .machine import Machine
 @requires('dpkg-shlibdeps', 'strip')
 def packager():
     """A function that runs a script of packaging/ on the build, and returns its output directory."""
+
     def package(script, *arguments):
         output = sandbox.directory / script.replace('/', '-')
         # Compression would take longer than all the rest.
-        sandbox.run([ROOT / 'packaging' / script, built(), output, *arguments], env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none', 'GZIP_LEVEL': '1'})
+        sandbox.run(
+            [ROOT / 'packaging' / script, built(), output, *arguments],
+            env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none', 'GZIP_LEVEL': '1'},
+        )
         return output
 
     if not built('libdohle.a').exists():

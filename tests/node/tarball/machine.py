@@ -1,4 +1,5 @@
 """The tarball in a root file system that has only BusyBox: no C library, no loader and no ps."""
+
 import os
 import shlex
 import shutil
@@ -7,8 +8,8 @@ import signal
 from fixtures.probes import outcome_of
 
 # The shell is process 1, and collects the daemons that end.
-BOOT = '''ip link set lo up && mount -t proc proc proc && mount --bind /dev dev &&
-          exec chroot . /bin/sh -c 'echo ready; while :; do /bin/sleep 1; done' '''
+BOOT = """ip link set lo up && mount -t proc proc proc && mount --bind /dev dev &&
+          exec chroot . /bin/sh -c 'echo ready; while :; do /bin/sleep 1; done' """
 
 
 class Machine:
@@ -29,18 +30,41 @@ class Machine:
         nohup.chmod(0o755)
         (self.root / 'etc/hosts').write_text('127.0.0.1 localhost\n')
 
-        self._unshare = sandbox.spawn('machine', ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', 'sh', '-c', BOOT], cwd=self.root)
+        self._unshare = sandbox.spawn(
+            'machine',
+            ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', 'sh', '-c', BOOT],
+            cwd=self.root,
+        )
         self._unshare.wait_until(lambda: 'ready' in self._unshare.log.split())
         self._init = int(sandbox.run(['pgrep', '--parent', self._unshare.pid]))
 
     def run(self, script):
         """Runs shell commands in the tarball's directory."""
-        return self._sandbox.run(['nsenter', '--target', self._init, '--net', '--mount', '--pid', 'chroot', self.root,
-                                  '/bin/env', '-i', 'PATH=/bin', 'sh', '-ec', f'cd {shlex.quote(self._home)}; {script}'])
+        return self._sandbox.run(
+            [
+                'nsenter',
+                '--target',
+                self._init,
+                '--net',
+                '--mount',
+                '--pid',
+                'chroot',
+                self.root,
+                '/bin/env',
+                '-i',
+                'PATH=/bin',
+                'sh',
+                '-ec',
+                f'cd {shlex.quote(self._home)}; {script}',
+            ]
+        )
 
     def get(self, url):
         """The body of a response from inside the machine. Empty if the request fails."""
-        return outcome_of(self._sandbox.run, ['nsenter', '--target', self._init, '--net', 'curl', '-sf', '--compressed', '--noproxy', '*', url])[1]
+        return outcome_of(
+            self._sandbox.run,
+            ['nsenter', '--target', self._init, '--net', 'curl', '-sf', '--compressed', '--noproxy', '*', url],
+        )[1]
 
     def count_processes(self):
         return len(self.run('pidof dohle || true').split())

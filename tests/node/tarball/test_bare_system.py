@@ -1,4 +1,5 @@
 """The tarball's programs, and its start and stop scripts, on a system that has only BusyBox."""
+
 import os
 import re
 import sys
@@ -16,16 +17,22 @@ pytestmark = pytest.mark.builds('dohle_streams_library')
 FORMAT = 'bin/kafka-storage.sh format -t 7S9lHyMEQlmAVZKi7h1jVQ'
 START, STOP = 'bin/kafka-server-start.sh -daemon', 'bin/kafka-server-stop.sh'
 LIST_TOPICS = 'bin/kafka-topics.sh --bootstrap-server localhost:9092 --list'
-DAEMON_LOGS = {'kafka-server-start': 'kafkaServer', 'connect-distributed': 'connectDistributed', 'connect-standalone': 'connectStandalone',
-               'connect-mirror-maker': 'mirrorMaker', 'schema-registry-start': 'schema-registry', 'kafka-rest-start': 'kafka-rest'}
+DAEMON_LOGS = {
+    'kafka-server-start': 'kafkaServer',
+    'connect-distributed': 'connectDistributed',
+    'connect-standalone': 'connectStandalone',
+    'connect-mirror-maker': 'mirrorMaker',
+    'schema-registry-start': 'schema-registry',
+    'kafka-rest-start': 'kafka-rest',
+}
 # Such a broker keeps running while it waits for a controller.
-LONE_BROKER = '''
+LONE_BROKER = """
 controller.quorum.bootstrap.servers=localhost:9093
 controller.listener.names=CONTROLLER
 listeners=PLAINTEXT://localhost:0
 initial.broker.registration.timeout.ms=3600000
 shards=1
-'''
+"""
 SPELLINGS_OF_BROKER_2 = [
     'node.id=2\r\nprocess.roles=broker\r',
     '\ufeffnode.id=2\nprocess.roles=broker',
@@ -120,7 +127,9 @@ def test_stop_selects_a_node_by_its_id(formatted):
 def test_stop_applies_overrides(machine):
     format_broker(machine, 2)
     format_broker(machine, 3)
-    machine.run(f'{START} /tmp/2.properties; {START} /tmp/2.properties --override node.id=3 --override log.dirs=/tmp/broker3')
+    machine.run(
+        f'{START} /tmp/2.properties; {START} /tmp/2.properties --override node.id=3 --override log.dirs=/tmp/broker3'
+    )
     machine.run(f'{STOP} --node-id=2')
     eventually(lambda: machine.count_processes() == 1)
     assert not stop_selects(machine, '--node-id=2')
@@ -129,7 +138,12 @@ def test_stop_applies_overrides(machine):
 
 def test_stop_reads_the_syntax_of_properties_files(machine):
     """The script reads the file when it runs, so one node is enough."""
-    expected = {'--node-id=2': True, '--process-role=broker': True, '--node-id=3': False, '--process-role=controller': False}
+    expected = {
+        '--node-id=2': True,
+        '--process-role=broker': True,
+        '--node-id=3': False,
+        '--process-role=controller': False,
+    }
     format_broker(machine, 2)
     machine.run(f'{START} /tmp/2.properties')
     eventually(lambda: machine.count_processes() == 1)
@@ -158,17 +172,27 @@ def test_ctrl_c_in_the_calling_script_does_not_reach_a_daemon(formatted):
 @pytest.mark.parametrize(('script', 'log'), DAEMON_LOGS.items())
 def test_start_script_prints_its_version_and_has_a_daemon_log(machine, sandbox, script, log):
     assert machine.run(f'bin/{script}.sh --version') == sandbox.run([dohle.binary(), 'topics', '--version'])
-    assert 'missing.properties' in failure_of(machine.run, f'LOG_DIR=/tmp/logs bin/{script}.sh -daemon missing.properties >/dev/null')
+    assert 'missing.properties' in failure_of(
+        machine.run, f'LOG_DIR=/tmp/logs bin/{script}.sh -daemon missing.properties >/dev/null'
+    )
     eventually(lambda: 'missing.properties' in (machine.root / f'tmp/logs/{log}.out').read_text())
 
 
 def test_tiers_that_mount_are_skipped_where_root_may_not(privileges, sandbox):
     """As in the container of the GitHub workflow. Under a second pytest, the scripts would overwrite the logs of their real runs."""
+
     def run_unprivileged(*command):
-        return outcome_of(sandbox.run, ['setpriv', '--bounding-set=-sys_admin', *command], cwd=ROOT, env={**os.environ, 'CI': 'true', 'DOHLE_SHARDS': '1'})
+        return outcome_of(
+            sandbox.run,
+            ['setpriv', '--bounding-set=-sys_admin', *command],
+            cwd=ROOT,
+            env={**os.environ, 'CI': 'true', 'DOHLE_SHARDS': '1'},
+        )
 
     for tier in ('node/package', 'crash/disk'):
         status, output = run_unprivileged(ROOT / 'tests' / tier / 'run')
         assert status == SKIP_STATUS and MACHINE_LIMITS.search(output), output
-    _, output = run_unprivileged(sys.executable, '-m', 'pytest', '--no-build', '-p', 'no:cacheprovider', f'{__file__}::test_steps_of_the_manual')
+    _, output = run_unprivileged(
+        sys.executable, '-m', 'pytest', '--no-build', '-p', 'no:cacheprovider', f'{__file__}::test_steps_of_the_manual'
+    )
     assert '\n0 passed, 0 failed, 1 skipped' in output

@@ -1,4 +1,5 @@
 """The files of the tarball and of `make release`. node/package and node/wheel install the other packages."""
+
 import re
 import subprocess
 import sys
@@ -31,7 +32,9 @@ def release(packager):
 
 def test_components_and_their_licences_are_listed(unpacked):
     notices = (unpacked / 'THIRD-PARTY.txt').read_text(errors='replace')
-    assert {'glibc', 'openssl', 'curl', 'abseil', 'protobuf', 'rocksdb', 'react'} <= set(re.findall(r'(?m)^===== (\S+) ', notices))
+    assert {'glibc', 'openssl', 'curl', 'abseil', 'protobuf', 'rocksdb', 'react'} <= set(
+        re.findall(r'(?m)^===== (\S+) ', notices)
+    )
     assert 'GNU LESSER GENERAL PUBLIC LICENSE' in notices
     # No library is under the GPL alone, although some come from packages whose programs are.
     assert re.findall(r'(?m)^.* Debian +GPL-[0-9.+]+$', notices) == []

@@ -1,4 +1,5 @@
 """Nothing outlives its owner, and nothing ends before it."""
+
 import concurrent.futures
 import contextlib
 import os
@@ -12,7 +13,7 @@ import time
 import dohle
 import pytest
 
-OWNER = '''
+OWNER = """
 import dohle, os, signal, sys
 signal.signal(signal.SIGINT, signal.default_int_handler)
 cluster = dohle.Cluster(2).start()
@@ -21,7 +22,7 @@ cluster.sandbox.spawn('parent', ['sh', '-c', 'trap "" HUP TERM; tail -f /dev/nul
 if os.fork():  # The child survives, as a worker of multiprocessing does.
     print('ready', flush=True)
 sys.stdin.read()
-'''
+"""
 
 
 def leftovers(temporary):
@@ -41,9 +42,13 @@ def assert_cleaned(temporary):
     assert not leftovers(temporary)
 
 
-@pytest.mark.parametrize(('send', 'how'), [(os.kill, signal.SIGKILL), (os.killpg, signal.SIGKILL), (os.killpg, signal.SIGINT)])
+@pytest.mark.parametrize(
+    ('send', 'how'), [(os.kill, signal.SIGKILL), (os.killpg, signal.SIGKILL), (os.killpg, signal.SIGINT)]
+)
 def test_a_killed_owner_leaves_nothing(send, how, temporary):
-    with subprocess.Popen([sys.executable, '-c', OWNER], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True) as owner:
+    with subprocess.Popen(
+        [sys.executable, '-c', OWNER], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True
+    ) as owner:
         assert owner.stdout.readline() == b'ready\n'
         assert len(leftovers(temporary)) >= 5
         send(owner.pid, how)
@@ -52,12 +57,12 @@ def test_a_killed_owner_leaves_nothing(send, how, temporary):
 
 @pytest.mark.parametrize('launches', range(1, 7))
 def test_an_owner_killed_at_any_step_of_the_start_leaves_nothing(launches, temporary):
-    program = f'''
+    program = f"""
 import dohle, itertools, os, sys
 count = itertools.count()
 sys.addaudithook(lambda event, _: event == 'subprocess.Popen' and next(count) == {launches} and os.kill(os.getpid(), 9))
 dohle.Cluster(2, registry=True).start()
-'''
+"""
     assert subprocess.run([sys.executable, '-c', program]).returncode == -signal.SIGKILL
     assert_cleaned(temporary)
 
@@ -72,7 +77,13 @@ def test_brokers_outlive_the_threads_that_started_them(temporary):
 
 
 def test_closing_leaks_no_descriptor_and_a_forked_child_closes_nothing():
-    subprocess.run([sys.executable, '-W', 'error', '-c', '''
+    subprocess.run(
+        [
+            sys.executable,
+            '-W',
+            'error',
+            '-c',
+            """
 import dohle, os, sys
 before = os.listdir('/proc/self/fd')
 with dohle.Broker() as broker:
@@ -81,7 +92,10 @@ with dohle.Broker() as broker:
     os.waitpid(child, 0)
     broker.run('topics', '--list')
 assert os.listdir('/proc/self/fd') == before
-'''], check=True)
+""",
+        ],
+        check=True,
+    )
 
 
 def test_the_ports_of_a_killed_node_stay_bound(dohle_broker):

@@ -1,4 +1,5 @@
 """Clusters, as independent clients see them."""
+
 import asyncio
 import json
 import os
@@ -136,14 +137,31 @@ def test_each_kind_of_client_logs_in_as_its_user(security, temporary):
             cluster.run('topics', '--create', '--topic', 'denied', user='alice')
 
 
-@pytest.mark.dohle(controllers=3, racks=['a', 'b', 'c'], log_dirs=2, shards=2, security='SASL_SSL', users={'지민': 'secret'}, settings=AUTHORIZER,
-                   listeners={'CLIENT-TLS': 'SASL_SSL', 'INTERNAL': 'SASL_SSL'}, registry=True, connect=True,
-                   broker_settings={'message.max.bytes': 2000000}, node_settings={1: {'message.max.bytes': 3000000}})
+@pytest.mark.dohle(
+    controllers=3,
+    racks=['a', 'b', 'c'],
+    log_dirs=2,
+    shards=2,
+    security='SASL_SSL',
+    users={'지민': 'secret'},
+    settings=AUTHORIZER,
+    listeners={'CLIENT-TLS': 'SASL_SSL', 'INTERNAL': 'SASL_SSL'},
+    registry=True,
+    connect=True,
+    broker_settings={'message.max.bytes': 2000000},
+    node_settings={1: {'message.max.bytes': 3000000}},
+)
 def test_a_deployment_like_production(dohle_cluster):
     cluster = dohle_cluster
     assert cluster.cluster_id in cluster.run('cluster', 'cluster-id')
-    assert sorted(re.findall(r'(?m)^(\d).*(?:Leader|Follower)', cluster.run('metadata-quorum', 'describe', '--replication'))) == ['3', '4', '5']
-    assert sorted(re.findall(r'id: (\d) rack: (\w)', cluster.run('broker-api-versions'))) == [('0', 'a'), ('1', 'b'), ('2', 'c')]
+    assert sorted(
+        re.findall(r'(?m)^(\d).*(?:Leader|Follower)', cluster.run('metadata-quorum', 'describe', '--replication'))
+    ) == ['3', '4', '5']
+    assert sorted(re.findall(r'id: (\d) rack: (\w)', cluster.run('broker-api-versions'))) == [
+        ('0', 'a'),
+        ('1', 'b'),
+        ('2', 'c'),
+    ]
     assert cluster.run('log-dirs', '--describe').count('"logDir"') == 6
     for broker, size in enumerate([2000000, 3000000]):
         assert f' message.max.bytes={size} ' in cluster.run('configs', '--describe', '--all', '--broker', broker)
@@ -159,13 +177,18 @@ def test_a_deployment_like_production(dohle_cluster):
 def test_services_work_and_ignore_the_applications_variables(monkeypatch):
     monkeypatch.setenv('SCHEMA_REGISTRY_LISTENERS', 'nonsense')
     monkeypatch.setenv('CONNECT_LISTENERS', 'nonsense')
-    with dohle.Broker(registry={'schema.compatibility.level': 'full'}, connect={'plugin.path': 'connect-file'}) as broker:
+    with dohle.Broker(
+        registry={'schema.compatibility.level': 'full'}, connect={'plugin.path': 'connect-file'}
+    ) as broker:
         broker.registries[0].kill()
         broker.registries[0].start()
         assert rest(f'{broker.registry_url}/config')['compatibilityLevel'] == 'FULL'
         source = broker.sandbox.directory / 'lines'
         source.write_text('espresso\n')
-        rest(f'{broker.connect_url}/connectors', {'name': 'c', 'config': {'connector.class': 'FileStreamSource', 'file': str(source), 'topic': 'orders'}})
+        rest(
+            f'{broker.connect_url}/connectors',
+            {'name': 'c', 'config': {'connector.class': 'FileStreamSource', 'file': str(source), 'topic': 'orders'}},
+        )
         consumer = broker.spawn('console-consumer', '--topic', 'orders', '--from-beginning')
         consumer.wait_until(lambda: 'espresso' in consumer.log)
 
@@ -175,8 +198,11 @@ def test_services_with_https_require_a_login(dohle_broker):
     secured = {'https': True, 'logins': {'지민': 'secret'}}
     tls = ssl.create_default_context(cafile=dohle_broker.credentials.ca_file)
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls))
-    for url in (f'{dohle_broker.start_registry(**secured).url}/subjects', f'{dohle_broker.start_connect(**secured).url}/connectors',
-                f'{dohle_broker.start_console(https=True).url}/api/v1/clusters/shop/topics'):
+    for url in (
+        f'{dohle_broker.start_registry(**secured).url}/subjects',
+        f'{dohle_broker.start_connect(**secured).url}/connectors',
+        f'{dohle_broker.start_console(https=True).url}/api/v1/clusters/shop/topics',
+    ):
         assert url.startswith('https://')
         with pytest.raises(OSError, match='HTTP Error 401'):
             opener.open(url, timeout=WAIT_S)
@@ -187,22 +213,43 @@ def test_everything_listens_on_loopback(dohle_broker):
     processes = [*dohle_broker.nodes, *dohle_broker.registries, *dohle_broker.workers]
     for process in processes:
         process.pause()  # so that its descriptors stay as they are
-    descriptors = {os.readlink(path) for process in processes for path in pathlib.Path(f'/proc/{process.pid}/fd').iterdir()}
+    descriptors = {
+        os.readlink(path) for process in processes for path in pathlib.Path(f'/proc/{process.pid}/fd').iterdir()
+    }
     rows = [line.split() for table in pathlib.Path('/proc/net').glob('tcp*') for line in table.read_text().splitlines()]
-    assert {row[1].split(':')[0] for row in rows if row[3] == '0A' and f'socket:[{row[9]}]' in descriptors} == {'0100007F'}
+    assert {row[1].split(':')[0] for row in rows if row[3] == '0A' and f'socket:[{row[9]}]' in descriptors} == {
+        '0100007F'
+    }
 
 
 @pytest.mark.dohle(registry=True, connect=True, rest=True, console=True)
 def test_servers_know_each_other(dohle_broker):
     def call(url, body=None):
-        request = urllib.request.Request(url, body and json.dumps(body).encode(), {'Content-Type': 'application/json', 'Accept': '*/*'})
-        return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=WAIT_S).read().decode()
+        request = urllib.request.Request(
+            url, body and json.dumps(body).encode(), {'Content-Type': 'application/json', 'Accept': '*/*'}
+        )
+        return (
+            urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=WAIT_S).read().decode()
+        )
 
     dohle_broker.run('topics', '--create', '--topic', 'users', '--config', 'confluent.value.schema.validation=true')
-    call(f'{dohle_broker.connect_url}/connectors', {'name': 'generator', 'config': {
-        'connector.class': 'DatagenConnector', 'kafka.topic': 'users', 'quickstart': 'users', 'key.converter': 'AvroConverter', 'value.converter': 'AvroConverter'}})
+    call(
+        f'{dohle_broker.connect_url}/connectors',
+        {
+            'name': 'generator',
+            'config': {
+                'connector.class': 'DatagenConnector',
+                'kafka.topic': 'users',
+                'quickstart': 'users',
+                'key.converter': 'AvroConverter',
+                'value.converter': 'AvroConverter',
+            },
+        },
+    )
     wait_until, console = dohle_broker.nodes[0].wait_until, f'{dohle_broker.console_url}/api/v1/clusters/local'
-    wait_until(lambda: 'userid' in call(f'{dohle_broker.rest_url}/topics/users/partitions/0/records?offset=0&format=avro'))
+    wait_until(
+        lambda: 'userid' in call(f'{dohle_broker.rest_url}/topics/users/partitions/0/records?offset=0&format=avro')
+    )
     assert 'generator' in call(f'{console}/connect/connectors')
     assert 'users-value' in call(f'{console}/registry/subjects')
     wait_until(lambda: '"bytesIn":{' in call(f'{console}/overview'))
@@ -229,15 +276,27 @@ def test_any_text_of_a_setting_reaches_a_restarted_node(dohle_broker):
     assert f'rack: {rack}' in dohle_broker.run('broker-api-versions')
 
 
-@pytest.mark.parametrize(('options', 'cause'), [
-    ({'settings': {'num.partitions': 'many'}}, 'num.partitions'),
-    ({'security': 'SSL', 'node_settings': {2: {'ssl.keystore.location': 'absent.pem'}}}, 'absent.pem'),
-    ({'brokers': 1, 'registry': {'schema.compatibility.level': 'sideways'}}, 'sideways'),
-    ({'settings': {'listeners': 'PLAINTEXT://127.0.0.1:0'}}, 'sets listeners itself'),
-    *(({'brokers': 1, service: {'listeners': 'http://127.0.0.1:0'}}, 'sets listeners itself') for service in ('registry', 'connect')),
-    ({'settings': AUTHORIZER}, 'as User:ANONYMOUS'), ({'settings': AUTHORIZER, 'listeners': {'CLIENT': 'SASL_SSL'}}, 'as User:ANONYMOUS'),
-    ({'settings': AUTHORIZER | {'super.users': 'User:admin'}, 'security': 'SSL'}, 'as User:node'),
-    ({'security': 'tls'}, 'SASL_SSL'), ({'brokers': 0}, 'at least 1'), ({'node_settings': {3: {}}}, 'node ids'), ({'users': ['alice']}, 'dict')], ids=str)
+@pytest.mark.parametrize(
+    ('options', 'cause'),
+    [
+        ({'settings': {'num.partitions': 'many'}}, 'num.partitions'),
+        ({'security': 'SSL', 'node_settings': {2: {'ssl.keystore.location': 'absent.pem'}}}, 'absent.pem'),
+        ({'brokers': 1, 'registry': {'schema.compatibility.level': 'sideways'}}, 'sideways'),
+        ({'settings': {'listeners': 'PLAINTEXT://127.0.0.1:0'}}, 'sets listeners itself'),
+        *(
+            ({'brokers': 1, service: {'listeners': 'http://127.0.0.1:0'}}, 'sets listeners itself')
+            for service in ('registry', 'connect')
+        ),
+        ({'settings': AUTHORIZER}, 'as User:ANONYMOUS'),
+        ({'settings': AUTHORIZER, 'listeners': {'CLIENT': 'SASL_SSL'}}, 'as User:ANONYMOUS'),
+        ({'settings': AUTHORIZER | {'super.users': 'User:admin'}, 'security': 'SSL'}, 'as User:node'),
+        ({'security': 'tls'}, 'SASL_SSL'),
+        ({'brokers': 0}, 'at least 1'),
+        ({'node_settings': {3: {}}}, 'node ids'),
+        ({'users': ['alice']}, 'dict'),
+    ],
+    ids=str,
+)
 def test_a_mistake_is_named_and_leaves_nothing(options, cause, temporary):
     with pytest.raises((dohle.Error, ValueError, TypeError)) as raised:
         dohle.Cluster(**options).start()

@@ -1,4 +1,5 @@
 """The installed package: its command, its plug-in, its manual page, and the other ways to install it."""
+
 import importlib.metadata
 import pathlib
 import platform
@@ -43,7 +44,7 @@ def test_the_manuals_examples_pass(pytester):
 
 
 def test_the_report_of_each_failure_has_the_nodes_log(pytester):
-    pytester.makepyfile('''
+    pytester.makepyfile("""
         import dohle, pytest
         pytestmark = pytest.mark.dohle(shards=2, log_dirs=2)
 
@@ -65,7 +66,7 @@ def test_the_report_of_each_failure_has_the_nodes_log(pytester):
 
         def test_own_fixture(shared):
             assert False
-    ''')
+    """)
     result = pytester.runpytest_subprocess('-rN')
     result.assert_outcomes(passed=1, failed=3)
     assert len(re.findall(r'Log of node-0 \(running\).*\n.*\d\d:\d\d:\d\d', result.stdout.str())) == 3
@@ -75,10 +76,26 @@ def test_pip_installs_from_a_git_url(tmp_path, monkeypatch):
     """With a small tarball, because `run` has already packed the real one."""
     source = tmp_path / 'source'
     source.mkdir()
-    subprocess.run(['cp', '-r', '--parents', 'pyproject.toml', '.gitignore', 'python', 'packaging/wheel', 'include', 'docs/PYTHON.md', source],
-                   cwd=CHECKOUT, check=True)
+    subprocess.run(
+        [
+            'cp',
+            '-r',
+            '--parents',
+            'pyproject.toml',
+            '.gitignore',
+            'python',
+            'packaging/wheel',
+            'include',
+            'docs/PYTHON.md',
+            source,
+        ],
+        cwd=CHECKOUT,
+        check=True,
+    )
     for arguments in (['init'], ['add', '.'], ['commit', '--no-gpg-sign', '-m', 'Test']):
-        subprocess.run(['git', '-c', 'user.name=Test', '-c', 'user.email=test@example.com', *arguments], cwd=source, check=True)
+        subprocess.run(
+            ['git', '-c', 'user.name=Test', '-c', 'user.email=test@example.com', *arguments], cwd=source, check=True
+        )
     tarball = tmp_path / f'dohle-{importlib.metadata.version("dohle")}-linux-{platform.machine()}.tar.gz'
     with tarfile.open(tarball, 'w:gz', dereference=True) as archive:
         for name in ('bin/dohle', 'lib/dohle', 'THIRD-PARTY.txt'):

@@ -3,6 +3,7 @@
 
 The member of `busy` stays until its session expires. Those of `idle` and `other` commit offsets and leave.
 """
+
 import socket
 import struct
 import sys
@@ -24,9 +25,17 @@ def topology(group):
 def heartbeat(connection, group, epoch):
     """The error code and the member's epoch."""
     body = text(group) + text(MEMBER) + struct.pack('>ii', epoch, 0) + NOTHING * 2 + struct.pack('>i', 60_000)
-    body += (topology(group) if epoch == 0 else NO_STRUCT) + EMPTY * 3 + text('process') + NO_STRUCT + NOTHING * 3 + b'\0' + TAGS
+    body += (
+        (topology(group) if epoch == 0 else NO_STRUCT)
+        + EMPTY * 3
+        + text('process')
+        + NO_STRUCT
+        + NOTHING * 3
+        + b'\0'
+        + TAGS
+    )
     response = ask(connection, HEARTBEAT, 0, body)
-    error, = struct.unpack('>h', response[4:6])
+    (error,) = struct.unpack('>h', response[4:6])
     if error not in (0, *NOT_READY):
         raise SystemExit(f'error {error}: {response!r}')
     return error, None if error else struct.unpack_from('>i', response, 7 + len(text(MEMBER)))[0]

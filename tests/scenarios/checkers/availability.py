@@ -4,6 +4,7 @@ resume within the budget's bound.
 Nothing is demanded while links or disks are slow or single links are cut, because no node is plainly at fault then. Each change in the set of
 unhealthy nodes starts the bound again.
 """
+
 import collections
 import math
 
@@ -35,7 +36,9 @@ def check(history):
             times = [begin, *(time for time in writes[what] if begin < time < until), until]
             gap, since = max((after - before, before) for before, after in zip(times, times[1:]))
             if gap > bound:
-                found.append(f'no write to {what} for {gap / US:.1f} s from {since}; unhealthy nodes: {sorted(unhealthy)}')
+                found.append(
+                    f'no write to {what} for {gap / US:.1f} s from {since}; unhealthy nodes: {sorted(unhealthy)}'
+                )
     return found
 
 
@@ -79,6 +82,11 @@ def promised_windows(spans, budget, begin, end):
         has_quorum = 2 * len(controllers - unhealthy) > len(controllers)
         has_replicas = len(brokers & unhealthy) <= (len(brokers) > 1)
         # Without flushes, the unhealthy node may be the only one known to have everything.
-        if EVERYONE not in unhealthy and has_quorum and has_replicas and (budget['durable'] or in_sync or not brokers & unhealthy):
+        if (
+            EVERYONE not in unhealthy
+            and has_quorum
+            and has_replicas
+            and (budget['durable'] or in_sync or not brokers & unhealthy)
+        ):
             yield first, last, unhealthy
         in_sync = not unhealthy and (first == begin or last - first > budget['resume'] * US)

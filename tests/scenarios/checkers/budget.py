@@ -3,6 +3,7 @@
 With a budget, faults destroy at most one copy of anything, so corruption excuses no loss. Records of topics that allow unclean elections are not
 promised, and neither are those written with acks=1 to a replicated topic.
 """
+
 import collections
 import copy
 
@@ -31,6 +32,7 @@ def views(history):
             return comparable_replicas(history)
         # C13's rule for failed directories needs a topic for each producer; C17 takes its place.
         return replaced(history, eio=[]) if name == 'C13' else history
+
     return view
 
 
@@ -41,11 +43,16 @@ def replaced(history, **kinds):
 
 
 def durable_part(history, budget):
-    kinds = {kind: [event for event in events if event['tp'][0] not in budget['unclean']]
-             for kind, events in history.by_kind.items() if events and kind != 'rot' and 'tp' in events[0]}
+    kinds = {
+        kind: [event for event in events if event['tp'][0] not in budget['unclean']]
+        for kind, events in history.by_kind.items()
+        if events and kind != 'rot' and 'tp' in events[0]
+    }
     if len(budget['brokers']) > 1 or not budget['durable']:
         kinds['ack'] = [ack for ack in kinds.get('ack', []) if ack['acks'] == -1]
-    if len(budget['brokers']) > 1:  # a deposed leader responds to ListOffsets until it learns of its successor, as in Kafka
+    if (
+        len(budget['brokers']) > 1
+    ):  # a deposed leader responds to ListOffsets until it learns of its successor, as in Kafka
         kinds['end'] = kinds['at_time'] = []
     # A transaction is not whole once records of it were deleted by request.
     deleted = collections.defaultdict(int)
@@ -60,8 +67,13 @@ def unseen_damage(history):
     """The destroyed offsets that no client was ever told of. An uncommitted record may have had only one copy, and then it leaves a gap."""
     seen = {(ack['tp'], ack['o']) for ack in history.of('ack') if ack['acks'] == -1}
     seen |= {(poll['tp'], record[0]) for poll in history.of('poll') for record in poll['r']}
-    return [dict(event, first=offset, last=offset) for event in history.of('rot') if 'tp' in event
-            for offset in range(event['first'], event['last'] + 1) if (event['tp'], offset) not in seen]
+    return [
+        dict(event, first=offset, last=offset)
+        for event in history.of('rot')
+        if 'tp' in event
+        for offset in range(event['first'], event['last'] + 1)
+        if (event['tp'], offset) not in seen
+    ]
 
 
 def intact_replicas(history):

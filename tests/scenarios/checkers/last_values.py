@@ -3,6 +3,7 @@
 An unclean election can take away the record for which a replica has already compacted an older one. Where it is allowed, only keys are compared
 that were written after the last change of leader, and while no link was cut: a deposed leader may acknowledge records that are then lost.
 """
+
 import collections
 
 from .budget import budget_of, intact_replicas
@@ -34,7 +35,16 @@ def written_under_last_leader(history, tp):
     elected = max((event['t'] for event in history.of('leader') if event['tp'] == tp), default=None)
     if elected is None:
         return set()
-    cuts = [(event['t'], event['t'] + event['for'] + STALE_LEADER_US) for event in history.of('fault') if event['k'] in ('link', 'isolate', 'hold', 'pause')]
+    cuts = [
+        (event['t'], event['t'] + event['for'] + STALE_LEADER_US)
+        for event in history.of('fault')
+        if event['k'] in ('link', 'isolate', 'hold', 'pause')
+    ]
     acknowledged = {event['v'] for event in history.of('ack') if event['tp'] == tp and event['acks'] == -1}
-    return {event['k'] for event in history.of('send')
-            if event['v'] in acknowledged and event['t'] > elected and not any(begin <= event['t'] <= end for begin, end in cuts)}
+    return {
+        event['k']
+        for event in history.of('send')
+        if event['v'] in acknowledged
+        and event['t'] > elected
+        and not any(begin <= event['t'] <= end for begin, end in cuts)
+    }

@@ -2,6 +2,7 @@
 
 Only for scenarios whose faults end well before their clients do, and that lose no segment metadata, after which segments stay on purpose.
 """
+
 import collections
 
 from .history import place

@@ -13,8 +13,8 @@ def check(history):
     third = len(samples) // 3
     found = []
     for what, slack in SLACK.items():
-        before = max(sample[what] for sample in samples[third:2 * third])
-        after = min(sample[what] for sample in samples[-(third // 2):])
+        before = max(sample[what] for sample in samples[third : 2 * third])
+        after = min(sample[what] for sample in samples[-(third // 2) :])
         if after > before + slack:
             found.append(f'{what} grew from at most {before} to at least {after}')
     return found

@@ -4,6 +4,7 @@ From such a stop until the node starts again, writes to each partition of the pr
 nodes when the check began. The demand ends with the next fault, which no check can foresee. As in C17, nothing is demanded while links or disks
 are slow, or single links are cut.
 """
+
 import collections
 
 from .availability import EVERYONE, US, outages
@@ -25,7 +26,9 @@ def check(history):
             times = [begin, *(time for time in writes[what] if begin < time < until), until]
             gap, since = max((after - before, before) for before, after in zip(times, times[1:]))
             if gap > budget['resume'] * US:
-                found.append(f'{node} was declared safe to stop at {begin}, but there was no write to {what} for {gap / US:.1f} s from {since}')
+                found.append(
+                    f'{node} was declared safe to stop at {begin}, but there was no write to {what} for {gap / US:.1f} s from {since}'
+                )
     return found
 
 

@@ -6,4 +6,4 @@ def check(history):
     if history.of('settled'):
         return []
     problems = [event['why'] for event in history.of('unsettled') if event['w'] == 'inspector']
-    return [f"the cluster did not settle: {problems[-1] if problems else 'it was not inspected'}"]
+    return [f'the cluster did not settle: {problems[-1] if problems else "it was not inspected"}']

@@ -5,4 +5,8 @@ LONGEST_STALL_MS = 100
 
 
 def check(history):
-    return [f"one piece of work would have blocked a shard for {event['stall_ms']} ms" for event in history.of('over') if event['stall_ms'] > LONGEST_STALL_MS]
+    return [
+        f'one piece of work would have blocked a shard for {event["stall_ms"]} ms'
+        for event in history.of('over')
+        if event['stall_ms'] > LONGEST_STALL_MS
+    ]

@@ -1,4 +1,5 @@
 """C24: a Streams application that is disturbed has the results of one that is not, on the same input. With at_least_once no count is lower."""
+
 import collections
 import itertools
 
@@ -12,7 +13,10 @@ IGNORED_KEYS = ('clock', 'end')
 
 
 def check(history: History) -> list[str]:
-    results = {event['of']: [tuple(record) for record in event['r'] if record[1] not in IGNORED_KEYS] for event in history.of('streams_results')}
+    results = {
+        event['of']: [tuple(record) for record in event['r'] if record[1] not in IGNORED_KEYS]
+        for event in history.of('streams_results')
+    }
     if set(results) != {'reference', 'disturbed'}:
         return ['the applications did not process all their input']
     reference, disturbed = results['reference'], results['disturbed']
@@ -21,7 +25,12 @@ def check(history: History) -> list[str]:
     found = []
     for event in history.of('streams_expected'):
         if event['counts']:
-            found += differences('the input', {('out', key): str(count) for key, count in event['counts'].items()}, 'undisturbed', table(reference))
+            found += differences(
+                'the input',
+                {('out', key): str(count) for key, count in event['counts'].items()},
+                'undisturbed',
+                table(reference),
+            )
     comparison = history.of('streams_case')[0]['compare']
     if comparison == 'sequence':
         return found + first_differences(reference, disturbed)
@@ -30,8 +39,11 @@ def check(history: History) -> list[str]:
     # Nothing fences an output topic, so a record that the network has delayed can follow those of the next owner.
     is_delayed = any(event['k'] == 'streams_late' for event in history.of('fault'))
     counts = highest(disturbed) if is_delayed else table(disturbed)
-    return found + [f'{row} counts {counts.get(row, 0)} when disturbed, and {count} when not'
-                    for row, count in table(reference).items() if int(counts.get(row, 0)) < int(count)]
+    return found + [
+        f'{row} counts {counts.get(row, 0)} when disturbed, and {count} when not'
+        for row, count in table(reference).items()
+        if int(counts.get(row, 0)) < int(count)
+    ]
 
 
 def table(records: list[Record]) -> dict[Row, str]:
@@ -44,7 +56,11 @@ def highest(records: list[Record]) -> dict[Row, str]:
 
 
 def differences(name: str, rows: dict[Row, str], other_name: str, other: dict[Row, str]) -> list[str]:
-    return [f'{row} is {rows.get(row)} by {name}, but {other.get(row)} {other_name}' for row in sorted({*rows, *other}, key=str) if rows.get(row) != other.get(row)]
+    return [
+        f'{row} is {rows.get(row)} by {name}, but {other.get(row)} {other_name}'
+        for row in sorted({*rows, *other}, key=str)
+        if rows.get(row) != other.get(row)
+    ]
 
 
 def first_differences(reference: list[Record], disturbed: list[Record]) -> list[str]:

@@ -3,6 +3,7 @@
 A record is committed once it was acknowledged with acks=all or returned to a consumer. The evidence is the segment files and objects at the end, so the verdict
 does not depend on what the final reader is served. Retention, DeleteRecords and compaction may remove records.
 """
+
 import collections
 
 from .acknowledged import is_expired
@@ -26,7 +27,12 @@ def check(history):
         if tp not in stored or tp[0] in compacted or (offset, name) in stored[tp]:
             continue
         end = history.of('replica')[-1]
-        if history.was_deleted(tp, offset, end) or (name in sent and is_expired(history, {'tp': tp, 'v': name}, sent, end['t'])):
+        if history.was_deleted(tp, offset, end) or (
+            name in sent and is_expired(history, {'tp': tp, 'v': name}, sent, end['t'])
+        ):
             continue
         lost[tp].append(offset)
-    return [f'{len(offsets)} committed records of {place(tp)}, at offsets {offsets[0]} to {offsets[-1]}, are on no replica' for tp, offsets in lost.items()]
+    return [
+        f'{len(offsets)} committed records of {place(tp)}, at offsets {offsets[0]} to {offsets[-1]}, are on no replica'
+        for tp, offsets in lost.items()
+    ]

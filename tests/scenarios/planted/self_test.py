@@ -1,4 +1,5 @@
 """plant.py applies an edit only where it matches once, and names the bug otherwise."""
+
 import os
 import pathlib
 import subprocess
@@ -13,7 +14,17 @@ SWITCH = '::dohle::is_planted("log.not_synced")'
 
 
 def bug(*edit, name='log.not_synced', file='src/log.cc'):
-    return '\n'.join([f'bug {name}', 'about The log is not synced.', 'checkers C1 C4', 'scenarios power kill', f'file {file}', *edit, ''])
+    return '\n'.join(
+        [
+            f'bug {name}',
+            'about The log is not synced.',
+            'checkers C1 C4',
+            'scenarios power kill',
+            f'file {file}',
+            *edit,
+            '',
+        ]
+    )
 
 
 class Plant(unittest.TestCase):
@@ -27,8 +38,12 @@ class Plant(unittest.TestCase):
 
     def run_tool(self, *bugs):
         (self.root / 'bugs.txt').write_text('\n'.join(bugs))
-        return subprocess.run([sys.executable, plant.__file__, '--root', self.root, '--out', self.root / 'out', self.root / 'bugs.txt'],
-                              capture_output=True, text=True, check=False)
+        return subprocess.run(
+            [sys.executable, plant.__file__, '--root', self.root, '--out', self.root / 'out', self.root / 'bugs.txt'],
+            capture_output=True,
+            text=True,
+            check=False,
+        )
 
     def planted(self, *bugs):
         result = self.run_tool(*bugs)
@@ -42,16 +57,27 @@ class Plant(unittest.TestCase):
         return result.stderr
 
     def test_replace_matches_whole_words_only(self):
-        self.assertEqual(self.planted(bug('find sync();', 'replace if (!PLANTED) sync();')), SOURCE.replace(' sync();', f' if (!{SWITCH}) sync();'))
+        self.assertEqual(
+            self.planted(bug('find sync();', 'replace if (!PLANTED) sync();')),
+            SOURCE.replace(' sync();', f' if (!{SWITCH}) sync();'),
+        )
         self.assertEqual(self.source.read_text(), SOURCE)
 
     def test_lines_are_inserted_around_a_match_that_spans_lines(self):
-        text = self.planted(bug('find dirty && open', 'before if (PLANTED) {', 'before return; }', 'find dirty&&open', 'after done();'))
-        self.assertEqual(text, f'void flush() {{\nif ({SWITCH}) {{\nreturn; }}\n  if (dirty &&\n      open) sync();\ndone();\n  resync();\n}}\n')
+        text = self.planted(
+            bug('find dirty && open', 'before if (PLANTED) {', 'before return; }', 'find dirty&&open', 'after done();')
+        )
+        self.assertEqual(
+            text,
+            f'void flush() {{\nif ({SWITCH}) {{\nreturn; }}\n  if (dirty &&\n      open) sync();\ndone();\n  resync();\n}}\n',
+        )
 
     def test_errors_name_each_bug_and_its_file(self):
-        errors = self.error(bug('find close();', 'before PLANTED;', name='none'), bug('find ();', 'before PLANTED;', name='two'),
-                            bug('find sync();', 'before PLANTED;', name='moved', file='src/old.cc')).splitlines()
+        errors = self.error(
+            bug('find close();', 'before PLANTED;', name='none'),
+            bug('find ();', 'before PLANTED;', name='two'),
+            bug('find sync();', 'before PLANTED;', name='moved', file='src/old.cc'),
+        ).splitlines()
         self.assertRegex(errors[0], r'bugs.txt:6: none: .* src/log.cc, but matches 0 times')
         self.assertRegex(errors[1], r'two: .* src/log.cc, but matches 2 times')
         self.assertRegex(errors[2], r'moved: src/old.cc does not exist')
@@ -70,7 +96,11 @@ class Plant(unittest.TestCase):
     def test_header_next_to_the_source_is_named_by_its_path(self):
         (self.root / 'src/log.h').touch()
         self.source.write_text('#include "log.h"\n#include "other/file.h"\n' + SOURCE)
-        self.assertTrue(self.planted(bug('find dirty', 'before PLANTED;')).startswith('#include "src/log.h"\n#include "other/file.h"\n'))
+        self.assertTrue(
+            self.planted(bug('find dirty', 'before PLANTED;')).startswith(
+                '#include "src/log.h"\n#include "other/file.h"\n'
+            )
+        )
 
     def test_copy_is_rewritten_only_when_it_changes(self):
         entry = bug('find dirty', 'before PLANTED;')

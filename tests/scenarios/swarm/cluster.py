@@ -1,4 +1,5 @@
 """The topology and the settings that a seed draws."""
+
 import dataclasses
 import random
 
@@ -26,7 +27,11 @@ FIXED_SETTINGS = {
 
 # Each feature sets all its keys to one of the values, with this probability.
 OPTIONAL_SETTINGS = {
-    'checkpoints': (0.7, ('log.flush.offset.checkpoint.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms'), (1000, 3000, 5000)),
+    'checkpoints': (
+        0.7,
+        ('log.flush.offset.checkpoint.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms'),
+        (1000, 3000, 5000),
+    ),
     'watermark_checkpoints': (0.4, ('replica.high.watermark.checkpoint.interval.ms',), (500, 2000)),
     'lag_time': (0.5, ('replica.lag.time.max.ms',), (2000, 5000)),
     'small_fetches': (0.2, ('replica.fetch.max.bytes',), (5000, 20000)),
@@ -70,16 +75,27 @@ class Cluster:
         return not self.static_voters and len(self.controllers) > 1
 
     def lines(self) -> list[str]:
-        return [f"roles {','.join(self.roles)} quorum={'static' if self.static_voters else 'dynamic'}", f'shards {self.shards}',
-                f"set log.dirs={','.join(self.log_dirs)}", f'set metadata.log.dir={self.metadata_dir}',
-                *(f'set {key}={value}' for key, value in FIXED_SETTINGS.items())]
+        return [
+            f'roles {",".join(self.roles)} quorum={"static" if self.static_voters else "dynamic"}',
+            f'shards {self.shards}',
+            f'set log.dirs={",".join(self.log_dirs)}',
+            f'set metadata.log.dir={self.metadata_dir}',
+            *(f'set {key}={value}' for key, value in FIXED_SETTINGS.items()),
+        ]
 
 
 def draw_cluster(rng: random.Random) -> Cluster:
     roles = tuple(rng.choices(list(TOPOLOGIES), list(TOPOLOGIES.values()))[0].split(','))
     metadata_dir, log_dirs = rng.choice(LAYOUTS)
-    return Cluster(roles=roles, static_voters=rng.random() < 0.4, metadata_dir=metadata_dir, log_dirs=log_dirs, shards=rng.choice((1, 1, 1, 2, 2, 4)),
-                   durable=rng.random() < 0.8, victim=rng.randint(1, len(roles)))
+    return Cluster(
+        roles=roles,
+        static_voters=rng.random() < 0.4,
+        metadata_dir=metadata_dir,
+        log_dirs=log_dirs,
+        shards=rng.choice((1, 1, 1, 2, 2, 4)),
+        durable=rng.random() < 0.8,
+        victim=rng.randint(1, len(roles)),
+    )
 
 
 def draw_fetch_depths(cluster: Cluster, rng: random.Random) -> list[str]:

@@ -3,6 +3,7 @@
 The fault budget: copies of data are destroyed on one node only, the cluster's victim, and only where other nodes hold the data as well. An
 incident that would exceed the budget is not drawn. So every acknowledged record of a topic without unclean elections has to survive.
 """
+
 import dataclasses
 import random
 import re
@@ -60,7 +61,7 @@ def power(it: Incident) -> str | None:
 def blackout(it: Incident) -> str | None:
     """All nodes lose power, or without flushes their processes, at once. Any subset returns first."""
     downs = [it.seconds if it.rng.random() < 0.35 else it.between(0.05, min(it.seconds, 1.5)) for _ in it.cluster.nodes]
-    return f"{'power' if it.cluster.durable else 'kill'} on={','.join(map(str, it.cluster.nodes))} down={','.join(map(str, downs))}"
+    return f'{"power" if it.cluster.durable else "kill"} on={",".join(map(str, it.cluster.nodes))} down={",".join(map(str, downs))}'
 
 
 def isolate(it: Incident) -> str | None:
@@ -71,8 +72,10 @@ def cut_link(it: Incident) -> str | None:
     others = [node for node in it.cluster.nodes if node != it.node]
     if not others:
         return None
-    return (f"link on={it.node} peer={it.rng.choice(others)} direction={it.rng.choice(('in', 'out', 'both'))} "
-            f"reset={it.rng.choice(('true', 'false'))} for={it.seconds}")
+    return (
+        f'link on={it.node} peer={it.rng.choice(others)} direction={it.rng.choice(("in", "out", "both"))} '
+        f'reset={it.rng.choice(("true", "false"))} for={it.seconds}'
+    )
 
 
 def slow_link(it: Incident) -> str | None:
@@ -85,7 +88,7 @@ def flapping_link(it: Incident) -> str | None:
     peers = [node for node in it.cluster.controllers if node != it.node]
     if not peers:
         return None
-    return f"link on={it.node} peer={it.rng.choice(peers)} direction={it.rng.choice(('in', 'out'))} reset=true by={it.between(0.5, 1.1)} for={it.seconds}"
+    return f'link on={it.node} peer={it.rng.choice(peers)} direction={it.rng.choice(("in", "out"))} reset=true by={it.between(0.5, 1.1)} for={it.seconds}'
 
 
 def latency(it: Incident) -> str | None:
@@ -101,11 +104,11 @@ def broken_connections(it: Incident) -> str | None:
 
 
 def client_churn(it: Incident) -> str | None:
-    return f"churn kind={it.rng.choice(('member', 'member', 'member', 'transactions'))}"
+    return f'churn kind={it.rng.choice(("member", "member", "member", "transactions"))}'
 
 
 def full_disk(it: Incident) -> str | None:
-    return f"full on={it.node} room=0..2000 for={it.seconds}{it.rng.choice(('', ' hungry=1'))}"
+    return f'full on={it.node} room=0..2000 for={it.seconds}{it.rng.choice(("", " hungry=1"))}'
 
 
 def failed_disk(it: Incident) -> str | None:
@@ -121,7 +124,7 @@ def slow_disk(it: Incident) -> str | None:
 
 
 def hung_disk(it: Incident) -> str | None:
-    return f"hang on={it.node} path={it.directory()} what={it.rng.choice(('sync', 'sync', 'all'))} for={it.seconds}"
+    return f'hang on={it.node} path={it.directory()} what={it.rng.choice(("sync", "sync", "all"))} for={it.seconds}'
 
 
 def connection_leak(it: Incident) -> str | None:
@@ -135,7 +138,7 @@ def safe_stop(it: Incident) -> str | None:
 def corrupt_disk(it: Incident) -> str | None:
     if not it.cluster.replicated or it.cluster.victim not in it.cluster.brokers:
         return None
-    return f"rot on={it.cluster.victim} files=.log path={it.rng.choice(('/t-', '/t-', '/c-'))} where=covered|length"
+    return f'rot on={it.cluster.victim} files=.log path={it.rng.choice(("/t-", "/t-", "/c-"))} where=covered|length'
 
 
 def lost_files(it: Incident) -> str | None:
@@ -154,7 +157,7 @@ def replaced_disk(it: Incident) -> str | None:
     if not directories:
         return None
     chosen = sorted(directories) if it.rng.random() < 0.6 else [it.rng.choice(sorted(directories))]
-    return f"replace on={cluster.victim} directories={','.join(chosen)} down={it.seconds}"
+    return f'replace on={cluster.victim} directories={",".join(chosen)} down={it.seconds}'
 
 
 # The weight multiplies the seed's probability that a kind is enabled.
@@ -190,7 +193,9 @@ REPEATING_FAULTS = ('flapping_link',)
 DISK_FAULTS = ('full_disk', 'hung_disk', 'failed_disk', 'io_errors', 'corrupt_disk', 'lost_files', 'damaged_files')
 
 
-def draw_incident(kind: str, cluster: Cluster, moments: list[float], rng: random.Random) -> tuple[list[str], float] | None:
+def draw_incident(
+    kind: str, cluster: Cluster, moments: list[float], rng: random.Random
+) -> tuple[list[str], float] | None:
     """Fault lines and the time at which they are over. Incidents gather around a few moments, so that they overlap."""
     seconds = round(rng.uniform(*rng.choices(DURATIONS_S, DURATION_WEIGHTS)[0]), 2)
     at = round(rng.choice(moments) + rng.choice((0.3, 1.0, 4.0)) * rng.random(), 2)
@@ -203,6 +208,6 @@ def draw_incident(kind: str, cluster: Cluster, moments: list[float], rng: random
     lines = [f'fault {line} at={at}']
     elapsed = 0.0
     while kind in REPEATING_FAULTS and (elapsed := elapsed + rng.uniform(0.5, 6)) < seconds:
-        lines.append(f"fault {line.replace(f'for={seconds}', f'for={seconds - elapsed:.2f}')} at={at + elapsed:.2f}")
+        lines.append(f'fault {line.replace(f"for={seconds}", f"for={seconds - elapsed:.2f}")} at={at + elapsed:.2f}')
     lasts = f'={seconds}' in line or f',{seconds}' in line
     return lines, at + (seconds if lasts else 2)

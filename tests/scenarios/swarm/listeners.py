@@ -1,13 +1,16 @@
 """The names and the security of the listeners that a seed draws, and what a dedicated controller knows of them."""
+
 import random
 from collections.abc import Callable
 
 from .cluster import Cluster
 
 # A name need not say anything about the protocol, and is not case-sensitive.
-NAMES = {'client': ('CLIENT-TLS', 'EXTERNAL', 'sasl_ssl'),
-         'inter_broker': ('INTERNAL', 'REPLICATION-9094', 'broker'),
-         'controller': ('CONTROLPLANE-9093', 'KRAFT_QUORUM', 'SSL')}
+NAMES = {
+    'client': ('CLIENT-TLS', 'EXTERNAL', 'sasl_ssl'),
+    'inter_broker': ('INTERNAL', 'REPLICATION-9094', 'broker'),
+    'controller': ('CONTROLPLANE-9093', 'KRAFT_QUORUM', 'SSL'),
+}
 # The weights favor what needs little CPU.
 PROTOCOLS = {'PLAINTEXT': 12, 'SASL_PLAINTEXT': 6, 'SSL': 1, 'SASL_SSL': 1}
 MECHANISMS = {'PLAIN': 3, 'OAUTHBEARER': 2, 'SCRAM-SHA-256': 1, 'SCRAM-SHA-512': 1}

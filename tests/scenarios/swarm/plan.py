@@ -2,6 +2,7 @@
 
 Every feature has a random stream of its own, so switching one off leaves what the others drew unchanged.
 """
+
 import dataclasses
 import math
 import random
@@ -9,7 +10,15 @@ import re
 from collections.abc import Callable, Collection
 
 from . import incidents, listeners, tiering, workloads
-from .cluster import OPTIONAL_SETTINGS, PAGE_CACHE, Cluster, draw_cluster, draw_distance, draw_fetch_depths, draw_setting
+from .cluster import (
+    OPTIONAL_SETTINGS,
+    PAGE_CACHE,
+    Cluster,
+    draw_cluster,
+    draw_distance,
+    draw_fetch_depths,
+    draw_setting,
+)
 
 SHORTEST_LIFE_S = 10
 SETTLE_S = 45
@@ -24,8 +33,10 @@ ALLOWED = {
     # A partition's files can vanish between the scan and the load. The next start finds them missing.
     'damaged_files': ['start_failed: [^ ]*/[tc]-[0-9]+[^ ]*: no such file or directory'],
     # Queued slow operations can exceed the stall timeout, and the node then hands over as it does for a hung disk.
-    'slow_disk': ['^log: error (storage: log directory [^ ]* has stalled|raft: stalled disk in|broker: Shard [0-9]+ is blocked)',
-                  '^log: error raft: the disk of the metadata log has stalled; resigning'],
+    'slow_disk': [
+        '^log: error (storage: log directory [^ ]* has stalled|raft: stalled disk in|broker: Shard [0-9]+ is blocked)',
+        '^log: error raft: the disk of the metadata log has stalled; resigning',
+    ],
     'unclean': ['^log: error storage: .*/u-[0-9]+: the leader lacks the committed offsets'],
 }
 
@@ -39,7 +50,11 @@ class Plan:
 
     def text(self, without: Collection[str] = ()) -> str:
         """`without` holds labels, or kinds of incidents."""
-        kept = {label: lines for label, lines in self.features.items() if label not in without and kind_of(label) not in without}
+        kept = {
+            label: lines
+            for label, lines in self.features.items()
+            if label not in without and kind_of(label) not in without
+        }
         kinds = {kind_of(label) for label in kept}
         adapt: Callable[[str], str] = tiering.enable if 'tiered' in kinds else str
         lines = [*self.cluster.lines(), f'seconds {self.seconds}', f'settle {SETTLE_S}', *map(adapt, self.base)]
@@ -68,9 +83,11 @@ class Plan:
 
     def budget(self, kinds: set[str]) -> str:
         cluster = self.cluster
-        return (f"budget brokers={','.join(map(str, cluster.brokers))} controllers={','.join(map(str, cluster.controllers))} "
-                f'durable={int(cluster.durable)} unclean={workloads.UNCLEAN_TOPIC} resume={WRITES_RESUME_S} '
-                f"transactional={'t' if 'transactions' in kinds else ''}")
+        return (
+            f'budget brokers={",".join(map(str, cluster.brokers))} controllers={",".join(map(str, cluster.controllers))} '
+            f'durable={int(cluster.durable)} unclean={workloads.UNCLEAN_TOPIC} resume={WRITES_RESUME_S} '
+            f'transactional={"t" if "transactions" in kinds else ""}'
+        )
 
 
 def kind_of(label: str) -> str:
@@ -79,13 +96,17 @@ def kind_of(label: str) -> str:
 
 def drop_conflicts(cluster: Cluster, features: dict[str, list[str]]) -> None:
     """Leaves out the combinations that the simulator does not model."""
+
     def labels(kind: str) -> list[str]:
         return [label for label in features if kind_of(label) == kind]
+
     # Connections that a node has not accepted count as its descriptors, so it keeps up with one leaking client only.
     leaks = {features[label][0].split()[2]: label for label in reversed(labels('connection_leak'))}
     dropped = [label for label in labels('connection_leak') if label not in leaks.values()]
     # A restored marker of a clean stop would vouch for the metadata log that is kept, after a power loss has torn it.
-    loses_power = any(re.match(rf'fault power on=(\d+,)*{cluster.victim}\b', line) for lines in features.values() for line in lines)
+    loses_power = any(
+        re.match(rf'fault power on=(\d+,)*{cluster.victim}\b', line) for lines in features.values() for line in lines
+    )
     if loses_power and cluster.victim in cluster.controllers and cluster.metadata_dir in cluster.log_dirs:
         dropped += labels('restored_disk')
     for label in dropped:
@@ -95,6 +116,7 @@ def drop_conflicts(cluster: Cluster, features: dict[str, list[str]]) -> None:
 def draw(seed: int) -> Plan:
     def stream(name: str) -> random.Random:
         return random.Random(f'{seed}/{name}')
+
     cluster = draw_cluster(stream('cluster'))
     features = {name: draw_setting(name, stream(name)) for name in OPTIONAL_SETTINGS}
     features['page_cache'] = [] if cluster.durable else [PAGE_CACHE]
@@ -119,7 +141,9 @@ def draw(seed: int) -> Plan:
     if any(kind_of(label) == 'replaced_disk' for label in features):
         features['voter_changes'] = []  # the victim could be one of only two voters, which exceeds the budget
     features['tiered'] = tiering.draw_settings(stream('tiered'))
-    features['store_faults'], store_end = tiering.draw_faults(moments, stream('store_faults')) if features['tiered'] else ([], 0.0)
+    features['store_faults'], store_end = (
+        tiering.draw_faults(moments, stream('store_faults')) if features['tiered'] else ([], 0.0)
+    )
     if features['tiered'] and features['delete_records']:
         end = max(end, store_end) + tiering.DELETION_S
     features.update(listeners.draw_features(cluster, stream))
@@ -127,5 +151,9 @@ def draw(seed: int) -> Plan:
     features['fetch_depths'] = draw_fetch_depths(cluster, stream('fetch_depths'))
     features['distance'] = draw_distance(cluster, seconds, stream('distance'))
     drop_conflicts(cluster, features)
-    return Plan(cluster, seconds, workloads.base(cluster, stream('base')),
-                {label: lines for label, lines in features.items() if lines})
+    return Plan(
+        cluster,
+        seconds,
+        workloads.base(cluster, stream('base')),
+        {label: lines for label, lines in features.items() if lines},
+    )

@@ -1,4 +1,5 @@
 """The swarm's draw stays within its fault budget, and its checkers accept and reject histories written by hand."""
+
 import re
 import unittest
 
@@ -14,7 +15,17 @@ PLANS = [plan.draw(seed) for seed in range(500)]
 
 
 def budget(durable=True, unclean=('u',), brokers=(1, 2, 3)):
-    return event(0, 'runner', 'budget', brokers=brokers, controllers=[1, 2, 3], durable=durable, unclean=unclean, transactional=[], resume=12)
+    return event(
+        0,
+        'runner',
+        'budget',
+        brokers=brokers,
+        controllers=[1, 2, 3],
+        durable=durable,
+        unclean=unclean,
+        transactional=[],
+        resume=12,
+    )
 
 
 def judged(name, *lines):
@@ -36,7 +47,9 @@ class Draw(unittest.TestCase):
     def test_copies_are_destroyed_on_one_node_at_most(self):
         for drawn in PLANS:
             kinds = 'rot|replace|lose|restore' if drawn.cluster.durable else 'rot|replace|lose|restore|power'
-            nodes = {int(node) for on in re.findall(rf'fault (?:{kinds}) on=(\S+)', drawn.text()) for node in on.split(',')}
+            nodes = {
+                int(node) for on in re.findall(rf'fault (?:{kinds}) on=(\S+)', drawn.text()) for node in on.split(',')
+            }
             self.assertLessEqual(len(nodes), 1)
             if not drawn.cluster.replicated:
                 self.assertNotRegex(drawn.text(), r'fault rot|fault replace on=1 directories=\S*data')
@@ -46,18 +59,29 @@ class Draw(unittest.TestCase):
 class Listeners(unittest.TestCase):
     def test_the_first_100_seeds_draw_each_name_and_security_for_each_role(self):
         text = ''.join(drawn.text() for drawn in PLANS[1:101] if len(drawn.cluster.brokers) > 1)
-        security = [*(f'protocol={name}' for name in listeners.PROTOCOLS if name != 'PLAINTEXT'), *(f'mechanism={name}' for name in listeners.MECHANISMS)]
-        missing = [(role, choice) for role, names in listeners.NAMES.items() for choice in [*security, *(f'name={name}' for name in names)]
-                   if not re.search(f'listener {role} .*{choice} ', text)]
+        security = [
+            *(f'protocol={name}' for name in listeners.PROTOCOLS if name != 'PLAINTEXT'),
+            *(f'mechanism={name}' for name in listeners.MECHANISMS),
+        ]
+        missing = [
+            (role, choice)
+            for role, names in listeners.NAMES.items()
+            for choice in [*security, *(f'name={name}' for name in names)]
+            if not re.search(f'listener {role} .*{choice} ', text)
+        ]
         self.assertEqual(missing, [])
         self.assertEqual({','.join(drawn.cluster.roles) for drawn in PLANS[1:101]}, set(TOPOLOGIES))
-        self.assertTrue(any('authorizer on' in drawn.text() and 'controllers minimal' in drawn.text() for drawn in PLANS[1:101]))
+        self.assertTrue(
+            any('authorizer on' in drawn.text() and 'controllers minimal' in drawn.text() for drawn in PLANS[1:101])
+        )
 
 
 class SurvivingCopy(unittest.TestCase):
     @staticmethod
     def judge(*copies, events=()):
-        replicas = [event(200, 'world', 'replica', tp=T, of=node, records=records) for node, records in enumerate(copies)]
+        replicas = [
+            event(200, 'world', 'replica', tp=T, of=node, records=records) for node, records in enumerate(copies)
+        ]
         return judged('C22', budget(), ack('p1-1', 0), *events, *replicas)
 
     def test_one_copy_is_enough(self):
@@ -85,9 +109,15 @@ class RemovedObjects(unittest.TestCase):
 
 class LeftoverObjects(unittest.TestCase):
     def judge(self, low, start, at, next_record=2):
-        return judged('C27', budget(), event(1, 'a', 'trimmed', tp=T, o=low, low=low), event(2, 'final', 'final', tp=T, start=start, end=9),
-                      event(at, 'world', 'healed'), event(at, 'world', 'remote', tp=T, records=[[0, 'p1-1'], [1, 'p1-2']]),
-                      event(at, 'world', 'remote', tp=T, records=[[next_record, 'p1-3']]))
+        return judged(
+            'C27',
+            budget(),
+            event(1, 'a', 'trimmed', tp=T, o=low, low=low),
+            event(2, 'final', 'final', tp=T, start=start, end=9),
+            event(at, 'world', 'healed'),
+            event(at, 'world', 'remote', tp=T, records=[[0, 'p1-1'], [1, 'p1-2']]),
+            event(at, 'world', 'remote', tp=T, records=[[next_record, 'p1-3']]),
+        )
 
     def test_only_a_segment_that_was_deleted_entirely_and_long_ago_is_a_violation(self):
         self.assertTrue(self.judge(low=2, start=2, at=6 * S))
@@ -105,7 +135,12 @@ class LeftoverObjects(unittest.TestCase):
 
 class Budget(unittest.TestCase):
     def test_loss_is_excused_by_unclean_elections_but_not_by_corruption(self):
-        lost = [event(1, 'p1', 'send', tp=T, v='p1-1'), ack('p1-1', 0), event(11, 'world', 'rot', tp=T, of='a', first=0, last=0), *final()]
+        lost = [
+            event(1, 'p1', 'send', tp=T, v='p1-1'),
+            ack('p1-1', 0),
+            event(11, 'world', 'rot', tp=T, of='a', first=0, last=0),
+            *final(),
+        ]
         self.assertFalse(judged('C1', *lost))
         self.assertTrue(judged('C1', budget(), *lost))
         self.assertFalse(judged('C1', budget(unclean=['t']), *lost))
@@ -119,8 +154,19 @@ class Budget(unittest.TestCase):
 class Availability(unittest.TestCase):
     @staticmethod
     def stalled(*faults, resumes=20, durable=True):
-        writes = [event(second * S, 'probe', 'probed', what=what) for second in (1, *range(resumes, 30)) for what in ('metadata', 'probe-0')]
-        return judged('C17', budget(durable), event(0, 'setup', 'topic', name='probe', partitions=1), *faults, *writes, event(30 * S, 'world', 'healed'))
+        writes = [
+            event(second * S, 'probe', 'probed', what=what)
+            for second in (1, *range(resumes, 30))
+            for what in ('metadata', 'probe-0')
+        ]
+        return judged(
+            'C17',
+            budget(durable),
+            event(0, 'setup', 'topic', name='probe', partitions=1),
+            *faults,
+            *writes,
+            event(30 * S, 'world', 'healed'),
+        )
 
     @staticmethod
     def fault(kind, node, at=2, lasts=18):
@@ -132,26 +178,43 @@ class Availability(unittest.TestCase):
         self.assertFalse(self.stalled(self.fault('full', 1), resumes=13))
 
     def test_two_unhealthy_nodes_or_a_bad_link_are(self):
-        self.assertFalse(self.stalled(self.fault('full', 1), event(2 * S, 'node2', 'kill'), event(19 * S, 'node2', 'boot')))
+        self.assertFalse(
+            self.stalled(self.fault('full', 1), event(2 * S, 'node2', 'kill'), event(19 * S, 'node2', 'boot'))
+        )
         self.assertFalse(self.stalled(self.fault('replace', 1, lasts=0), self.fault('pause', 2)))
         self.assertFalse(self.stalled(self.fault('link', 1)))
 
     def test_two_of_three_suffice_after_an_outage_only_with_flushes(self):
-        outage = [*(event(2 * S, f'node{node}', 'kill') for node in (1, 2, 3)), event(3 * S, 'node1', 'boot'), event(3 * S, 'node2', 'boot')]
+        outage = [
+            *(event(2 * S, f'node{node}', 'kill') for node in (1, 2, 3)),
+            event(3 * S, 'node1', 'boot'),
+            event(3 * S, 'node2', 'boot'),
+        ]
         self.assertTrue(self.stalled(*outage))
         self.assertFalse(self.stalled(*outage, durable=False))
 
 
 class LastValues(unittest.TestCase):
     TOPIC = event(0, 'setup', 'topic', name='t', partitions=1, config={'cleanup.policy': 'compact'})
-    REPLICAS = (event(99, 'world', 'replica', tp=T, of='a', keys={'k': [0, 'p1-1']}), event(99, 'world', 'replica', tp=T, of='b', keys={}))
+    REPLICAS = (
+        event(99, 'world', 'replica', tp=T, of='a', keys={'k': [0, 'p1-1']}),
+        event(99, 'world', 'replica', tp=T, of='b', keys={}),
+    )
 
     def test_a_deleted_key_is_deleted_on_every_intact_replica(self):
         self.assertTrue(judged('C18', self.TOPIC, *self.REPLICAS))
-        self.assertFalse(judged('C18', self.TOPIC, *self.REPLICAS, event(1, 'world', 'rot', tp=T, of='b', first=0, last=0)))
+        self.assertFalse(
+            judged('C18', self.TOPIC, *self.REPLICAS, event(1, 'world', 'rot', tp=T, of='b', first=0, last=0))
+        )
 
     def test_after_unclean_elections_only_later_writes_count(self):
-        written = [budget(unclean=['t']), self.TOPIC, event(5, 'p1', 'send', tp=T, v='p1-2', k='k'), ack('p1-2', 1), *self.REPLICAS]
+        written = [
+            budget(unclean=['t']),
+            self.TOPIC,
+            event(5, 'p1', 'send', tp=T, v='p1-2', k='k'),
+            ack('p1-2', 1),
+            *self.REPLICAS,
+        ]
         self.assertTrue(judged('C18', *written, event(4, 'probe', 'leader', tp=T)))
         self.assertFalse(judged('C18', *written, event(6, 'probe', 'leader', tp=T)))
 
@@ -168,7 +231,10 @@ class EndState(unittest.TestCase):
 
     def test_resources_may_fluctuate_but_not_grow(self):
         def samples(files):
-            return [event(i, 'world', 'sample', heap=0, bytes=0, connections=0, timers=0, files=files(i)) for i in range(60)]
+            return [
+                event(i, 'world', 'sample', heap=0, bytes=0, connections=0, timers=0, files=files(i)) for i in range(60)
+            ]
+
         self.assertFalse(judged('C20', *samples(lambda i: 20 * (i % 5))))
         self.assertTrue(judged('C20', *samples(lambda i: i)))
 
@@ -179,8 +245,13 @@ class Shares(unittest.TestCase):
 
     @staticmethod
     def delivery(who, at, until, verdict='accept', outcome='ok', count=1, node=1):
-        return [event(at, who, 'acquired', tp=T, o=0, v='p1-1', count=count, node=node, requested=at - 1, received=at, lock=10),
-                event(until, who, 'acknowledges', tp=T, o=0, type=verdict), event(until + 1, who, 'acknowledged', tp=T, offsets=[0], out=outcome)]
+        return [
+            event(
+                at, who, 'acquired', tp=T, o=0, v='p1-1', count=count, node=node, requested=at - 1, received=at, lock=10
+            ),
+            event(until, who, 'acknowledges', tp=T, o=0, type=verdict),
+            event(until + 1, who, 'acknowledged', tp=T, offsets=[0], out=outcome),
+        ]
 
     def judge(self, *lines):
         return judged('C21', self.GROUP, *lines, *self.END)

@@ -1,4 +1,5 @@
 """Tiered storage, and faults of its object store. It applies to the topics that the workloads have drawn, unless they are compacted."""
+
 import random
 import re
 
@@ -11,10 +12,16 @@ def draw_settings(rng: random.Random) -> list[str]:
     if rng.random() >= PROBABILITY:
         return []
     local = rng.choice(('bytes=1', 'bytes=1', 'bytes=3000', 'ms=1500'))
-    return ['set remote.log.storage.url=s3://bucket', 'set rlmm.config.remote.log.metadata.topic.num.partitions=1', f'set log.local.retention.{local}',
-            f'set remote.log.manager.task.interval.ms={rng.choice((300, 1000))}', 'set remote.log.orphan.sweep.interval.ms=4000',
-            'set log.retention.check.interval.ms=500', f'set rsm.config.chunk.size={rng.choice((500, 1000000))}',
-            f"set follower.fetch.last.tiered.offset.enable={rng.choice(('true', 'false'))}"]
+    return [
+        'set remote.log.storage.url=s3://bucket',
+        'set rlmm.config.remote.log.metadata.topic.num.partitions=1',
+        f'set log.local.retention.{local}',
+        f'set remote.log.manager.task.interval.ms={rng.choice((300, 1000))}',
+        'set remote.log.orphan.sweep.interval.ms=4000',
+        'set log.retention.check.interval.ms=500',
+        f'set rsm.config.chunk.size={rng.choice((500, 1000000))}',
+        f'set follower.fetch.last.tiered.offset.enable={rng.choice(("true", "false"))}',
+    ]
 
 
 def draw_faults(moments: list[float], rng: random.Random) -> tuple[list[str], float]:
@@ -29,4 +36,6 @@ def enable(line: str) -> str:
     """Makes the topic of a scenario line tiered, with segments that fill within a life."""
     if not TOPICS.match(line):
         return line
-    return re.sub(r'internal\.segment\.bytes=10000+', 'internal.segment.bytes=2000', line) + ' remote.storage.enable=true'
+    return (
+        re.sub(r'internal\.segment\.bytes=10000+', 'internal.segment.bytes=2000', line) + ' remote.storage.enable=true'
+    )

@@ -1,4 +1,5 @@
 """The unit tests and microbenchmarks beside the sources, which CTest runs. For one of them, call ctest or the test program itself."""
+
 import os
 import shutil
 import subprocess
@@ -10,21 +11,58 @@ from fixtures import built
 pytestmark = [pytest.mark.short, pytest.mark.asan, pytest.mark.tsan]
 
 
-@pytest.mark.parametrize(('name', 'labels'), [
-    pytest.param('unit', ['-LE', 'lint|bench'], id='unit_tests', marks=pytest.mark.builds('unit_tests')),
-    pytest.param('micro', ['-L', 'bench'], id='microbenchmarks', marks=[pytest.mark.builds('microbenchmarks'), pytest.mark.long])])
+@pytest.mark.parametrize(
+    ('name', 'labels'),
+    [
+        pytest.param('unit', ['-LE', 'lint|bench'], id='unit_tests', marks=pytest.mark.builds('unit_tests')),
+        pytest.param(
+            'micro',
+            ['-L', 'bench'],
+            id='microbenchmarks',
+            marks=[pytest.mark.builds('microbenchmarks'), pytest.mark.long],
+        ),
+    ],
+)
 def test_ctest(request, reports, name, labels):
     by_program, by_case = reports / f'{name}.xml', reports / name
     shutil.rmtree(by_case, ignore_errors=True)
-    environment = {key: value for key, value in os.environ.items() if key not in ('DOHLE', 'DOHLE_BINARY')} | {'GTEST_OUTPUT': f'xml:{by_case}/'}
-    command = ['ctest', '--test-dir', built(), '-j', str(os.cpu_count()), '--output-on-failure', '--no-tests=error', '--output-junit', by_program, *labels]
-    result = subprocess.run(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace', check=False)
+    environment = {key: value for key, value in os.environ.items() if key not in ('DOHLE', 'DOHLE_BINARY')} | {
+        'GTEST_OUTPUT': f'xml:{by_case}/'
+    }
+    command = [
+        'ctest',
+        '--test-dir',
+        built(),
+        '-j',
+        str(os.cpu_count()),
+        '--output-on-failure',
+        '--no-tests=error',
+        '--output-junit',
+        by_program,
+        *labels,
+    ]
+    result = subprocess.run(
+        command,
+        env=environment,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        errors='replace',
+        check=False,
+    )
     if result.returncode != 0:
         pytest.fail('\n'.join(line for line in result.stdout.splitlines() if not is_routine(line)), pytrace=False)
-    cases = [case for report in (by_program, *by_case.glob('*.xml')) for case in ElementTree.parse(report).iter('testcase')
-             if not (by_case / f'{case.get("name")}_test.xml').exists()]
+    cases = [
+        case
+        for report in (by_program, *by_case.glob('*.xml'))
+        for case in ElementTree.parse(report).iter('testcase')
+        if not (by_case / f'{case.get("name")}_test.xml').exists()
+    ]
     skipped = [case for case in cases if case.get('status') != 'run' or case.get('result') == 'skipped']
-    request.node.user_properties += [('cases', len(cases) - len(skipped)), *(('skipped', case.get('name')) for case in skipped)]
+    request.node.user_properties += [
+        ('cases', len(cases) - len(skipped)),
+        *(('skipped', case.get('name')) for case in skipped),
+    ]
 
 
 def is_routine(line):

@@ -27,8 +27,14 @@ class Checkout:
         (self.path / name).chmod(0o755)
 
     def start(self, *command, **variables):
-        return subprocess.Popen(command, cwd=self.path, env={'PATH': f'{self.path}/bin:{os.environ["PATH"]}', **variables},
-                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        return subprocess.Popen(
+            command,
+            cwd=self.path,
+            env={'PATH': f'{self.path}/bin:{os.environ["PATH"]}', **variables},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
 
     def start_pytest(self, *arguments, **variables):
         return self.start(sys.executable, '-m', 'pytest', '--basetemp', 'temporary', *arguments, **variables)

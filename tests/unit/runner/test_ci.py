@@ -1,4 +1,5 @@
 """.ci/run fails if any phase fails, and its last lines say why."""
+
 import sys
 
 import pytest
@@ -7,7 +8,9 @@ import pytest
 def run_ci(checkout, **targets):
     """Runs with a `make` whose targets are the given commands. Returns the status and the last lines."""
     cases = ''.join(f'{target.replace("_", "-")}) {command};;\n' for target, command in targets.items())
-    checkout.script('bin/make', f'case $2 in\n{cases} test|lint|test-interop) echo "2 passed, 0 failed, 0 skipped";; esac')
+    checkout.script(
+        'bin/make', f'case $2 in\n{cases} test|lint|test-interop) echo "2 passed, 0 failed, 0 skipped";; esac'
+    )
     checkout.script('bin/git', 'echo false')
     run = checkout.start('bash', '.ci/run')
     output, _ = run.communicate()

@@ -1,4 +1,5 @@
 """Starts the image with the module's defaults, which include ZooKeeper, and with KRaft."""
+
 import os
 import subprocess
 import sys
