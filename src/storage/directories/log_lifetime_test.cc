@@ -116,7 +116,7 @@ class NamedLog {
                                                    [] { return true; });
       }));
     }
-    const auto moved = world.shards.run(shard(), [&] { return logs().finish_move(name); });
+    const auto moved = world.shards.run(shard(), [&] { return finish_move(); });
     ASSERT_TRUE(moved);
     log = *moved;
     world.shards.run(shard(), [&] { return logs().drop_replaced(name); });
@@ -184,6 +184,11 @@ class NamedLog {
  private:
   [[nodiscard]] std::size_t shard() const { return world.shard_of(name.partition); }
   ShardLogs& logs() { return world.manager->on(shard()); }
+  // Otherwise a check of the log's files could take the renamed directory for lost, and create it again.
+  runtime::Task<Result<Log*>> finish_move() {
+    const auto hold = co_await log->hold_writes();
+    co_return co_await logs().finish_move(name);
+  }
   std::map<std::int64_t, KeyedRecord> read_all() {
     std::map<std::int64_t, KeyedRecord> found;
     for (Offset next = log->log_start(); next < log->log_end();) {
