@@ -341,6 +341,7 @@ bool Simulation::run() {
       },
       kFinishLimit);
   note(finished ? "finished" : "stuck");
+  if (nodes_.size() > 1) world_.advance(seconds(1));  // until the followers' pipelined fetches have expired
   note_resources("resources");
   if (scenario_.settle_seconds > 0) {
     run_to_end(make_inspector(surroundings("inspector", nullptr)), seconds(scenario_.settle_seconds));
