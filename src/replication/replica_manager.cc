@@ -136,6 +136,8 @@ runtime::Task<Result<PartitionRef>> ReplicaManager::replica(const metadata::Meta
   const bool is_lost = manager.directory(directory) == nullptr && manager.failed_directories().empty();
   auto wanted = metadata::is_reserved_directory(directory) || is_lost ? std::nullopt : std::optional(directory);
   const storage::LogDirectory* const assigned = manager.directory(directory);
+  // While all log directories are offline, the controller assigns new replicas to a registered metadata directory.
+  if (assigned == nullptr && directory == manager.metadata_directory().id()) wanted.reset();
   // The log of a withdrawn replica may be in a directory that has failed: it is opened where it is, and not re-created.
   if (directory == metadata::kDirectoryLost && !manager.failed_directories().empty()) wanted = directory;
   // A log in an offline directory cannot be moved: an empty one would take its place.

@@ -29,14 +29,14 @@ TEST_P(FailedDisk, OfTheMetadataEndsTheNodeAtOnce) {
   EXPECT_LT(world.now() - begin, runtime::Duration(std::chrono::seconds(1)));
 }
 
-TEST_P(FailedDisk, OfTheLastLogDirectoryIsFatalDespiteASeparateMetadataDirectory) {
+TEST_P(FailedDisk, OfTheLastLogDirectoryLeavesAControllerRunning) {
   NodeWorld world(GetParam(), {{"log.dirs", "/data"}, {"metadata.log.dir", "/meta"}});
   world.start();
   ASSERT_EQ(world.create_topic("t", 1), protocol::ErrorCode::kNone);
   world.files().inject({.operation = runtime::FileOperation::kSync, .path_part = "/data"});
-  world.start_produce("t", 0);
-  world.shards.run_until([&] { return !world.fatal_error.empty(); });
-  EXPECT_TRUE(world.fatal_error.contains("/data")) << world.fatal_error;
+  EXPECT_NE(world.produce("t", 0).error, protocol::ErrorCode::kNone);
+  world.shards.run_until_idle();
+  EXPECT_TRUE(world.fatal_error.empty()) << world.fatal_error;
 }
 
 }  // namespace

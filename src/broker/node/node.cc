@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <broker/config/memory_plan.h>
 #include <broker/config/module_settings.h>
@@ -40,6 +41,14 @@
 
 namespace dohle::broker {
 namespace {
+
+// A node runs while one of these is online. A controller must outlive its log directories to keep its vote, and a
+// registration cannot be empty, so it includes a separate metadata directory.
+std::vector<storage::LogDirectory*> registered_directories(const storage::LogManager& logs,
+                                                           const config::ServerConfig& server) {
+  if (!server.is_controller()) return logs.log_directories();
+  return to_vector(logs.directories(), [](const auto& directory) { return directory.get(); });
+}
 
 // How long a stop waits for the controller to move leaderships away.
 constexpr auto kControlledShutdownLimit = std::chrono::seconds(15);
@@ -164,7 +173,7 @@ Result<> NodeOfRoles::open_directories() {
   manager.is_short_of_descriptors = options_.is_short_of_descriptors;
   manager.shard_of = [shards = shards_.size()](const TopicIdPartition& id) { return Broker::shard_of(id, shards); };
   DOHLE_ASSIGN(logs_, storage::LogManager::open(shards_, std::move(manager)));
-  if (config_.is_broker() && logs_->log_directories().empty()) {
+  if (registered_directories(*logs_, config_).empty()) {
     return fail(Errc::kStorage, fmt::format("there is no online log directory: {} failed",
                                             fmt::join(logs_->failed_directories(), ", ")));
   }
@@ -233,8 +242,7 @@ Result<> NodeOfRoles::accept_directories() {
 
 void NodeOfRoles::on_directory_failed(storage::LogDirectory& directory, const Error& error) {
   log::error("broker", "Log directory {} is offline: {}", directory.path(), error.message);
-  const bool last =
-      config_.is_broker() && std::ranges::all_of(logs_->log_directories(), &storage::LogDirectory::offline);
+  const bool last = std::ranges::all_of(registered_directories(*logs_, config_), &storage::LogDirectory::offline);
   if (last || &directory == &logs_->metadata_directory()) {
     if (quorum_) quorum_->publisher().close();  // what was committed last may never come out
     options_.fatal(fmt::format("log directory {} failed and the node cannot continue without it: {}", directory.path(),
@@ -606,7 +614,7 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   lifecycle.incarnation_id = incarnation;
   lifecycle.endpoints = to_registered(config_.advertised_broker_listeners());
   lifecycle.rack = values.find_string("broker.rack");
-  for (const auto& directory : logs_->log_directories()) {
+  for (const auto& directory : registered_directories(*logs_, config_)) {
     if (!directory->offline()) lifecycle.directories.push_back(directory->id());
   }
   lifecycle.previous_broker_epoch = logs_->previous_broker_epoch();
@@ -646,6 +654,10 @@ void NodeOfRoles::report_cordons() {
   std::vector<Uuid> ids;
   for (const auto& directory : logs_->log_directories()) {
     if (directory->is_cordoned()) ids.push_back(directory->id());
+  }
+  // A registered metadata directory must not make the broker look open for new replicas.
+  for (const auto& directory : registered_directories(*logs_, config_)) {
+    if (!ids.empty() && logs_->directory(directory->id()) == nullptr) ids.push_back(directory->id());
   }
   lifecycle_->set_cordoned_directories(std::move(ids));
 }
