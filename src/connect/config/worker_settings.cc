@@ -19,7 +19,7 @@ constexpr std::string_view kShutdownTimeoutKey = "task.shutdown.graceful.timeout
 
 ConfigKeys worker_keys(bool is_distributed) {
   ConfigKeys out{{.name = "bootstrap.servers"}, {.name = "key.converter"}, {.name = "value.converter"}};
-  out.push_back({.name = kShutdownTimeoutKey, .type = kInt, .otherwise = "5000", .min = 0});
+  out.push_back({.name = kShutdownTimeoutKey, .type = kLong, .otherwise = "5000", .min = 0});
   out.push_back({.name = "metrics.naming", .otherwise = "strimzi", .allowed = {"strimzi", "confluent", "none"}});
   for (const char* key : {"java.home", "java.libs", "java.options", "plugin.discovery", "default.schema.registry.url"}) {
     out.push_back({.name = key, .otherwise = ""});

@@ -24,7 +24,7 @@ def start_with_maximums(start, names):
         try:
             return start(settings)
         except dohle.Error as error:
-            rejected = re.search(rf"([\w.]+) is '{NEVER}'; expected .* to (\d+)", str(error))
+            rejected = re.search(r'configuration ([\w.]+): Value must be in \[.*,(\d+)\]', str(error))
             assert rejected and settings[rejected[1]] == NEVER, error
             settings[rejected[1]] = int(rejected[2])
 
