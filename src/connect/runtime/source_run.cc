@@ -305,7 +305,9 @@ void SourceRun::Poll::acknowledge(std::size_t index, const kafka::Result<kafka::
     const bool is_too_large = stored.error().code == kafka::ErrorCode::kMessageTooLarge;
     const auto hold = fates.monitor.enter();
     if (fates.rewinds && is_rejection(stored.error())) {
-      rejections.push_back({index, fmt::format("{} (topic {})", why.message, *topic)});
+      const std::string_view advice =
+          is_too_large ? " (for dohle mirror, --to-config can set max.request.size and compression.type)" : "";
+      rejections.push_back({index, fmt::format("{} (topic {}){}", why.message, *topic, advice)});
     } else if (why.code == Errc::kMalformed) {
       fates.refused.push_back({original, {.name = "KAFKA_PRODUCE"}, why, is_too_large, *topic});
     } else if (!fates.first_error) {
