@@ -43,8 +43,17 @@ ConfigErrors check_clients(const PropertyMap& worker, const PropertyMap& connect
     if (own.empty() || has_reference) continue;
     const std::string why = complaint(kind, client_settings(worker, kind, connector));
     if (why.empty()) continue;
-    const auto named = std::ranges::find_if(own, [&](const auto& one) { return why.contains(one.first); });
-    const std::string key = prefix + (named == own.end() ? own.begin() : named)->first;
+    const auto is_cause = [&](const auto& one) {
+      PropertyMap others = connector;
+      others.erase(prefix + one.first);
+      return complaint(kind, client_settings(worker, kind, others)).empty();
+    };
+    const auto is_invalid_alone = [&](const auto& one) {
+      return !complaint(kind, client_settings(worker, kind, {{prefix + one.first, one.second}})).empty();
+    };
+    auto cause = std::ranges::find_if(own, is_cause);
+    if (cause == own.end()) cause = std::ranges::find_if(own, is_invalid_alone);  // several are invalid
+    const std::string key = prefix + (cause == own.end() ? own.begin() : cause)->first;
     out.push_back({key, key + ": " + why});
   }
   return out;

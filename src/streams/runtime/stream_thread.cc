@@ -69,7 +69,11 @@ runtime::Task<void> StreamThread::run() {
   }
   if (!instance_.is_closing) member_.start();
   while (!instance_.is_closing) {
-    if (const Result<> stepped = co_await step(); !stepped) co_await recover(stepped.error());
+    if (member_.error()) {
+      co_await recover(*member_.error(), /*is_group_error=*/true);
+    } else if (const Result<> stepped = co_await step(); !stepped) {
+      co_await recover(stepped.error(), /*is_group_error=*/false);
+    }
     publish_state();
     co_await runtime::sleep_for({});  // gives the network a turn
   }
@@ -77,7 +81,6 @@ runtime::Task<void> StreamThread::run() {
 }
 
 runtime::Task<Result<>> StreamThread::step() {
-  if (member_.error()) co_return *member_.error();
   if (changelogs_.error()) co_return *changelogs_.error();
   if (member_.is_lost()) {
     co_await abandon_work();
@@ -267,7 +270,7 @@ runtime::Task<Result<>> StreamThread::commit() {
 }
 
 // Every error has the same remedy: drop what is not committed, and start the tasks again from the last commit.
-runtime::Task<void> StreamThread::recover(Error error) {
+runtime::Task<void> StreamThread::recover(Error error, bool is_group_error) {
   // Closing the producer would drop the dead letter of the record that failed. A transaction is aborted anyway.
   if (error.code == ErrorCode::kInvalidRecord && !config_.task.dead_letter_topic.empty() && output_) {
     const Result<> sent = co_await output_->flush_results();
@@ -291,7 +294,7 @@ runtime::Task<void> StreamThread::recover(Error error) {
     is_retried = instance_.handle_error(error, !member_.error());
   }
   // An error of the group leaves the tasks intact, so shut_down() can commit them.
-  if (!is_retried && member_.error() && member_.error()->message == error.message) co_return;
+  if (!is_retried && is_group_error) co_return;
   const std::int64_t failing_ms = now_ms() - failing_since_ms_.value_or(now_ms());
   co_await abandon_work();
   publish_state();

@@ -43,7 +43,7 @@ class StreamThread {
   runtime::Task<Result<>> confirm_ownership();
   runtime::Task<Result<>> commit();
   runtime::Task<Result<>> commit_offsets(client::Offsets offsets);
-  runtime::Task<void> recover(Error error);
+  runtime::Task<void> recover(Error error, bool is_group_error);
   runtime::Task<void> shut_down();
 
   // The life cycle of tasks: stream_thread_tasks.cc.

@@ -316,7 +316,8 @@ void MirrorSourceTask::note_omitted_topics() {
 // A failure is logged, and holds up nothing.
 void MirrorSourceTask::finish(PeriodicWork& work, const Result<>& outcome) {
   if (stop_.stopped()) return;
-  if (!outcome && outcome.error().message != work.warning) log::warn("mirror", "{}", outcome.error().message);
+  if (!outcome && outcome.error().code != work.error) log::warn("mirror", "{}", outcome.error().message);
+  work.error = outcome ? std::nullopt : std::optional(outcome.error().code);
   work.warning = outcome ? "" : outcome.error().message;
   work.schedule.done(now_ms());
 }

@@ -61,6 +61,7 @@ struct PollInFlight {
 struct PeriodicWork {
   Schedule schedule;
   std::string warning = {};  // why the last run failed
+  std::optional<Errc> error = {};
 };
 
 class MirrorSourceTask final : public RewindingSource {
