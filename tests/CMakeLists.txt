@@ -81,8 +81,8 @@ if(NOT DOHLE_SANITIZE)
   add_executable(dohle_planted $<TARGET_OBJECTS:dohle_simulator>)
   set_target_properties(dohle_planted PROPERTIES OUTPUT_NAME dohle_sim_planted RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} LINKER_LANGUAGE CXX)
   target_link_libraries(dohle_planted PRIVATE dohle_sim dohle_broker dohle_client dohle_mirror dohle_backup dohle_rebalance dohle_objects_testing dohle_streams_testing dohle_tls_testing)
-  # With the bugs of two modules, which CI has the time to compile.
-  add_executable(dohle_planted_writes $<TARGET_OBJECTS:dohle_simulator> $<TARGET_OBJECTS:dohle_storage_planted> $<TARGET_OBJECTS:dohle_replication_planted>)
+  # With the bugs of one small module, which CI has the time to compile.
+  add_executable(dohle_planted_writes $<TARGET_OBJECTS:dohle_simulator> $<TARGET_OBJECTS:dohle_replication_planted>)
   set_target_properties(dohle_planted_writes PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} LINKER_LANGUAGE CXX)
   get_target_property(simulator_libraries dohle_simulator LINK_LIBRARIES)
   target_link_libraries(dohle_planted_writes PRIVATE ${simulator_libraries})

@@ -25,6 +25,7 @@ LONGEST = [
     'crash/disk',
     'compat/library',
     'compat/connect_changes',
+    'cluster/durations',
     'node/wheel',
     'compat/connect_search',
     'console/web_lint',
