@@ -11,10 +11,10 @@
 #include <base/collections.h>
 #include <base/log.h>
 #include <client/audit_topic.h>
+#include <runtime/expiry_warnings.h>
 #include <runtime/live/allocator.h>
 #include <runtime/live/descriptor_reserve.h>
 #include <runtime/live/host_addresses.h>
-#include <runtime/expiry_warnings.h>
 #include <runtime/live/live_shards.h>
 #include <runtime/live/readable.h>
 #include <runtime/live/standard_input.h>
@@ -112,14 +112,18 @@ runtime::Task<void> run_beside(runtime::Task<int> program, Ending* ending, runti
   if (const int exit_code = co_await std::move(program); exit_code != 0) ending->with(exit_code);
 }
 
-void stop_at_end_of_input(runtime::Executor& executor, Ending* ending) {
-  executor.start_timer(std::chrono::milliseconds(100), [&executor, ending] {
+// A start gets `grace` to finish, because an abandoned one may exit without removing its temporary directory.
+void stop_at_end_of_input(runtime::Executor& executor, Ending* ending, std::chrono::milliseconds grace) {
+  static constexpr std::chrono::milliseconds kPeriod{100};
+  executor.start_timer(kPeriod, [&executor, ending, grace] {
     constexpr int kStandardInput = 0;
     std::array<std::uint8_t, 16384> discarded{};
-    if (runtime::wait_until_readable(kStandardInput, {}) && runtime::read_standard_input(discarded).value_or(0) == 0) {
+    const bool may_stop = ending->serving || grace.count() <= 0;
+    if (may_stop && runtime::wait_until_readable(kStandardInput, {}) &&
+        runtime::read_standard_input(discarded).value_or(0) == 0) {
       ending->ask(executor);
     } else {
-      stop_at_end_of_input(executor, ending);
+      stop_at_end_of_input(executor, ending, grace - kPeriod);
     }
   });
 }
@@ -183,12 +187,12 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
   runtime::reserve_descriptors();
   const broker::NodeOptions options = node_options(shards, process, memory_bytes, ending);
   const auto start = [&](auto& config) { return start_node(shards, std::move(config), options, ending); };
+  if (process.stops_at_end_of_input) stop_at_end_of_input(shards.at(0).executor(), ending, std::chrono::seconds(10));
   const auto nodes = co_await runtime::start_all(to_vector(process.nodes, start));
   if (std::ranges::all_of(nodes, [](const auto& node) { return node != nullptr; })) {
     ending->serving = true;
     if (process.on_ready) process.on_ready();
     report_ready();
-    if (process.stops_at_end_of_input) stop_at_end_of_input(shards.at(0).executor(), ending);
     runtime::StopSource end_beside;
     runtime::Gate beside;
     if (process.beside) runtime::spawn(run_beside(process.beside(shards, nodes, end_beside), ending, beside.enter()));

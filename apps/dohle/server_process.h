@@ -24,8 +24,8 @@ struct ServerProcess {
   // At least one. They share the shards and the memory limit that the first one specifies, and stop in reverse order.
   std::vector<broker::config::ServerConfig> nodes;
   bool advertise_peer_address = false;
-  bool stops_at_end_of_input = false;  // checked once the nodes serve, so that the stop is clean
-  std::function<void()> on_ready;  // once the nodes serve; may be empty
+  bool stops_at_end_of_input = false;  // a start gets ten seconds to finish first
+  std::function<void()> on_ready;      // once the nodes serve; may be empty
   // Runs on shard 0 from when the nodes serve until `stopped`; the nodes stop after it. It returns its exit code, and
   // ends the process if that is not 0. May be empty.
   std::function<runtime::Task<int>(runtime::Shards& shards, RunningNodes nodes, runtime::StopSource& stopped)> beside;

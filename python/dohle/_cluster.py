@@ -235,7 +235,7 @@ class Cluster(Layout):
             'status': 'connect-status',
         }.items():
             worker.settings |= {f'{store}.storage.topic': topic, f'{store}.storage.replication.factor': self._replicas}
-        worker.settings['default.schema.registry.url'] = self._shared_registry_url
+        worker.settings['default.schema.registry.url'] = _open_url(self.registries)
         worker.settings.update(self.java_config(user), **_service_overrides(settings))
         self.workers = [*self.workers, worker]
         worker.start()
@@ -269,10 +269,9 @@ class Cluster(Layout):
             console._serve_https(self.credentials, 'listeners.https.')
         console.settings |= self.java_config()
         console.settings.pop('sasl.jaas.config', None)
-        console.settings['schema.registry.url'] = self._shared_registry_url
-        if _is_enabled(self.connect):
-            console.settings['connect.url'] = self.connect_url
-        if _is_enabled(self.console):
+        console.settings['schema.registry.url'] = _open_url(self.registries)
+        console.settings['connect.url'] = _open_url(self.workers)
+        if not any(name.startswith('metrics.') for name in settings or {}):
             console.settings |= {f'metrics.url.{node.id}': node.url for node in self.nodes if 'broker' in node.roles}
         console.settings.update(_service_overrides(settings), listeners=console.url)
         self.consoles = [*self.consoles, console]
@@ -380,6 +379,14 @@ class Broker(Cluster):
 
 def _is_enabled(option: bool | Settings) -> bool:
     return isinstance(option, Mapping) or option
+
+
+def _open_url(services: Sequence[Service]) -> str | None:
+    """The URL of the first running service that needs neither a trust store nor a login."""
+    for service in services:
+        if service.is_running and service.url.startswith('http:') and not service.settings.get('rest.password.file'):
+            return service.url
+    return None
 
 
 def _service_overrides(settings: Settings | None) -> Settings:

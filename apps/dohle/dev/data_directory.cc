@@ -44,6 +44,12 @@ Result<> require_unused(runtime::FileSystem& files, const std::string& directory
   return {};
 }
 
+bool is_only_controller(const broker::config::ServerConfig& config) {
+  if (!config.is_controller()) return false;
+  if (config.voters().empty()) return config.quorum_bootstrap_servers().size() <= 1;
+  return config.voters().size() == 1 && config.voters().contains(config.node_id());
+}
+
 }  // namespace
 
 Result<DevCluster> parse_dev_cluster(std::string_view text) {
@@ -83,11 +89,16 @@ Result<> write_dev_cluster(runtime::FileSystem& files, const std::string& direct
 }
 
 Result<> format_if_new(runtime::FileSystem& files, const broker::config::ServerConfig& config,
-                       const std::string& cluster_id) {
+                       const std::string& cluster_id, int nodes) {
   std::vector<std::string> directories = config.log_dirs();
   directories.push_back(config.metadata_log_dir());
   if (std::ranges::any_of(directories, [&](const auto& directory) { return is_formatted(files, directory); }))
     return {};
+  if (nodes == 1 && !is_only_controller(config)) {
+    return fail(
+        Errc::kInvalidConfig,
+        "this node is not its cluster's only controller; format it with kafka-storage.sh and that cluster's ID first");
+  }
   for (const std::string& directory : directories) DOHLE_TRY(require_unused(files, directory));
   const auto random = runtime::make_system_random();
   const auto clock = runtime::make_system_clock();

@@ -24,8 +24,9 @@ struct DevCluster {
                                                                  const std::string& directory);
 [[nodiscard]] Result<> write_dev_cluster(runtime::FileSystem& files, const std::string& directory,
                                          const DevCluster& cluster);
-// Formats the node's directories, unless one of them is formatted. Fails if one belongs to another program.
+// Formats the node's directories, unless one of them is formatted. Fails if one belongs to another program, or if
+// the process has one node (`nodes`) and that names other controllers, whose cluster ID is unknown.
 [[nodiscard]] Result<> format_if_new(runtime::FileSystem& files, const broker::config::ServerConfig& config,
-                                     const std::string& cluster_id);
+                                     const std::string& cluster_id, int nodes);
 
 }  // namespace dohle::app

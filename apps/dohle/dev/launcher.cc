@@ -24,6 +24,8 @@
 namespace dohle::app {
 namespace {
 
+constexpr int kExitUnsupportedConfig = 4;  // `make run` then starts the node with kafka-server-start.sh
+
 void print_and_flush(const std::string& line) {
   std::puts(line.c_str());
   std::fflush(stdout);
@@ -102,7 +104,7 @@ Result<int> run_plan(const DevPlan& plan, runtime::FileSystem& files, DevService
     if (plan.is_temporary) static_cast<void>(files.remove_all(plan.directory));
   };
   if (plan.needs_cluster_file) DOHLE_TRY(write_dev_cluster(files, plan.directory, plan.cluster));
-  for (const auto& node : plan.nodes) DOHLE_TRY(format_if_new(files, node, plan.cluster.id));
+  for (const auto& node : plan.nodes) DOHLE_TRY(format_if_new(files, node, plan.cluster.id, plan.cluster.nodes));
   for (const std::string& warning : plan.nodes.front().warnings()) log::warn("config", "{}", warning);
   ServerProcess process{.nodes = plan.nodes};
   // The brokers of a cluster must agree on each other's addresses.
@@ -142,8 +144,12 @@ int launch_dev(const Arguments& arguments, DevServices services) {
         {Errc::kUnsupported, "this is the broker-only program; `make build` builds the other servers"});
   }
   const auto files = runtime::make_system_files();
+  const bool has_config_file = !options->config_file.empty();
   const auto plan = make_dev_plan(std::move(*options), *files);
-  if (!plan) return report_failure(plan.error());
+  if (!plan) {
+    const int status = report_failure(plan.error());
+    return has_config_file && plan.error().code == Errc::kUnsupported ? kExitUnsupportedConfig : status;
+  }
   const auto exit_code = run_plan(*plan, *files, services);
   return exit_code ? *exit_code : report_failure(exit_code.error());
 }

@@ -110,7 +110,7 @@ Result<broker::config::Endpoint> client_listener(const broker::config::ServerCon
   const auto listeners = config.broker_listeners();
   if (const auto* named = find_by(listeners, &broker::config::Endpoint::listener, "PLAINTEXT")) return *named;
   if (const auto* other = find_by(listeners, is_plaintext, true)) return *other;
-  return fail(Errc::kInvalidConfig,
+  return fail(Errc::kUnsupported,
               "`dohle dev` needs a PLAINTEXT listener in listeners; add one, or use kafka-server-start.sh");
 }
 

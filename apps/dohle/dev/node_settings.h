@@ -29,7 +29,7 @@ struct DevLayout {
 // Adds what the other servers and the sample need, unless it is set. `registry_url` may be empty.
 void add_platform_settings(const DevOptions& options, const std::string& registry_url, PropertyMap& settings);
 
-// The listener whose address is printed and which the other servers use.
+// The listener whose address is printed and which the other servers use. kUnsupported if all are secured.
 [[nodiscard]] Result<broker::config::Endpoint> client_listener(const broker::config::ServerConfig& config);
 // Whether it has no authentication, and an address that other hosts may reach.
 [[nodiscard]] bool is_exposed(const broker::config::Endpoint& listener);

@@ -96,7 +96,7 @@ each server's address when that server is ready. docs/DEV.md has the details.
   --nodes N                  a cluster of N nodes, on consecutive ports (default: 1, or as many as DIR has)
   --config FILE              take the node's settings, listeners and directories from a server.properties
   --host HOST                the address on which all servers listen
-  --port PORT                the broker's port (default 9092); 0 takes a free one
+  --port PORT                the broker's port (default 9092); 0 takes a free one, with --json for all servers
   --metrics PORT             serve metrics for Prometheus on this port
   --shards N                 the number of shards (default 1)
   --override property=value  any other setting of the nodes

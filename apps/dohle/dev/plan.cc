@@ -37,6 +37,8 @@ Result<DevService> reserve_service(const DevOptions& options, std::string_view n
   http::Url url{.host = options.http_host()};
   if (listeners.empty()) {
     listeners.emplace_back();
+    // A test reads its addresses from the JSON, and leaves the usual ports to other programs.
+    if (options.json && options.port == 0) usual_port = 0;
     const auto usual = runtime::reserve_port({url.host, usual_port});
     DOHLE_ASSIGN(url.port, usual ? usual : reserve_for({url.host, 0}, name, variable));
   } else {

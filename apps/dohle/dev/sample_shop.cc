@@ -97,6 +97,8 @@ std::vector<std::pair<std::string, PropertyMap>> sample_connectors(const DevPlan
       avro_connector("dohle-sample-stock", datagen_settings(kStockTopic, kStockSchema, "product", 10'000)),
       avro_connector("dohle-sample-sink", {{"connector.class", "org.apache.kafka.connect.file.FileStreamSinkConnector"},
                                            {"topics", kOrdersTopic},
+                                           // Replaces the member of a killed process at once.
+                                           {"consumer.override.group.instance.id", "sample-sink"},
                                            {"file", sample_file(plan)}})};
 }
 

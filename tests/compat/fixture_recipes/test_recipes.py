@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 from fixtures import ROOT
-from fixtures.programs import JAVA, conda, jars, kafkajs_modules, require
+from fixtures.programs import JAVA, conda, jars, kafkajs_modules
 
 RECIPES = ROOT / 'examples/fixtures'
 
@@ -23,8 +23,8 @@ def run(sandbox):
     return run
 
 
+@pytest.mark.requires('java', 'javac', 'mvn')
 def test_junit(run, tmp_path):
-    require('javac')
     class_path = f'{jars("junit")}/*:{jars()}/*:{tmp_path}'
     run(['javac', '-proc:none', '-cp', class_path, '-d', tmp_path, 'Dohle.java', 'OrdersTest.java'], RECIPES / 'junit')
     launcher = [*JAVA, '-cp', class_path, 'org.junit.platform.console.ConsoleLauncher']
@@ -37,5 +37,6 @@ def test_go(run):
     assert '--- PASS: TestStoresAnOrder' in run([go, 'test', '-v', '-count=1'], RECIPES / 'go', CGO_ENABLED='0')
 
 
+@pytest.mark.requires('node', 'npm')
 def test_node(run):
     assert ' pass 1\n' in run(['node', '--test', 'orders.test.js'], RECIPES / 'node', NODE_PATH=kafkajs_modules())

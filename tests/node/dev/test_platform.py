@@ -5,6 +5,8 @@ import re
 import pytest
 from fixtures import eventually
 
+pytestmark = [pytest.mark.short, pytest.mark.shards(1, 4)]
+
 CONSOLE = '/api/v1/clusters/local'
 USERS = {'connector.class': 'DatagenConnector', 'kafka.topic': 'users', 'quickstart': 'users', 'iterations': '1'}
 
@@ -39,7 +41,9 @@ def test_second_start_finds_records_schemas_and_connectors(start, tmp_path, node
     assert f'ReplicationFactor: {min(nodes, 3)}' in dev.tool('topics --describe --topic sample-orders')
     assert dev.call('connect', '/connectors', {'name': 'users', 'config': USERS}).ok
     stored = eventually(lambda: order_count(dev))
+    logged = len(dev.process.log)
     (dev.process.kill if is_killed else dev.stop)()
+    assert 'No leader for' not in dev.process.log[logged:]
     sink_file = tmp_path / 'sample-orders.txt'
     sink_file.write_bytes(b'\n' * (1 << 20))
 
@@ -48,6 +52,7 @@ def test_second_start_finds_records_schemas_and_connectors(start, tmp_path, node
     stored = order_count(dev)
     eventually(lambda: order_count(dev) > stored)
     eventually(lambda: sink_file.stat().st_size < 1 << 20)
+    eventually(lambda: b'customer=' in sink_file.read_bytes())
     dev.stop()
 
     dev = start('--all', '--data', tmp_path)
@@ -77,10 +82,10 @@ def test_converters_use_the_registry_unless_they_name_another(start):
 
 
 def test_twenty_copies_start_at_once_and_end_with_their_input(start, sandbox):
-    # On this address they compete only with each other for the usual ports.
-    copies = [start('--all', '--host', '127.0.0.93', variables={}) for _ in range(20)]
+    copies = [start('--all', variables={}) for _ in range(20)]
     assert len({address for dev in copies for address in dev.addresses.values()}) == 100
     for dev in copies:
+        assert not any(url.endswith((':8081', ':8082', ':8083', ':9000')) for url in dev.addresses.values())
         for server, path in {
             'registry': '/subjects',
             'connect': '/connectors',

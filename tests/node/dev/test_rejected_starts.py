@@ -2,7 +2,10 @@
 
 import socket
 
+import dohle
 import pytest
+
+pytestmark = pytest.mark.short
 
 
 @pytest.mark.parametrize('option', ['--port', '--metrics', 'CONSOLE_LISTENERS'])
@@ -55,3 +58,28 @@ def test_directory_of_a_running_copy(start, tmp_path, nodes):
 )
 def test_invalid_options(start, options, message):
     assert message in start(*options.split()).failure()
+
+
+@pytest.fixture(params=['voters=1@{},2@{}', 'bootstrap.servers={},{}'])
+def member_config(request, sandbox, tmp_path):
+    """The server.properties of one of two controllers."""
+    own, other = (f'127.0.0.1:{sandbox.reserve_port()}' for _ in range(2))
+    file = tmp_path / 'server.properties'
+    file.write_text(
+        'process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n'
+        f'listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://{own}\nlog.dirs={tmp_path}/data\n'
+        f'log.dir.reserve.bytes=0\ncontroller.quorum.{request.param.format(own, other)}\n'
+    )
+    return file
+
+
+def test_member_of_another_cluster_is_not_formatted(start, member_config, tmp_path):
+    assert "that cluster's ID" in start('--config', member_config).failure()
+    assert list(tmp_path.iterdir()) == [member_config]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize('member_config', ['voters=1@{},2@{}'], indirect=True)
+def test_start_without_a_quorum_ends_with_its_input(start, sandbox, member_config):
+    sandbox.run([dohle.binary(), 'storage', 'format', '-t', 'DAECAwQFBgcICQoLDA0ODw', '-c', member_config])
+    start('--config', member_config).stop()

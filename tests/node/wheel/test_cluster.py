@@ -255,6 +255,15 @@ def test_servers_know_each_other(dohle_broker):
     wait_until(lambda: '"bytesIn":{' in call(f'{console}/overview'))
 
 
+def test_servers_that_start_later_know_each_other():
+    with dohle.Broker() as broker:
+        broker.start_registry(logins={'alice': 'secret'})
+        registry, worker, console = broker.start_registry(), broker.start_connect(), broker.start_console()
+        assert console.settings['schema.registry.url'] == worker.settings['default.schema.registry.url'] == registry.url
+        assert console.settings['connect.url'] == worker.url
+        console.wait_until(lambda: '"bytesIn":{' in console._get('/api/v1/clusters/local/overview'))
+
+
 def test_fixed_port():
     with dohle.Sandbox() as sandbox, dohle.Broker(port=(port := sandbox.reserve_port())):
         assert produce({'bootstrap.servers': f'127.0.0.1:{port}'}, 'a')
