@@ -108,7 +108,7 @@ TEST_P(RaftNodeTest, NothingIsCommittedBeforeItIsOnDisk) {
   world_.shards().advance(std::chrono::milliseconds(30));
   EXPECT_EQ(node.raft->high_watermark(), Offset(3));
   EXPECT_FALSE(node.listener->records.contains(3));
-  world_.shards().advance(std::chrono::milliseconds(30));
+  world_.shards().advance(std::chrono::milliseconds(60));  // the journal's write, and then its flush
   EXPECT_EQ(node.raft->high_watermark(), Offset(4));
   EXPECT_EQ(node.listener->records.at(3), "slow");
 }

@@ -108,7 +108,6 @@ void CommitLog::take(Commits commits) {
 }
 
 void CommitLog::start_round() {
-  sync_turns_.fetch_add(1, std::memory_order_relaxed);
   const auto began = clock_.now();
   Commits round = std::exchange(batch_, {});
   bool is_shared = std::exchange(is_shared_, false) ||
@@ -177,6 +176,8 @@ Result<> CommitLog::settled(Result<> done) {
 }
 
 void CommitLog::release(Commits done, const Result<>& result) {
+  if (done.empty()) return;
+  sync_turns_.fetch_add(1, std::memory_order_relaxed);
   if (result) commits_.fetch_add(done.size(), std::memory_order_relaxed);
   std::vector<std::pair<runtime::Executor*, Commits>> released;  // in the order they came, not of addresses
   for (auto& commit : done) {
@@ -205,7 +206,6 @@ void CommitLog::settle_journal() {
 }
 
 void CommitLog::sync_files(Commits round) {
-  sync_turns_.fetch_add(1, std::memory_order_relaxed);
   if (std::ranges::count_if(round, [](const auto& commit) { return needs_journal(*commit); }) > 1) journal_.make_soon();
   CommitSet all;
   for (const auto& commit : round) {
