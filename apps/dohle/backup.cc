@@ -100,6 +100,7 @@ Checked<BackupSchedule> schedule_of(const ParsedOptions& options) {
   DOHLE_ASSIGN(const auto purge_ms, duration_option(options, "purge-every"));
   schedule.options.purge_ms = purge_ms.value_or(schedule.options.purge_ms);
   schedule.options.selection = selection_of(options);
+  if (schedule.retention && options.has("from")) schedule.retention->selection = schedule.options.selection;
   DOHLE_ASSIGN(const auto topics, names_option(options, "topics"));
   DOHLE_ASSIGN(const auto excluded, names_option(options, "exclude-topics"));
   mirror::NameFilters& names = schedule.options.names;
@@ -120,9 +121,17 @@ Checked<BackupSchedule> schedule_of(const ParsedOptions& options) {
 }
 
 Task<Result<backup::Pruned>> prune_and_print(ArchiveSession session, backup::Retention retention) {
-  DOHLE_CO_ASSIGN(auto pruned, co_await backup::prune(session.archive, session.shard.clock().wall_ms(), retention));
+  DOHLE_CO_ASSIGN(auto pruned,
+                  co_await backup::prune(session.archive, session.shard.clock().wall_ms(), std::move(retention)));
   if (pruned.suspended_by) fmt::print("{}\n", major_loss_text(*pruned.suspended_by));
   fmt::print("Removed {} restore points and {} other objects.\n", pruned.points, pruned.objects);
+  if (pruned.other_points > 0)
+    fmt::print("  Left {} points of other selections; --prune applies to all points\n", pruned.other_points);
+  // Only these stores deny a removal because of a lock. S3 adds a delete marker instead.
+  const std::string location = session.archive.name_of();
+  if (pruned.locked > 0 && !location.starts_with("gs://") && !location.starts_with("azure://"))
+    co_return fail(Errc::kPermissionDenied,
+                   fmt::format("Failed to remove {} objects: {}", pruned.locked, pruned.denial));
   if (pruned.locked > 0)
     fmt::print("  {} objects are locked or may not be removed, and are left for a later prune: {}\n", pruned.locked,
                pruned.denial);
@@ -133,7 +142,7 @@ Task<Result<backup::Pruned>> prune_and_print(ArchiveSession session, backup::Ret
 }
 
 Task<Result<int>> prune_archive(ArchiveSession session, backup::Retention retention) {
-  DOHLE_CO_ASSIGN(const auto pruned, co_await prune_and_print(session, retention));
+  DOHLE_CO_ASSIGN(const auto pruned, co_await prune_and_print(session, std::move(retention)));
   co_return pruned.suspended_by ? kExitAfterMajorLoss : 0;
 }
 
@@ -353,7 +362,7 @@ int run_backup(const Arguments& arguments) {
        {"history", Takes::kText, "topic", "List how many records of this topic each restore point has."},
        {"verify", Takes::kNothing, "", "Read all of the newest restore point, and check its checksums."},
        {"at", Takes::kText, "time", "With --verify: the newest restore point that is not later than this."},
-       {"prune", Takes::kNothing, "", "Only apply the --keep options."},
+       {"prune", Takes::kNothing, "", "Only apply the --keep options, to the points of all selections."},
        {"accept-loss", Takes::kNothing, "", "Resume pruning after a loss of most of the data."}});
   return run_dohle_tool(parser, arguments, backup_with);
 }

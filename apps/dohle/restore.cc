@@ -50,16 +50,33 @@ Checked<backup::RestoreOptions> restore_options_of(const ParsedOptions& options)
   return out;
 }
 
+void warn_of_other_topics(const backup::Manifest& manifest, const std::vector<backup::ManifestName>& points,
+                          const backup::RestoreOptions& options) {
+  std::map<std::int64_t, std::vector<std::string>> topics_by_point;
+  for (const auto& [name, copy] : manifest.other_topics) {
+    if ((!options.selects_topic || options.selects_topic(name)) && !options.excludes_topic(name))
+      topics_by_point[copy.point_ms].push_back(name);
+  }
+  for (const auto& [time_ms, topics] : topics_by_point) {
+    if (find_by(points, &backup::ManifestName::time_ms, time_ms) == nullptr) continue;
+    options.warn(fmt::format("This point leaves out {} topics, such as {}, that you can restore with --at {}",
+                             topics.size(), topics.front(), backup::time_text(time_ms)));
+  }
+}
+
 void print_point(const backup::Manifest& manifest, const std::vector<backup::ManifestName>& points,
                  const backup::RestoreOptions& options) {
   fmt::print("Restore point {}", summary_text(manifest.summary, points));
   std::vector<std::string> losses;
-  for (const backup::TopicLoss& loss : manifest.earlier_losses) {
+  for (const backup::TopicLoss& loss : manifest.known_losses) {
+    const bool is_kept = find_by(points, &backup::ManifestName::time_ms, loss.last_point_ms) != nullptr;
+    if (!is_kept || loss.found_ms == manifest.summary.time_ms) continue;
     if (!options.selects_topic || options.selects_topic(loss.topic))
       backup::add_sentence(losses, loss_text(loss, points));
   }
   for (const std::string& loss : losses) fmt::print("  Earlier loss: {}\n", loss);
   fmt::print("{}", lacks_text(manifest.summary));
+  warn_of_other_topics(manifest, points, options);
   std::fflush(stdout);
 }
 

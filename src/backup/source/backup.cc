@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,6 +31,19 @@ void limit_groups_to_logs(BackupRun& run) {
   std::erase_if(run.manifest.groups, [](const auto& entry) { return entry.second.offsets.empty(); });
 }
 
+// A run that had begun to copy the partition again has less of it than the baseline.
+std::string unreadable_text(BackupRun& run, const LogRange& range) {
+  const auto& [topic, index] = range.partition;
+  std::string text = error_of(range.error.value(), fmt::format("read {}-{}", topic, index)).message;
+  const Log* log = run.log_of(range.partition);
+  const Log* before = log == nullptr ? nullptr : run.previous_log_of(range.partition);
+  if (before != nullptr && log->stable < before->stable) {
+    text += fmt::format("; its copy is incomplete and ends at offset {}, while the point {} reaches {}", log->stable,
+                        time_text(run.baseline.copies.at(topic).point_ms), before->end);
+  }
+  return text;
+}
+
 // Sets the summary's doubts to those that another attempt would have too.
 Task<Result<Window>> attempt_point(BackupRun& run, StableCopier& copier, WindowHints& hints) {
   Summary& summary = run.manifest.summary;
@@ -49,7 +63,7 @@ Task<Result<Window>> attempt_point(BackupRun& run, StableCopier& copier, WindowH
                                topic, index));
     }
     if (range.error) {
-      add_sentence(summary.doubts, error_of(*range.error, fmt::format("read {}-{}", topic, index)).message);
+      add_sentence(summary.doubts, unreadable_text(run, range));
     } else {
       (topic == run.options.schemas_topic ? schemas : others).push_back(std::move(range));
     }
@@ -76,29 +90,42 @@ Task<Result<Window>> take_point(BackupRun& run) {
   }
 }
 
-// Keeps what a comparison needs. Its `earlier_losses` become those of the next point.
-Manifest comparable_part(const BackupRun& run, Manifest point, const std::vector<ManifestName>& points) {
-  std::erase_if(point.topics, [&run](const auto& entry) { return !run.copies_topic(entry.first); });
-  std::vector<TopicLoss> losses = point.summary.losses;
-  losses.insert(losses.end(), point.earlier_losses.begin(), point.earlier_losses.end());
-  std::erase_if(losses, [&](const TopicLoss& loss) {
-    return !run.copies_topic(loss.topic) || find_by(points, &ManifestName::time_ms, loss.last_point_ms) == nullptr;
-  });
-  return {.summary = std::move(point.summary), .topics = std::move(point.topics), .earlier_losses = std::move(losses)};
+// Fails with kNotFound if a point is pruned meanwhile. Skips damaged manifests, which RunWriter reports.
+Task<Result<Baseline>> read_baseline(BackupRun& run) {
+  DOHLE_CO_ASSIGN(auto names, co_await list_points(run.archive));
+  Baseline baseline;
+  for (const ManifestName& name : names) baseline.points.insert(name.time_ms);
+  const auto selects = [&run](std::string_view topic) { return run.copies_topic(topic); };
+  for (std::set<std::string> series; !names.empty() && !baseline.has_own_point; names.pop_back()) {
+    if (!series.empty()) {
+      const auto summary = co_await run.archive.read_summary(names.back().key);
+      if (summary && series.contains(summary->selection)) continue;
+    }
+    auto point = co_await run.archive.read_manifest(names.back().key);
+    if (!point && point.error().code != Errc::kCorrupt) co_return fail(point.error());
+    if (!point || !series.insert(point->summary.selection).second) continue;
+    baseline.add(std::move(*point), series.contains(run.options.selection), selects);
+  }
+  co_return baseline;
 }
 
-Task<Result<>> load_previous(BackupRun& run) {
-  // Another process may prune a point between the listing and the read.
+Task<Result<Baseline>> load_baseline(BackupRun& run) {
   constexpr int kMaxListings = 10;
   for (int listings = 1;; ++listings) {
-    DOHLE_CO_ASSIGN(const auto points, co_await list_points(run.archive));
-    std::vector<std::string> damage;  // RunWriter reports it
-    auto loaded = co_await load_predecessor(run.archive, points, run.options.selection, damage);
-    if (!loaded && loaded.error().code == Errc::kNotFound && listings < kMaxListings) continue;
-    DOHLE_CO_ASSIGN(auto point, std::move(loaded));
-    if (point) run.previous = comparable_part(run, std::move(point->manifest), points);
-    co_return Result<>{};
+    auto baseline = co_await read_baseline(run);
+    if (baseline || baseline.error().code != Errc::kNotFound || listings == kMaxListings) co_return baseline;
   }
+}
+
+Task<Result<>> record_losses(BackupRun& run) {
+  for (const auto& [name, info] : run.cluster.metadata().topics) run.changes.topic_ids[name] = info.id;
+  LossState state;
+  if (!run.baseline.losses.empty()) {
+    DOHLE_CO_ASSIGN(state, co_await read_loss_state(run.archive));
+  }
+  const auto point_ms = compare_with_baseline(run.baseline, run.changes, state.accepted_ms, run.manifest);
+  if (!point_ms) co_return Result<>{};
+  co_return co_await record_major_loss(run.archive, {run.manifest.summary.time_ms, *point_ms});
 }
 
 }  // namespace
@@ -106,8 +133,8 @@ Task<Result<>> load_previous(BackupRun& run) {
 Task<Result<Summary>> take_backup(client::Cluster& source, Archive& archive, Meter& meter, BackupOptions options) {
   BackupRun run{source, archive, meter, std::move(options)};
   DOHLE_CO_TRY(result_of(co_await run.admin.refresh_metadata(), "reach the source"));
+  DOHLE_CO_ASSIGN(run.baseline, co_await load_baseline(run));
   DOHLE_CO_TRY(check_selection(run));
-  DOHLE_CO_TRY(co_await load_previous(run));
   DOHLE_CO_ASSIGN(run.manifest,
                   co_await run.writer.begin(source.metadata().cluster_id, run.options.selection, run.options.is_full));
   DOHLE_CO_ASSIGN(Window window, co_await take_point(run));
@@ -116,10 +143,7 @@ Task<Result<Summary>> take_backup(client::Cluster& source, Archive& archive, Met
   manifest.schemas_topic = run.options.schemas_topic;
   manifest.summary.topics = std::ssize(manifest.topics);
   manifest.summary.groups = std::ssize(manifest.groups);
-  if (run.previous) {
-    compare_points(*run.previous, manifest);
-    manifest.earlier_losses = std::move(run.previous->earlier_losses);
-  }
+  DOHLE_CO_TRY(co_await record_losses(run));
   DOHLE_CO_TRY(co_await run.writer.publish(manifest, std::move(window.tail)));
   co_return std::move(manifest.summary);
 }

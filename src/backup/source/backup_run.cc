@@ -8,7 +8,7 @@
 namespace dohle::backup {
 
 const Log* BackupRun::previous_log_of(const TopicPartition& partition) const {
-  const Topic* topic = previous ? find_or_null(previous->topics, partition.topic) : nullptr;
+  const Topic* topic = find_or_null(baseline.selected, partition.topic);
   const auto index = static_cast<std::size_t>(partition.partition);
   if (topic == nullptr || topic->id != manifest.topics.at(partition.topic).id || index >= topic->logs.size())
     return nullptr;

@@ -1,13 +1,13 @@
 // The state that the steps of one run share.
 #pragma once
 
-#include <optional>
 #include <string_view>
 
 #include <backup/backup.h>
 #include <base/topic_name.h>
 #include <client/admin.h>
 
+#include "stored/baseline.h"
 #include "stored/run_writer.h"
 
 namespace dohle::backup {
@@ -23,8 +23,8 @@ struct BackupRun {
   RunWriter writer{archive, cluster.shard()};
   client::Admin admin{cluster};
   Manifest manifest = {};
-  // The restore point that this run is compared with, without the topics that it does not select.
-  std::optional<Manifest> previous = {};
+  Baseline baseline = {};
+  SourceChanges changes = {};
 
   [[nodiscard]] bool copies_topic(std::string_view name) const {
     return !mirror::is_broker_topic(name) && (name == options.schemas_topic || options.names.copies_topic(name));
@@ -47,7 +47,7 @@ struct BackupRun {
   [[nodiscard]] bool is_compacted(const std::string& topic) const {
     return topic == kConsumerOffsetsTopic || setting_of(topic, "cleanup.policy").contains("compact");
   }
-  // Null unless the previous point has this partition of the manifest, in the same topic.
+  // Null unless the baseline has this partition of the manifest, in the same topic.
   [[nodiscard]] const Log* previous_log_of(const TopicPartition& partition) const;
   // Lets a log of the manifest begin at `start`, which is beyond its copy, and reports the gap.
   void skip_deleted(const TopicPartition& partition, std::int64_t start);

@@ -195,5 +195,86 @@ TEST(Backup, ANarrowRunNeitherInterruptsNorPrunesTheSchedule) {
   });
 }
 
+TEST(Backup, KeepsTheLastCopyOfADeletedTopicUntilARunReportsIt) {
+  for (const char* selection : {"", "b"}) {
+    with_model_source(1, [selection](ModelSource& source) -> Task<Result<>> {
+      fill(source, "a", 1);
+      fill(source, "b", 50);
+      DOHLE_CO_ASSIGN(const Manifest full, co_await take_later(source));
+      source.remove("b");
+      DOHLE_CO_ASSIGN(Manifest next, co_await take_later(source, {.selection = "a"}));
+      EXPECT_EQ(next.other_topics.at("b").point_ms, full.summary.time_ms);
+      Archive archive = source.open();
+      DOHLE_CO_TRY(co_await prune(archive, source.now_ms(), {.keep_ms = 1}));
+      DOHLE_CO_ASSIGN(next, co_await take_later(source, {.selection = selection}));
+      EXPECT_TRUE(next.summary.has_lost_most);
+      EXPECT_EQ(next.summary.losses.at(0).last_point_ms, full.summary.time_ms);
+      DOHLE_CO_ASSIGN(next, co_await take_later(source));
+      EXPECT_EQ(next.summary.lost_topics, 0);
+      co_return Result<>{};
+    });
+  }
+}
+
+TEST(Backup, MeasuresALossAgainstAllTopicsThatRemain) {
+  with_model_source(1, [](ModelSource& source) -> Task<Result<>> {
+    fill(source, "a", 1);
+    fill(source, "b", 50);
+    DOHLE_CO_TRY(co_await take_later(source));
+    for (const bool is_emptied : {false, false, true}) {
+      source.remove("a");
+      fill(source, "a", 1);
+      if (is_emptied) source.create("b", "delete", 1);
+      DOHLE_CO_ASSIGN(const Manifest next, co_await take_later(source, {.selection = "a"}));
+      EXPECT_EQ(next.summary.lost_topics, 1);
+      EXPECT_EQ(next.summary.has_lost_most, is_emptied);
+    }
+    co_return Result<>{};
+  });
+}
+
+TEST(Backup, AddsUpRecentLossesUntilTheyAreAccepted) {
+  with_model_source(1, [](ModelSource& source) -> Task<Result<>> {
+    for (const auto& [topic, count] : {std::pair("a", 45), {"b", 25}, {"c", 14}, {"d", 16}}) fill(source, topic, count);
+    DOHLE_CO_ASSIGN(const Manifest first, co_await take_later(source));
+    Archive archive = source.open();
+    for (const auto& [topic, is_major] : {std::pair("a", false), {"b", true}, {"c", false}}) {
+      source.remove(topic);
+      DOHLE_CO_TRY(co_await take_later(source));
+      DOHLE_CO_ASSIGN(const LossState state, co_await read_loss_state(archive));
+      EXPECT_EQ(state.unaccepted.value_or(MajorLoss{}).last_point_ms, is_major ? first.summary.time_ms : 0) << topic;
+      if (is_major) DOHLE_CO_TRY(co_await accept_losses(archive));
+    }
+    co_return Result<>{};
+  });
+}
+
+TEST(Backup, CountsARefilledRewindFromTheDivergence) {
+  with_model_source(1, [](ModelSource& source) -> Task<Result<>> {
+    ModelLog& log = fill(source, "t", 20);
+    DOHLE_CO_TRY(co_await take_later(source));
+    for (const std::int64_t end : {15, 5}) {
+      log.end = end;
+      source.erase(log, end, INT64_MAX);
+      log.epoch_ends.assign(log.epoch_ends.size() + 1, end);
+      fill(source, "t", 30);
+      DOHLE_CO_ASSIGN(const Manifest next, co_await take_later(source));
+      EXPECT_EQ(next.summary.has_lost_most, end == 5);
+    }
+    co_return Result<>{};
+  });
+}
+
+TEST(Backup, ReportsAnIncompleteSecondCopy) {
+  with_model_source(1, [](ModelSource& source) -> Task<Result<>> {
+    fill(source, "t", 20);
+    DOHLE_CO_TRY(co_await take_later(source));
+    source.denies_fetches = true;
+    DOHLE_CO_ASSIGN(const Manifest next, co_await take_later(source, {.is_full = true}));
+    EXPECT_TRUE(next.summary.doubts.at(0).contains("incomplete and ends at offset 0"));
+    co_return Result<>{};
+  });
+}
+
 }  // namespace
 }  // namespace dohle::backup

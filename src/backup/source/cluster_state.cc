@@ -110,6 +110,9 @@ Result<> check_selection(const BackupRun& run) {
   for (const auto& [name, info] : run.cluster.metadata().topics) {
     if (!mirror::is_broker_topic(name) && run.options.names.copies_topic(name)) return {};
   }
+  for (const auto& [name, topic] : run.baseline.selected) {
+    if (run.options.names.copies_topic(name)) return {};
+  }
   if (excluded_topics(run).empty()) return {};
   return fail(Errc::kNotFound, "--topics and --exclude-topics select none of the topics that the backup may describe");
 }

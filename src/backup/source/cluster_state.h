@@ -6,7 +6,7 @@
 namespace dohle::backup {
 
 // Fails if the source has topics and none is selected: an empty restore point would count as good, and outlive the
-// others in a prune. The cluster must have the metadata of all topics.
+// others in a prune. A run that has a loss to report passes. The cluster must have the metadata of all topics.
 [[nodiscard]] Result<> check_selection(const BackupRun& run);
 
 // Replaces the manifest's groups by those that have offsets in its topics. Adds to the summary's doubts.

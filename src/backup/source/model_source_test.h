@@ -140,6 +140,7 @@ class ModelSource {
   std::vector<ModelRecord> records;
   objects::MemoryBucket bucket;
   Codec codec;
+  bool denies_fetches = false;
 
  private:
   static constexpr std::uint16_t kPort = 9092;
@@ -247,8 +248,9 @@ class ModelSource {
         auto& data = topic.partitions.emplace_back();
         data.partition_index = wanted.partition;
         data.high_watermark = data.last_stable_offset = log.end;
-        if (wanted.fetch_offset < log.start || wanted.fetch_offset > log.end) {
-          data.error_code = number(protocol::ErrorCode::kOffsetOutOfRange);
+        if (denies_fetches || wanted.fetch_offset < log.start || wanted.fetch_offset > log.end) {
+          data.error_code = number(denies_fetches ? protocol::ErrorCode::kTopicAuthorizationFailed
+                                                  : protocol::ErrorCode::kOffsetOutOfRange);
           continue;
         }
         std::string bytes;

@@ -51,7 +51,7 @@ void StableCopier::follow_metadata() {
 
 Task<Result<>> StableCopier::find_linked(std::vector<std::string> names) {
   std::erase_if(names, [this](const std::string& name) { return run_.previous_log_of({name, 0}) != nullptr; });
-  if (names.empty() || !run_.previous) co_return Result<>{};
+  if (names.empty() || !run_.baseline.has_own_point) co_return Result<>{};
   DOHLE_CO_ASSIGN(const auto links,
                   result_of(co_await mirror::describe_links(run_.admin, std::move(names)), "look for mirror topics"));
   for (const auto& [name, link] : links) {
@@ -92,37 +92,52 @@ Task<Result<>> StableCopier::describe_topics() {
   co_return Result<>{};
 }
 
-Task<std::set<TopicPartition>> StableCopier::find_diverged(LogRanges& ranges) {
+Task<std::map<TopicPartition, std::int64_t>> StableCopier::find_diverged(
+    LogRanges& ranges, std::function<const Log*(const TopicPartition&)> copy_of) {
   std::map<TopicPartition, std::int32_t> epochs;
   for (const LogRange& range : ranges) {
-    const Log* log = run_.log_of(range.partition);
+    const Log* log = copy_of(range.partition);
     if (!range.error && log != nullptr && log->leader_epoch >= 0 && log->leader_epoch != range.leader_epoch)
       epochs[range.partition] = log->leader_epoch;
   }
   const auto ends = co_await mirror::find_epoch_ends(run_.admin, std::move(epochs));
-  std::set<TopicPartition> diverged;
+  std::map<TopicPartition, std::int64_t> diverged;
   for (LogRange& range : ranges) {
     const auto end = ends.find(range.partition);
     if (end == ends.end()) continue;
-    const Log& log = *run_.log_of(range.partition);
+    const Log& log = *copy_of(range.partition);
     if (!end->second) {
       range.error = end->second.error();
     } else if (end->second->leader_epoch != log.leader_epoch || end->second->offset < log.stable) {
-      diverged.insert(range.partition);
+      diverged[range.partition] = end->second->offset;
     }
   }
   co_return diverged;
 }
 
-// A log without a copy cannot show a gap or a truncation, but the previous point can.
-void StableCopier::compare_new_log(const LogRange& range) {
-  if (const Log* before = run_.previous_log_of(range.partition)) {
-    if (range.to < before->stable) run_.manifest.topics.at(range.partition.topic).rewound_ms = run_.wall_ms();
-  } else if (linked_.contains(range.partition.topic) || !run_.previous ||
-             run_.previous->summary.selection != run_.options.selection || run_.options.is_full) {
-    return;
+// The baseline may be newer than the copy that this run continues.
+Task<void> StableCopier::find_rewinds(LogRanges& ranges) {
+  const auto previous_of = [this](const TopicPartition& partition) {
+    return run_.log_of(partition) == nullptr ? nullptr : run_.previous_log_of(partition);
+  };
+  const auto diverged = co_await find_diverged(ranges, previous_of);
+  for (const LogRange& range : ranges) {
+    const Log* before = previous_of(range.partition);
+    if (range.error || before == nullptr) continue;
+    if (continuation_of(*before, {range.from, range.to, diverged.contains(range.partition)}) !=
+        Continuation::kTruncated)
+      continue;
+    const std::int64_t offset = std::min(range.to, find_or(diverged, range.partition, range.to));
+    run_.changes.rewinds[range.partition.topic].try_emplace(range.partition.partition, offset);
   }
-  if (range.from > 0) run_.skip_deleted(range.partition, range.from);
+}
+
+// A log without a copy cannot show a gap, but the baseline can.
+void StableCopier::compare_new_log(const LogRange& range) {
+  const bool should_be_whole =
+      run_.baseline.has_own_point && !run_.options.is_full && !linked_.contains(range.partition.topic);
+  if (range.from > 0 && (should_be_whole || run_.previous_log_of(range.partition) != nullptr))
+    run_.skip_deleted(range.partition, range.from);
 }
 
 // `range` spans the source's log, and then what is to be copied.
@@ -134,7 +149,6 @@ void StableCopier::continue_log(LogRange& range, Log& log, bool has_diverged) {
       log, {range.from, range.to, has_diverged, outdated_.contains(log.id), !copied_again_.contains(range.partition)});
   if (how == Continuation::kAfterGap) run_.skip_deleted(range.partition, range.from);
   if (how == Continuation::kTruncated) {
-    run_.manifest.topics.at(topic).rewound_ms = run_.wall_ms();
     add_sentence(summary.gaps,
                  fmt::format("The source truncated {}-{} below offset {}, so it was copied again; earlier "
                              "restore points have the lost records",
@@ -162,7 +176,9 @@ Task<Result<LogRanges>> StableCopier::survey() {
   DOHLE_CO_TRY(co_await describe_topics());
   listed_wall_ms_ = run_.wall_ms();
   co_await span_logs(run_.cluster, ranges, client::IsolationLevel::kReadCommitted);
-  const std::set<TopicPartition> diverged = co_await find_diverged(ranges);
+  co_await find_rewinds(ranges);
+  const auto copy_of = [this](const TopicPartition& partition) { return run_.log_of(partition); };
+  const auto diverged = co_await find_diverged(ranges, copy_of);
   for (LogRange& range : ranges) {
     Log* const log = run_.log_of(range.partition);
     if (log == nullptr) range.from = range.to;

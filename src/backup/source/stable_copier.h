@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -30,7 +32,10 @@ class StableCopier {
   void follow_metadata();
   [[nodiscard]] runtime::Task<Result<>> describe_topics();
   [[nodiscard]] runtime::Task<Result<>> find_linked(std::vector<std::string> names);
-  [[nodiscard]] runtime::Task<std::set<TopicPartition>> find_diverged(LogRanges& ranges);
+  // For each of these copies whose end the source lacks by leader epoch, the offset at which they diverge.
+  [[nodiscard]] runtime::Task<std::map<TopicPartition, std::int64_t>> find_diverged(
+      LogRanges& ranges, std::function<const Log*(const TopicPartition&)> copy_of);
+  [[nodiscard]] runtime::Task<void> find_rewinds(LogRanges& ranges);
   [[nodiscard]] runtime::Task<void> find_outdated(const LogRanges& ranges, std::int64_t purge_before_ms);
   void compare_new_log(const LogRange& range);
   void continue_log(LogRange& range, Log& log, bool has_diverged);

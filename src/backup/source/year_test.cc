@@ -22,7 +22,7 @@ constexpr std::int64_t kModelDayMs = 86'400'000;
 class Year {
  public:
   Year(ModelSource& source, std::uint64_t seed, Retention retention, std::int64_t max_age_days)
-      : source_(source), random_(seed), retention_(retention), max_age_ms_(max_age_days * kModelDayMs) {}
+      : source_(source), random_(seed), retention_(std::move(retention)), max_age_ms_(max_age_days * kModelDayMs) {}
 
   Task<Result<>> run() {
     const std::int64_t end_ms = source_.now_ms() + (365 * kModelDayMs);
@@ -34,9 +34,10 @@ class Year {
         change_source();
       }
       have_accident(step);
+      if (step % 150 == 100 || one_in(6)) DOHLE_CO_TRY(co_await run_narrow());
       if (one_in(6)) DOHLE_CO_TRY(co_await back_up("", random_.below(30)));
       DOHLE_CO_TRY(co_await back_up(""));
-      if (one_in(15)) DOHLE_CO_TRY(co_await back_up(one_in(2) ? "log" : "table"));
+      if (one_in(15)) DOHLE_CO_TRY(co_await run_narrow());
       if (one_in(10)) {
         kill_after(random_.below(40));
         static_cast<void>(co_await prune(archive_, source_.now_ms(), retention_));
@@ -126,7 +127,7 @@ class Year {
   Task<Result<>> back_up(std::string selection, std::uint64_t calls = UINT64_MAX) {
     ModelTopics selected = source_.topics;
     std::erase_if(selected, [&](const auto& entry) { return !entry.first.starts_with(selection); });
-    if (selected.empty() && !selection.empty()) co_return Result<>{};
+    if (selected.empty() && !selection.empty() && !source_.topics.empty()) co_return Result<>{};
     co_await runtime::sleep_for(std::chrono::seconds(1));
     kill_after(calls);
     const auto summary = co_await source_.back_up({.selection = selection});
@@ -138,7 +139,20 @@ class Year {
     const auto point = co_await load_point(archive_);
     if (!point || !states_.try_emplace(point->name.time_ms, selected).second) co_return Result<>{};
     EXPECT_EQ(point->manifest.summary.doubts, std::vector<std::string>{});
-    if (selection.empty()) check_losses(point->manifest.summary);
+    if (selection.empty()) scheduled_ms_ = point->name.time_ms;
+    check_losses(point->manifest.summary);
+    co_return Result<>{};
+  }
+
+  // Its prune leaves the other series alone, however little it keeps.
+  Task<Result<>> run_narrow() {
+    const std::string selection = std::string(one_in(2) ? "log" : "table") + (one_in(3) ? "-quiet" : "");
+    DOHLE_CO_TRY(co_await back_up(selection));
+    DOHLE_CO_ASSIGN(const auto points, co_await list_summaries(archive_));
+    const Retention retention{.keep_ms = 1, .selection = selection};
+    DOHLE_CO_TRY(co_await prune(archive_, source_.now_ms(), retention));
+    for (const auto& [name, summary] : points)
+      EXPECT_TRUE(summary->selection == selection || source_.bucket.objects.contains(name.key)) << name.key;
     co_return Result<>{};
   }
 
@@ -153,10 +167,12 @@ class Year {
     EXPECT_GE(upload_budget_, 0);
   }
 
+  // Each loss is reported once, by the first run that selects its topic.
   void check_losses(const Summary& summary) {
-    const std::int64_t previous_ms = std::exchange(scheduled_ms_, summary.time_ms);
     std::map<std::string, LossKind> expected;
-    for (const auto& [name, before] : find_or(states_, previous_ms)) {
+    for (const auto& [name, point_ms] : last_points_) {
+      if (!name.starts_with(summary.selection)) continue;
+      const ModelTopic& before = states_.at(point_ms).at(name);
       const ModelTopic* now = find_or_null(source_.topics, name);
       if (now == nullptr || now->id != before.id) {
         expected[name] = now == nullptr ? LossKind::kVanished : LossKind::kReplaced;
@@ -168,10 +184,12 @@ class Year {
     std::map<std::string, LossKind> reported;
     for (const TopicLoss& loss : summary.losses) {
       reported[loss.topic] = loss.kind;
-      EXPECT_EQ(loss.last_point_ms, previous_ms);
+      EXPECT_EQ(loss.last_point_ms, last_points_[loss.topic]);
+      last_points_.erase(loss.topic);
     }
     EXPECT_EQ(reported, expected);
-    if (source_.topics.empty() && !expected.empty()) protected_ms_ = previous_ms;
+    if (source_.topics.empty() && !expected.empty()) protected_ms_ = summary.losses.at(0).last_point_ms;
+    for (const auto& [name, topic] : states_.at(summary.time_ms)) last_points_[name] = summary.time_ms;
   }
 
   Task<Result<>> prune_and_check() {
@@ -185,7 +203,8 @@ class Year {
       DOHLE_CO_ASSIGN(const Manifest manifest, co_await archive_.read_manifest(name.key));
       DOHLE_CO_TRY(co_await check_point(manifest, states_.at(name.time_ms)));
     }
-    EXPECT_TRUE(kept.contains(scheduled_ms_));
+    EXPECT_TRUE(kept.contains(scheduled_ms_) || states_.at(scheduled_ms_).empty());
+    for (const auto& [topic, point_ms] : last_points_) EXPECT_TRUE(kept.contains(point_ms)) << topic;
     EXPECT_TRUE(protected_ms_ == 0 || kept.contains(protected_ms_));
     if (pruned.suspended_by) {
       ++suspensions_;
@@ -266,6 +285,7 @@ class Year {
   std::map<std::int64_t, ModelTopics> states_;  // by the time of their point
   std::int64_t scheduled_ms_ = 0;               // of the last point with all topics
   std::int64_t protected_ms_ = 0;  // of the last point before the source was emptied, until that is accepted
+  std::map<std::string, std::int64_t> last_points_;  // by topic
   std::set<std::string> uploaded_;
   std::int64_t upload_budget_ = 0;
   std::int64_t week_ = 0;
@@ -275,11 +295,11 @@ class Year {
 };
 
 Task<Result<>> live_year(ModelSource& source, std::uint64_t seed, Retention retention, std::int64_t max_age_days) {
-  Year year(source, seed, retention, max_age_days);
+  Year year(source, seed, std::move(retention), max_age_days);
   co_return co_await year.run();
 }
 
-void generate_year(std::uint64_t seed, Retention retention, std::int64_t max_age_days, const Codec& codec = {}) {
+void generate_year(std::uint64_t seed, const Retention& retention, std::int64_t max_age_days, const Codec& codec = {}) {
   if (GTEST_FLAG_GET(shuffle)) seed += 10 * static_cast<std::uint64_t>(testing::UnitTest::GetInstance()->random_seed());
   with_model_source(seed, [&](ModelSource& source) {
     source.codec = codec;

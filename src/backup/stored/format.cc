@@ -55,16 +55,16 @@ auto fields_of(Is<Manifest> auto& x) {
   return std::tie(x.builtin_defaults, x.broker_defaults, x.topics, x.schemas_topic, x.indexes, x.tail, x.groups, x.acls,
                   x.quotas);
 }
-auto fields_of(Is<TopicLoss> auto& x) { return std::tie(x.topic, x.kind, x.last_point_ms); }
+auto fields_of(Is<TopicLoss> auto& x) { return std::tie(x.topic, x.kind, x.last_point_ms, x.found_ms, x.bytes); }
+auto fields_of(Is<LastCopy> auto& x) { return std::tie(x.id, x.point_ms, x.bytes); }
 auto fields_of(Is<Envelope> auto& x) { return std::tie(x.key_id, x.ciphertext); }
 
 // The fields that follow them since format 2.
 auto added_fields_of(auto& /*x*/) { return std::tie(); }
 auto added_fields_of(Is<Chunk> auto& x) { return std::tie(x.batch_bytes, x.is_compressed, x.records); }
-auto added_fields_of(Is<Topic> auto& x) { return std::tie(x.rewound_ms); }
 auto added_fields_of(Is<Summary> auto& x) { return std::tie(x.selection, x.lost_topics, x.losses, x.has_lost_most); }
 auto added_fields_of(Is<Manifest> auto& x) {
-  return std::tie(x.unselected_topics, x.earlier_losses, x.reclaimed_ms, x.purged_ms);
+  return std::tie(x.unselected_topics, x.other_topics, x.known_losses, x.reclaimed_ms, x.purged_ms);
 }
 
 void migrate_format_1(auto& /*x*/) {}
@@ -176,7 +176,9 @@ bool is_valid_log(const Log& log) {
          are_in_range({log.caught_up_ms, log.bytes, log.compacted_since_ms});
 }
 
-bool is_valid_loss(const TopicLoss& loss) { return is_valid_topic_name(loss.topic) && loss.kind <= LossKind::kRewound; }
+bool is_valid_loss(const TopicLoss& loss) {
+  return is_valid_topic_name(loss.topic) && loss.kind <= LossKind::kRewound && loss.bytes >= 0;
+}
 
 Result<Summary> take_summary(std::string_view& bytes) {
   DOHLE_ASSIGN(Summary summary, read_frame<Summary>(kSummaryMagic, bytes));
@@ -252,7 +254,9 @@ Result<Manifest> decode_manifest(std::string_view bytes) {
   DOHLE_ASSIGN(Manifest manifest, read_frame<Manifest>(kManifestMagic, bytes));
   manifest.summary = std::move(summary);
   bool is_valid = bytes.empty() && are_in_range({manifest.reclaimed_ms, manifest.purged_ms}) &&
-                  std::ranges::all_of(manifest.earlier_losses, is_valid_loss);
+                  std::ranges::all_of(manifest.known_losses, is_valid_loss);
+  for (const auto& [name, copy] : manifest.other_topics)
+    is_valid = is_valid && is_valid_topic_name(name) && copy.bytes >= 0;
   std::set<std::int64_t> ids;
   for (const auto& [name, topic] : manifest.topics) {
     is_valid = is_valid && is_valid_topic_name(name) && !topic.logs.empty();

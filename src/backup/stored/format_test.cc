@@ -22,7 +22,8 @@ Manifest sample_manifest() {
   manifest.acls.insert({security::AclResource::kTopic, "t", security::AclPattern::kLiteral, "User:a", "*"});
   manifest.quotas[{{{"user", std::nullopt}, {"client-id", "x"}}, "request_percentage"}] = 0.5;
   manifest.summary.selection = "s";
-  manifest.summary.losses = {{"gone", LossKind::kReplaced, 4}};
+  manifest.summary.losses = {{"gone", LossKind::kReplaced, 4, 5, 6}};
+  manifest.other_topics["u"] = {{3, 4}, 5, 6};
   manifest.unselected_topics = {"u"};
   manifest.purged_ms = 6;
   return manifest;
@@ -48,7 +49,7 @@ TEST(BackupFormat, IsTheDocumentedOne) {
             encode_index({{"k", {{7, 10, 20, 0, 61, 99, {{4, 12}}, 61, false, -1}}}}));
   EXPECT_EQ(decode_index(stored_index(3)).error().code, Errc::kUnsupportedFormat);
   // A change of this checksum needs a new format number.
-  EXPECT_EQ(crc32c(as_bytes(encode_manifest(sample_manifest()))), 3'290'281'134U);
+  EXPECT_EQ(crc32c(as_bytes(encode_manifest(sample_manifest()))), 2'362'792'940U);
 }
 
 TEST(BackupFormat, KeepsEverythingInAManifest) {

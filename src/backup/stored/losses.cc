@@ -1,13 +1,10 @@
 #include <backup/stored/losses.h>
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <string>
-#include <vector>
 
 #include <base/ascii.h>
-#include <base/collections.h>
 #include <fmt/format.h>
 
 namespace dohle::backup {
@@ -37,48 +34,7 @@ Task<Result<LossMarkers>> list_markers(Archive& archive) {
   co_return markers;
 }
 
-// The bytes of the log from this offset on, if all offsets have the same size.
-double bytes_from(const Log& log, std::int64_t offset) {
-  const std::int64_t offsets = log.stable - std::max(offset, log.start);
-  if (offsets <= 0) return 0;
-  return static_cast<double>(log.bytes) * static_cast<double>(offsets) / static_cast<double>(log.stable - log.start);
-}
-
-// The bytes of `before` beyond the ends of the logs that `after` has copied again.
-double truncated_bytes(const Topic& before, const Topic& after) {
-  double bytes = 0;
-  for (std::size_t index = 0; index < std::min(before.logs.size(), after.logs.size()); ++index)
-    bytes += bytes_from(before.logs[index], after.logs[index].end);
-  return bytes;
-}
-
 }  // namespace
-
-void compare_points(const Manifest& previous, Manifest& next) {
-  std::multimap<double, TopicLoss, std::greater<>> losses;  // by their bytes
-  const std::int64_t previous_ms = previous.summary.time_ms;
-  double all_bytes = 0;
-  for (const auto& [name, before] : previous.topics) {
-    double bytes = 0;
-    for (const Log& log : before.logs) bytes += bytes_from(log, 0);
-    all_bytes += bytes;
-    const Topic* after = find_or_null(next.topics, name);
-    if (after == nullptr || after->id != before.id) {
-      losses.emplace(bytes, TopicLoss{name, after == nullptr ? LossKind::kVanished : LossKind::kReplaced, previous_ms});
-    } else if (after->rewound_ms > before.rewound_ms) {
-      losses.emplace(truncated_bytes(before, *after), TopicLoss{name, LossKind::kRewound, previous_ms});
-    }
-  }
-  Summary& summary = next.summary;
-  summary.losses.clear();
-  double lost_bytes = 0;
-  for (const auto& [bytes, loss] : losses) {
-    lost_bytes += bytes;
-    if (summary.losses.size() < kMaxSummaryItems) summary.losses.push_back(loss);
-  }
-  summary.lost_topics = std::ssize(losses);
-  summary.has_lost_most = lost_bytes > all_bytes / 2;
-}
 
 Task<Result<LossState>> read_loss_state(Archive& archive) {
   DOHLE_CO_ASSIGN(const LossMarkers markers, co_await list_markers(archive));
@@ -88,9 +44,8 @@ Task<Result<LossState>> read_loss_state(Archive& archive) {
   co_return state;
 }
 
-Task<Result<>> record_major_loss(Archive& archive, const Summary& summary) {
-  return archive.write(fmt::format("{}{}-{}.loss", kLossFolder, summary.time_ms, summary.losses.front().last_point_ms),
-                       encode_index({}));
+Task<Result<>> record_major_loss(Archive& archive, MajorLoss loss) {
+  return archive.write(fmt::format("{}{}-{}.loss", kLossFolder, loss.found_ms, loss.last_point_ms), encode_index({}));
 }
 
 // The time comes from the archive, so that a clock that is ahead does not accept future losses.

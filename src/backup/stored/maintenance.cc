@@ -69,19 +69,23 @@ Task<Result<std::int64_t>> remove_objects(Archive& archive, const std::set<std::
   co_return std::ssize(keys) - locked;
 }
 
-// A run with a narrower selection must not cause the removal of the only copy of the other topics.
+// A run with a narrower selection must not cause the removal of the only copy of the other topics, whether or
+// not the source still has them. Once a loss has been reported, retained_points() decides.
 Task<Result<>> keep_last_copies(Archive& archive, std::vector<ManifestName> last_points, std::int64_t accepted_ms,
                                 std::set<std::string>& kept, Pruned& pruned) {
-  std::optional<std::set<std::string>> uncovered;
+  std::set<std::string> covered;
+  std::map<std::string, std::int64_t> lost_after_ms;
   for (const ManifestName& name : last_points) {
-    if (last_points.size() == 1 || (uncovered && (uncovered->empty() || name.time_ms < accepted_ms))) break;
+    if (last_points.size() == 1 || name.time_ms < accepted_ms) break;
     const auto manifest = co_await archive.read_manifest(name.key);
     if (!manifest && is_damage(manifest.error())) continue;
     if (!manifest) co_return fail(manifest.error());
-    if (!uncovered) uncovered = manifest->unselected_topics;
     for (const auto& [topic, stored] : manifest->topics) {
-      if (uncovered->erase(topic) > 0 && kept.insert(name.key).second) pruned.last_copies[name.time_ms] = topic;
+      if (covered.insert(topic).second && name.time_ms > find_or(lost_after_ms, topic, INT64_MIN) &&
+          kept.insert(name.key).second)
+        pruned.last_copies[name.time_ms] = topic;
     }
+    for (const TopicLoss& loss : manifest->known_losses) lost_after_ms.try_emplace(loss.topic, loss.last_point_ms);
   }
   co_return Result<>{};
 }
@@ -98,6 +102,7 @@ Task<Result<Pruned>> remove_old_manifests(Archive& archive, std::int64_t now_ms,
   std::set<std::string> old_points;
   for (const ListedPoint& point : points) {
     if (!kept.contains(point.name.key)) old_points.insert(point.name.key);
+    if (!point.is_subject_to(retention)) ++pruned.other_points;
   }
   DOHLE_CO_ASSIGN(const auto names, co_await archive.list_manifests());
   std::set<std::string> dead_runs;
@@ -191,7 +196,7 @@ Task<Result<>> verify_point(Archive& archive, const Manifest& manifest, Meter& m
 Task<Result<Pruned>> prune(Archive& archive, std::int64_t now_ms, Retention retention) {
   // Before the manifests, so that the run of each of these objects has one.
   DOHLE_CO_ASSIGN(const auto listed, co_await archive.list(kDataFolder));
-  DOHLE_CO_ASSIGN(Pruned pruned, co_await remove_old_manifests(archive, now_ms, retention));
+  DOHLE_CO_ASSIGN(Pruned pruned, co_await remove_old_manifests(archive, now_ms, std::move(retention)));
   if (pruned.suspended_by) co_return pruned;
   DOHLE_CO_ASSIGN(const References references, co_await find_references(archive));
   std::set<std::string> unneeded;

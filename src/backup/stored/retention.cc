@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <absl/time/time.h>
-#include <base/collections.h>
 
 namespace dohle::backup {
 namespace {
@@ -23,38 +22,57 @@ std::int64_t month_number(std::int64_t time_ms) {
   return (month.year() * 12) + month.month();
 }
 
+// Includes all damaged points.
 std::vector<ManifestName> last_of_each_period(const std::vector<ListedPoint>& points, PeriodOf period_of) {
   std::map<std::pair<std::string, std::int64_t>, const ListedPoint*> chosen;
+  std::vector<ManifestName> names;
   for (const ListedPoint& point : points) {
-    if (!point.summary) continue;
+    if (!point.summary) {
+      names.push_back(point.name);
+      continue;
+    }
     const ListedPoint*& last = chosen[{point.summary->selection, period_of(point.name.time_ms)}];
     if (last == nullptr || point.is_consistent() || !last->is_consistent()) last = &point;
   }
-  return to_vector(chosen, [](const auto& entry) { return entry.second->name; });
+  for (const auto& [period, point] : chosen) names.push_back(point->name);
+  return names;
+}
+
+std::set<std::string> calendar_points(const std::vector<ListedPoint>& points, const Retention& retention,
+                                      std::int64_t now_ms) {
+  std::set<std::string> kept;
+  for (const auto& [count, period_of] :
+       {std::pair(retention.days, &day_number), {retention.weeks, &week_number}, {retention.months, &month_number}}) {
+    if (count == 0) continue;
+    for (const ManifestName& name : last_of_each_period(points, period_of)) {
+      if (period_of(now_ms) - period_of(name.time_ms) < count) kept.insert(name.key);
+    }
+  }
+  return kept;
 }
 
 }  // namespace
 
 std::set<std::string> retained_points(const std::vector<ListedPoint>& points, const Retention& retention,
                                       std::int64_t now_ms) {
-  std::set<std::string> kept;
-  std::int64_t loss_keep_ms = retention.keep_ms;
-  for (const auto& [count, period_of] :
-       {std::pair(retention.days, &day_number), {retention.weeks, &week_number}, {retention.months, &month_number}}) {
-    if (count == 0) continue;
-    loss_keep_ms = std::max(loss_keep_ms, 7 * kDayMs);
-    for (const ManifestName& name : last_of_each_period(points, period_of)) {
-      if (period_of(now_ms) - period_of(name.time_ms) < count) kept.insert(name.key);
-    }
-  }
+  std::set<std::string> kept = calendar_points(points, retention, now_ms);
+  const bool has_calendar_rule = retention.days > 0 || retention.weeks > 0 || retention.months > 0;
+  const std::int64_t loss_keep_ms = std::max(retention.keep_ms, has_calendar_rule ? 7 * kDayMs : 0);
   std::set<std::int64_t> before_losses;
+  bool has_newest = false;
   bool has_consistent = false;
   for (auto point = points.rbegin(); point != points.rend(); ++point) {
     const std::int64_t age_ms = now_ms - point->name.time_ms;
-    const bool is_newest = point == points.rbegin() || (point->is_consistent() && !has_consistent);
-    has_consistent = has_consistent || point->is_consistent();
     const bool has_recent_loss = point->summary && !point->summary->losses.empty() && age_ms <= loss_keep_ms;
-    if (has_recent_loss) before_losses.insert(point->summary->losses.front().last_point_ms);
+    if (has_recent_loss) {
+      for (const TopicLoss& loss : point->summary->losses) before_losses.insert(loss.last_point_ms);
+    }
+    if (!point->is_subject_to(retention)) {
+      kept.insert(point->name.key);
+      continue;
+    }
+    const bool is_newest = !std::exchange(has_newest, true) || (point->is_consistent() && !has_consistent);
+    has_consistent = has_consistent || point->is_consistent();
     // The point that reports a loss stays too, because the next prune learns about the loss from it.
     if (is_newest || age_ms <= retention.keep_ms || has_recent_loss || before_losses.contains(point->name.time_ms))
       kept.insert(point->name.key);

@@ -43,5 +43,11 @@ TEST(BackupRetention, KeepsTheLastPointBeforeARecentLoss) {
   EXPECT_EQ(kept_of(points, {.days = 1}), (std::vector<std::string>{"04-13T00", "04-13T12", "04-15T12"}));
 }
 
+TEST(BackupRetention, KeepsADamagedPointWithinAnyRule) {
+  auto points = twice_daily();
+  for (const std::size_t index : {101U, 207U}) points[index].summary = fail(Errc::kCorrupt);
+  EXPECT_EQ(kept_of(points, {.days = 2}), (std::vector<std::string>{"04-14T00", "04-14T12", "04-15T12"}));
+}
+
 }  // namespace
 }  // namespace dohle::backup

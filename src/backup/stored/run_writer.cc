@@ -30,15 +30,8 @@ Manifest continued_manifest(Manifest base, bool keeps_summary) {
   return next;
 }
 
-}  // namespace
-
-bool is_full_index(const Index& index) {
-  constexpr std::size_t kFullIndexChunks = 4'096;
-  std::size_t chunks = 0;
-  for (const Pack& pack : index) chunks += pack.chunks.size();
-  return chunks >= kFullIndexChunks;
-}
-
+// The last of `names` with this selection, or else the last that can be read. Damaged manifests are skipped, and
+// reported in `damage`. Fails with kNotFound if the manifest is removed meanwhile.
 Task<Result<std::optional<RestorePoint>>> load_predecessor(Archive& archive, std::vector<ManifestName> names,
                                                            std::string selection, std::vector<std::string>& damage) {
   std::optional<RestorePoint> newest;
@@ -58,6 +51,15 @@ Task<Result<std::optional<RestorePoint>>> load_predecessor(Archive& archive, std
     }
   }
   co_return newest;
+}
+
+}  // namespace
+
+bool is_full_index(const Index& index) {
+  constexpr std::size_t kFullIndexChunks = 4'096;
+  std::size_t chunks = 0;
+  for (const Pack& pack : index) chunks += pack.chunks.size();
+  return chunks >= kFullIndexChunks;
 }
 
 RunWriter::RunWriter(Archive& archive, runtime::Shard& shard)
@@ -214,7 +216,6 @@ Task<Result<>> RunWriter::publish(Manifest& manifest, Index tail) {
   if (!tail.empty()) {
     DOHLE_CO_ASSIGN(manifest.tail, co_await write_index(tail));
   }
-  if (manifest.summary.has_lost_most) DOHLE_CO_TRY(co_await record_major_loss(archive_, manifest.summary));
   co_return co_await replace_progress(manifest_key(manifest.summary.time_ms, run_, std::nullopt), manifest);
 }
 

@@ -21,13 +21,6 @@ namespace dohle::backup {
 // A smaller index is written again with the packs that follow it, so that frequent runs do not make the manifest grow.
 [[nodiscard]] bool is_full_index(const Index& index);
 
-// The last of `names` with this selection, or else the last that can be read. Damaged manifests are skipped, and
-// reported in `damage`. Fails with kNotFound if the manifest is removed meanwhile.
-[[nodiscard]] runtime::Task<Result<std::optional<RestorePoint>>> load_predecessor(Archive& archive,
-                                                                                  std::vector<ManifestName> names,
-                                                                                  std::string selection,
-                                                                                  std::vector<std::string>& damage);
-
 class RunWriter {
  public:
   // Both outlive this object.

@@ -70,6 +70,16 @@ def test_an_emptied_cluster_suspends_pruning_until_the_loss_is_accepted(source, 
     eventually(lambda: metric('lost_topics_total') == 1)
 
 
+def test_a_narrow_run_leaves_the_other_series_alone(source, target, backup, orders):
+    source.create('small')
+    backup.take(source)
+    backup.take(source)
+    full = backup.points()
+    assert 'Left 2 points of other selections' in backup.take(source, '--topics', 'small', '--keep', '1ms')
+    assert backup.points()[:-1] == full
+    assert f'such as orders, that you can restore with --at {full[-1]}' in backup.restore(target, '--plan')
+
+
 def test_an_encrypted_backup_is_private_and_needs_its_key(source, target, backup, orders, sandbox):
     key, other, short = (sandbox.directory / name for name in ('key', 'other', 'short'))
     for file, size in ((key, 32), (other, 32), (short, 8)):

@@ -63,7 +63,6 @@ struct Topic {
   std::int32_t replicas = 1;
   PropertyMap settings = {};  // its own
   std::vector<Log> logs = {};
-  std::int64_t rewound_ms = 0;  // when a run last found a partition truncated below its copy
 };
 
 struct Group {
@@ -79,6 +78,15 @@ struct TopicLoss {
   std::string topic;
   LossKind kind = LossKind::kVanished;
   std::int64_t last_point_ms = 0;  // the last restore point with those records
+  std::int64_t found_ms = 0;       // the restore point that reported it
+  double bytes = 0;                // an estimate
+};
+
+// A topic in the newest restore point that has it.
+struct LastCopy {
+  Uuid id;
+  std::int64_t point_ms = 0;
+  double bytes = 0;
 };
 
 inline constexpr std::size_t kMaxSummaryItems = 20;
@@ -98,7 +106,7 @@ struct Summary {
   std::string selection = {};
   std::int64_t lost_topics = 0;        // since the previous restore point
   std::vector<TopicLoss> losses = {};  // the largest of these, up to kMaxSummaryItems
-  bool has_lost_most = false;          // more than half of the previous point's bytes
+  bool has_lost_most = false;          // with other recent losses, more than half of the archive's topics by size
 
   [[nodiscard]] bool is_consistent() const { return doubts.empty(); }
 };
@@ -116,10 +124,12 @@ struct Manifest {
   std::map<std::string, Group> groups = {};
   std::set<security::Acl> acls = {};
   mirror::Quotas quotas = {};
-  std::set<std::string> unselected_topics = {};  // of the source
-  std::vector<TopicLoss> earlier_losses = {};    // of earlier summaries, newest first, while their last points exist
-  std::int64_t reclaimed_ms = 0;                 // when reclaim_space() last read the indexes
-  std::int64_t purged_ms = 0;                    // when it last left no deleted batch in any pack
+  std::set<std::string> unselected_topics = {};       // of the source
+  std::map<std::string, LastCopy> other_topics = {};  // unselected, and in points of other series
+  // Of this point and earlier ones of any series, newest first, while they are recent or an older point exists.
+  std::vector<TopicLoss> known_losses = {};
+  std::int64_t reclaimed_ms = 0;  // when reclaim_space() last read the indexes
+  std::int64_t purged_ms = 0;     // when it last left no deleted batch in any pack
 
   [[nodiscard]] mirror::EffectiveSettings settings_of(const Topic& topic) const;
   // `indexes`, then `tail`.

@@ -1,4 +1,4 @@
-// Compares a restore point with the previous one, and records a loss of most of the data until an operator accepts it.
+// Records a loss of most of the data until an operator accepts it.
 #pragma once
 
 #include <cstdint>
@@ -7,9 +7,6 @@
 #include <backup/stored/archive.h>
 
 namespace dohle::backup {
-
-// Sets the losses in the summary of `next`. `previous` has only the topics that the run of `next` selects. No I/O.
-void compare_points(const Manifest& previous, Manifest& next);
 
 struct MajorLoss {
   std::int64_t found_ms = 0;       // the time of the first restore point after it
@@ -23,8 +20,8 @@ struct LossState {
 };
 
 [[nodiscard]] runtime::Task<Result<LossState>> read_loss_state(Archive& archive);
-// Before the restore point with this summary is written.
-[[nodiscard]] runtime::Task<Result<>> record_major_loss(Archive& archive, const Summary& summary);
+// Before the restore point that reports it is written.
+[[nodiscard]] runtime::Task<Result<>> record_major_loss(Archive& archive, MajorLoss loss);
 // Accepts what the archive's restore points have lost or left out so far, and no later loss.
 [[nodiscard]] runtime::Task<Result<>> accept_losses(Archive& archive);
 

@@ -56,6 +56,7 @@ struct Damage {
 struct Pruned {
   std::int64_t points = 0;
   std::int64_t objects = 0;                    // packs and indexes
+  std::int64_t other_points = 0;               // of the series that the retention does not apply to
   std::int64_t locked = 0;                     // objects whose removal the store has denied
   std::string denial = {};                     // the message for one of them
   std::optional<MajorLoss> suspended_by = {};  // if it is set, nothing was removed

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@ struct Retention {
   std::int64_t days = 0;
   std::int64_t weeks = 0;
   std::int64_t months = 0;
+  std::optional<std::string> selection = {};  // if it is set, only points of this series are removed
 };
 
 struct ListedPoint {
@@ -23,15 +25,18 @@ struct ListedPoint {
   Result<Summary> summary;  // kCorrupt if the manifest is damaged
 
   [[nodiscard]] bool is_consistent() const { return summary && summary->is_consistent(); }
+  [[nodiscard]] bool is_subject_to(const Retention& retention) const {
+    return !retention.selection || (summary && summary->selection == *retention.selection);
+  }
 };
 
 // The keys of the points that the retention selects, of the newest point and the newest consistent one, and of the last
-// point before a recent loss. A period keeps a point of each series, and prefers a consistent one. `points` are oldest
-// first.
+// point before a recent loss. A period keeps a point of each series, and prefers a consistent one. It also keeps its
+// damaged points, since any of them may be that one. `points` are oldest first.
 [[nodiscard]] std::set<std::string> retained_points(const std::vector<ListedPoint>& points, const Retention& retention,
                                                     std::int64_t now_ms);
 
-// The newest consistent point of each series, or its newest if it has none. Newest first.
+// The newest consistent point of each series, or its newest if it has none, and the damaged points. Newest first.
 [[nodiscard]] std::vector<ManifestName> last_of_each_series(const std::vector<ListedPoint>& points);
 
 }  // namespace dohle::backup
