@@ -90,13 +90,39 @@ Task<Result<>> keep_last_copies(Archive& archive, std::vector<ManifestName> last
   co_return Result<>{};
 }
 
+// Format 1 does not record the selection. Its points join this series, unless they have a topic that it leaves out.
+Task<Result<>> adopt_format_1_points(Archive& archive, std::string selection, std::vector<ListedPoint>& points) {
+  std::string newest_key;
+  for (const ListedPoint& point : points) {
+    if (point.summary && point.summary->selection == selection) newest_key = point.name.key;
+  }
+  if (selection.empty() || newest_key.empty()) co_return Result<>{};
+  const auto newest = co_await archive.read_manifest(newest_key);
+  if (!newest && is_damage(newest.error())) co_return Result<>{};
+  if (!newest) co_return fail(newest.error());
+  const auto is_left_out = [&newest](const auto& entry) {
+    return newest->unselected_topics.contains(entry.first) || newest->other_topics.contains(entry.first);
+  };
+  for (ListedPoint& point : points) {
+    if (!point.summary || !point.summary->selection.empty()) continue;
+    const auto manifest = co_await archive.read_manifest(point.name.key);
+    if (!manifest && is_damage(manifest.error())) continue;
+    if (!manifest) co_return fail(manifest.error());
+    // Only format 1 has neither time, and its points are the oldest.
+    if (manifest->reclaimed_ms != 0 || manifest->purged_ms != 0) break;
+    if (std::ranges::none_of(manifest->topics, is_left_out)) point.summary->selection = selection;
+  }
+  co_return Result<>{};
+}
+
 Task<Result<Pruned>> remove_old_manifests(Archive& archive, std::int64_t now_ms, Retention retention) {
   constexpr std::int64_t kDeadRunMs = std::int64_t{24} * 3600 * 1000;
-  DOHLE_CO_ASSIGN(const auto points, co_await list_summaries(archive));
+  DOHLE_CO_ASSIGN(auto points, co_await list_summaries(archive));
   // After the points, because a loss is recorded before the point that has it.
   DOHLE_CO_ASSIGN(const LossState losses, co_await read_loss_state(archive));
   Pruned pruned{.suspended_by = losses.unaccepted};
   if (pruned.suspended_by) co_return pruned;
+  DOHLE_CO_TRY(co_await adopt_format_1_points(archive, retention.selection.value_or(""), points));
   std::set<std::string> kept = retained_points(points, retention, now_ms);
   DOHLE_CO_TRY(co_await keep_last_copies(archive, last_of_each_series(points), losses.accepted_ms, kept, pruned));
   std::set<std::string> old_points;

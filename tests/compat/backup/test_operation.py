@@ -163,7 +163,8 @@ def test_the_rest_is_restored_around_a_damaged_pack(source, target, backup, lost
     assert target.read('t') == [record for record in source.read('t') if record[1] // 100 != lost]
 
 
-def test_a_backup_of_release_1_1_is_restored_and_continued(target, backup, sandbox):
+@pytest.mark.parametrize('topics_option', ['.*', 'orders,table'])
+def test_a_backup_of_release_1_1_is_restored_and_continued(target, backup, sandbox, topics_option):
     """Release 1.1 wrote the archive: a node's data, two points of it, and what a consumer read at each point."""
     with tarfile.open(pathlib.Path(__file__).with_name('release_1_1.tar.xz')) as archive:
         archive.extractall(sandbox.directory)
@@ -186,7 +187,7 @@ def test_a_backup_of_release_1_1_is_restored_and_continued(target, backup, sandb
         node.start()
         source, old_packs = Site(broker), set(backup.files('data/*.pack'))
         source.write('orders', ['new'])
-        assert not re.search('Loss|Gap', backup.take(source, '--keep', '1ms'))
+        assert not re.search('Loss|Gap', backup.take(source, '--topics', topics_option, '--keep', '1ms'))
         assert len(backup.points()) == 1 and old_packs & set(backup.files('data/*.pack'))
         backup.restore(target)
         assert all(target.read(topic) == source.read(topic) for topic in expected[-1])
