@@ -57,7 +57,8 @@ def with_maximums(worker, config):
 
 
 def test_connectors_copy_and_become_idle(start_worker, private_broker, tmp_path):
-    worker = start_worker({'task.shutdown.graceful.timeout.ms': NEVER, 'producer.max.block.ms': NEVER})
+    timeouts = {'task.shutdown.graceful.timeout.ms': NEVER, 'producer.max.block.ms': NEVER}
+    worker = start_worker({**timeouts, 'plugin.path': 'connect-file,sqlite-jdbc'})
     with contextlib.closing(sqlite3.connect(tmp_path / 'shop.db')) as database:
         database.executescript(
             "create table orders (id integer primary key not null, item text); insert into orders values (1, 'apple')"

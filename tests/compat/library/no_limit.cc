@@ -78,11 +78,10 @@ struct Calls {
     produce(value);
     auto consumer = checked(dohle::ShareConsumer::open(with({{"group.id", name}})));
     receive(*consumer, name, value);
-    if (name.ends_with("commit_sync")) {
-      const auto results = checked(consumer->commit_sync(kNoLimit).get());
-      expect(!results->empty(), "nothing was committed");
-      for (const auto& [partition, result] : *results) (void)checked(result);
-    }
+    // close() would release the records of the last poll.
+    const auto results = checked(consumer->commit_sync(kNoLimit).get());
+    expect(!results->empty(), "nothing was committed");
+    for (const auto& [partition, result] : *results) (void)checked(result);
     (void)checked(consumer->close(kNoLimit).get());
   }
 
