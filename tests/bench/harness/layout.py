@@ -150,9 +150,14 @@ def controller(label: str, title: str, unit: str) -> Row:
 
 
 CHART = [
-    Load(title, batches, block, batches)
-    for title, block in (('Three zones, 2 ms', 'zones'), ('Three regions, 30 ms', 'regions'))
-    for batches in ('16 KiB batches', '128 KiB batches')
+    Load('Short bursts', 'large batches', 'production', 'Large batches'),
+    Load(
+        'Short bursts',
+        'one record per request',
+        'production',
+        'Single records',
+        [('requests per second', '/s'), ('CPU per request', ' each'), ('p99 latency', '')],
+    ),
 ]
 
 PERFORMANCE = [
