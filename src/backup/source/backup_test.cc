@@ -195,24 +195,26 @@ TEST(Backup, ANarrowRunNeitherInterruptsNorPrunesTheSchedule) {
   });
 }
 
+Task<Result<>> lose_unselected_topic(ModelSource& source, const char* selection) {
+  fill(source, "a", 1);
+  fill(source, "b", 50);
+  DOHLE_CO_ASSIGN(const Manifest full, co_await take_later(source));
+  source.remove("b");
+  DOHLE_CO_ASSIGN(Manifest next, co_await take_later(source, {.selection = "a"}));
+  EXPECT_EQ(next.other_topics.at("b").point_ms, full.summary.time_ms);
+  Archive archive = source.open();
+  DOHLE_CO_TRY(co_await prune(archive, source.now_ms(), {.keep_ms = 1}));
+  DOHLE_CO_ASSIGN(next, co_await take_later(source, {.selection = selection}));
+  EXPECT_TRUE(next.summary.has_lost_most);
+  EXPECT_EQ(next.summary.losses.at(0).last_point_ms, full.summary.time_ms);
+  DOHLE_CO_ASSIGN(next, co_await take_later(source));
+  EXPECT_EQ(next.summary.lost_topics, 0);
+  co_return Result<>{};
+}
+
 TEST(Backup, KeepsTheLastCopyOfADeletedTopicUntilARunReportsIt) {
   for (const char* selection : {"", "b"}) {
-    with_model_source(1, [selection](ModelSource& source) -> Task<Result<>> {
-      fill(source, "a", 1);
-      fill(source, "b", 50);
-      DOHLE_CO_ASSIGN(const Manifest full, co_await take_later(source));
-      source.remove("b");
-      DOHLE_CO_ASSIGN(Manifest next, co_await take_later(source, {.selection = "a"}));
-      EXPECT_EQ(next.other_topics.at("b").point_ms, full.summary.time_ms);
-      Archive archive = source.open();
-      DOHLE_CO_TRY(co_await prune(archive, source.now_ms(), {.keep_ms = 1}));
-      DOHLE_CO_ASSIGN(next, co_await take_later(source, {.selection = selection}));
-      EXPECT_TRUE(next.summary.has_lost_most);
-      EXPECT_EQ(next.summary.losses.at(0).last_point_ms, full.summary.time_ms);
-      DOHLE_CO_ASSIGN(next, co_await take_later(source));
-      EXPECT_EQ(next.summary.lost_topics, 0);
-      co_return Result<>{};
-    });
+    with_model_source(1, [selection](ModelSource& source) { return lose_unselected_topic(source, selection); });
   }
 }
 
