@@ -363,7 +363,8 @@ def test_a_commit_that_overlaps_a_rebalance_keeps_the_member_in_its_group(broker
 
 
 def test_dropping_the_read_ahead_skips_no_record_of_a_recreated_topic(broker, start_proxy):
-    proxy, clients = start_proxy({'consumer.metadata.max.age.ms': 100}), Clients(broker)
+    settings = {'consumer.metadata.max.age.ms': 100, 'consumer.allow.auto.create.topics': False}
+    proxy, clients = start_proxy(settings), Clients(broker)
     topic = proxy.topic()
     proxy.produce(topic, ['old'] * 3)
     instance = proxy.consumer(topic)
