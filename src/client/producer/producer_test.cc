@@ -40,7 +40,7 @@ class ProducerTest : public testing::Test {
  protected:
   ProducerTest() : broker_(shards_.at(0), kPort) {
     cluster_config_.bootstrap_servers = {{"boot", kPort}};
-    broker_.on<protocol::MetadataRequest>([](const protocol::MetadataRequest& request) {
+    broker_.on<protocol::MetadataRequest>([this](const protocol::MetadataRequest& request) {
       protocol::MetadataResponse response;
       auto& node = response.brokers.emplace_back();
       node.node_id = 1;
@@ -49,6 +49,11 @@ class ProducerTest : public testing::Test {
       for (const auto& asked : *request.topics) {
         auto& topic = response.topics.emplace_back();
         topic.name = asked.name->str();
+        ++lookups_[asked.name->str()];
+        if (asked.name->str() == deleted_topic_) {
+          topic.error_code = number(ErrorCode::kUnknownTopicOrPartition);
+          continue;
+        }
         topic.topic_id = Uuid{7, 7};
         for (std::int32_t index = 0; index < kPartitions; ++index) {
           auto& partition = topic.partitions.emplace_back();
@@ -149,6 +154,8 @@ class ProducerTest : public testing::Test {
   std::map<std::int32_t, Log> logs_;
   std::int64_t producer_id_ = 100;
   int produce_requests_ = 0;
+  std::map<std::string, int> lookups_;  // by topic
+  std::string deleted_topic_;
   std::function<ErrorCode()> next_error_;
   std::function<bool()> lose_answer_;
 };
@@ -246,6 +253,19 @@ TEST_F(ProducerTest, WhatCannotBeSentInTimeFails) {
     // Under a new epoch, as the lost record's number is spent.
     const auto next = co_await producer.send_and_wait({.topic = "t", .value = as_bytes("w")});
     EXPECT_TRUE(next.has_value());
+  });
+}
+
+TEST_F(ProducerTest, StopsLookingUpADeletedTopic) {
+  with_producer([&](Producer& producer) -> Task<void> {
+    EXPECT_TRUE((co_await producer.send_and_wait({.topic = "retired", .value = as_bytes("v")})).has_value());
+    deleted_topic_ = "retired";
+    lookups_.clear();
+    int leader_changes = 5;  // each makes the producer refresh its topics
+    next_error_ = [&] { return leader_changes-- > 0 ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kNone; };
+    EXPECT_TRUE((co_await producer.send_and_wait({.topic = "t", .value = as_bytes("w")})).has_value());
+    EXPECT_GE(lookups_["t"], 3);
+    EXPECT_EQ(lookups_["retired"], 1);
   });
 }
 
