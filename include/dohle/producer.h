@@ -107,8 +107,9 @@ class Producer {
   Future<> abort_transaction();
 
   // Sends what it has taken, gives up what is left after `timeout`, and ends. Nothing is taken after this. An open
-  // transaction is aborted. Fails if a record that was still pending is not delivered, with kRequestTimedOut if the
-  // time ran out; the producer is closed in either case.
+  // transaction is aborted. Fails with kInvalidTxnState if that transaction has records or offsets, or if its commit
+  // has not succeeded. Also fails if a record that was still pending is not delivered, with kRequestTimedOut if the
+  // time ran out. The producer is closed in any case.
   Future<> close(std::chrono::milliseconds timeout = std::chrono::minutes(2));
 
  private:
