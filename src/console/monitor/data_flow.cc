@@ -30,6 +30,17 @@ std::string streams_instance_of(std::string_view id) {
   return end == std::string_view::npos ? std::string() : std::string(id.substr(0, end));
 }
 
+// Java's default client id is consumer-GROUP-NUMBER. It is the only trace of the group if the consumer commits no
+// offsets, or if it stopped before its coordinator restarted.
+bool names_hidden_group(const protocol::ClientUsage& usage, const security::Rights& rights) {
+  constexpr std::string_view kPrefix = "consumer-";
+  const std::string_view id = usage.identity.client_id;
+  if (!id.starts_with(kPrefix) || id.rfind('-') < kPrefix.size()) return false;
+  if (find_by(usage.resources, &protocol::ResourceUsage::kind, UsageKind::kGroup) != nullptr) return false;
+  const std::string_view group = id.substr(kPrefix.size(), id.rfind('-') - kPrefix.size());
+  return group != "null" && !rights.may_see(security::kGroupType, group);
+}
+
 // The group of each Streams instance.
 std::map<std::string, std::string> streams_groups(const Snapshot& snapshot) {
   std::map<std::string, std::string> groups;
@@ -194,9 +205,9 @@ void restrict_clients(Snapshot& snapshot, const security::Rights& rights) {
     std::string& id = listed.usage.identity.client_id;
     const std::string connector = connector_of_client(id);
     const std::string instance = streams_instance_of(id);
-    const bool is_hidden = connector.empty() ? hidden_groups > 0 || (!instance.empty() && !instances.contains(instance))
-                                             : !rights.may_see(security::kConnectorType, connector);
-    if (is_hidden) id = "[hidden]";
+    const bool has_hidden_group = hidden_groups > 0 || (!instance.empty() && !instances.contains(instance)) ||
+                                  names_hidden_group(listed.usage, rights);
+    if (connector.empty() ? has_hidden_group : !rights.may_see(security::kConnectorType, connector)) id = "[hidden]";
   }
   std::erase_if(snapshot.listing.clients, [](const auto& listed) { return listed.usage.resources.empty(); });
 }

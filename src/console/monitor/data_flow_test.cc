@@ -97,5 +97,14 @@ TEST_F(DataFlowTest, HidesNamesOfOtherTeamsInClientIds) {
                                             "mirror a->b out 20 -1"));
 }
 
+TEST_F(DataFlowTest, HidesTheGroupInTheDefaultIdOfAJavaConsumerThatCommitsNothing) {
+  add("consumer-payroll-audit-1", protocol::UsageKind::kRead, "out", 3);
+  add("consumer-null-1", protocol::UsageKind::kRead, "out", 2);
+  add("consumer-1", protocol::UsageKind::kRead, "out", 1);
+  restrict_to("out");
+  EXPECT_THAT(edges(), testing::ElementsAre("consumer [hidden] out 3 -1", "consumer consumer-null-1 out 2 -1",
+                                            "consumer consumer-1 out 1 -1"));
+}
+
 }  // namespace
 }  // namespace dohle::console
