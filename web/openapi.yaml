@@ -963,6 +963,7 @@ components:
         clusterId: { type: string }
         time: { type: integer }
         problems: { type: array, items: { $ref: '#/components/schemas/Problem' } }
+        missingTopics: { type: array, items: { type: string }, description: Topics that do not exist but that clients keep looking up; the most recent first. }
         topics: { type: [integer, 'null'] }
         partitions: { type: [integer, 'null'] }
         groups: { type: [integer, 'null'] }

@@ -20,7 +20,8 @@ void visit_client_report(auto& codec, auto& report) {
       codec.fields(usage.kind, usage.name, usage.idle_ms, usage.requests, usage.bytes, usage.bytes_per_second,
                    usage.records, usage.batches, usage.acks, usage.compression);
       codec.optional(usage.error, [&](auto& error) {
-        codec.fields(error.code, error.api_key, error.age_ms, error.count, error.consecutive, error.duration_ms);
+        codec.fields(error.code, error.api_key, error.age_ms, error.count, error.consecutive, error.duration_ms,
+                     error.is_inconclusive);
       });
     });
   });
@@ -77,6 +78,7 @@ class ClientReportDecoder {
   void read(std::int64_t& count) { count = next(0, kMaxUsageCount); }
   void read(std::int32_t& id) { id = static_cast<std::int32_t>(next(0, INT32_MAX)); }
   void read(std::int16_t& code) { code = static_cast<std::int16_t>(next(INT16_MIN, INT16_MAX)); }
+  void read(bool& flag) { flag = next(0, 1) == 1; }
   void read(UsageKind& kind) { kind = static_cast<UsageKind>(next(0, std::to_underlying(UsageKind::kTransaction))); }
   void read(std::string& text) {
     const auto size = static_cast<std::size_t>(next(0, std::ssize(rest_) - kNumberBytes));

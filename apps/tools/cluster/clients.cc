@@ -54,6 +54,11 @@ std::string client_traffic_text(const Json& usage) {
                            client_bytes_text(usage.member("mean_batch_bytes")));
 }
 
+std::string_view client_error_label(const Json& error) {
+  if (error.member("keeps_failing").as_bool()) return "KEEPS FAILING";
+  return error.member("missing_topic").as_bool() ? "MISSING TOPIC" : "last error";
+}
+
 void print_client_resource(const Json& usage, bool is_measured, std::int64_t now_ms) {
   std::string line = fmt::format("  {:<5} {}", usage.text_of("kind"), usage.text_of("name"));
   if (is_measured) {
@@ -63,8 +68,7 @@ void print_client_resource(const Json& usage, bool is_measured, std::int64_t now
   print_escaped_line(line);
   const Json& error = usage.member("error");
   if (error.is_null()) return;
-  fmt::print("        {}: {} in {}, {} ago; failed requests: {}\n",
-             error.member("keeps_failing").as_bool() ? "KEEPS FAILING" : "last error", error.text_of("name"),
+  fmt::print("        {}: {} in {}, {} ago; failed requests: {}\n", client_error_label(error), error.text_of("name"),
              error.text_of("request"), client_duration_text(now_ms - error.integer_of("time_ms", 0)),
              error.integer_of("count", 0));
 }

@@ -1,6 +1,7 @@
 // DescribeCluster (60): the brokers, for admin clients (KIP-700, KIP-919, KIP-1073).
 #include <protocol/client_report.h>
 #include <protocol/messages/describe_cluster_request.h>
+#include <protocol/messages/metadata_request.h>
 #include <tiering/remote_segment.h>
 
 #include "clients/client_table.h"
@@ -30,6 +31,14 @@ bool is_broker_traffic(std::string_view client_id, const protocol::ResourceUsage
          (client_id.starts_with("broker-") || client_id.starts_with("__remote_log_metadata_client"));
 }
 
+// Java's clients and ours stop looking up a topic that the application does not use. librdkafka and others refresh every
+// topic that they have ever used, and fail a send to a missing topic without a request.
+bool is_inconclusive_lookup(const protocol::ClientIdentity& client, const protocol::ResourceUsage& usage,
+                            const metadata::MetadataImage& image) {
+  return usage.error->api_key == protocol::MetadataRequest::kApiKey && image.topics().find(usage.name) == nullptr &&
+         client.software_name != "apache-kafka-java" && client.software_name != "dohle";
+}
+
 Answer<DescribeClusterResponse> report_clients(RequestContext& ctx, const Access& access, std::string_view topic,
                                                AllShards<ClientTable> tables) {
   DescribeClusterResponse out;
@@ -51,7 +60,12 @@ Answer<DescribeClusterResponse> report_clients(RequestContext& ctx, const Access
     report.watching_ms = std::min(report.watching_ms, part.watching_ms);
     report.overflow += part.overflow;
     for (protocol::ClientUsage& each : part.clients) {
-      std::erase_if(each.resources, [&](const auto& usage) { return is_broker_traffic(each.identity.client_id, usage) || !may_see_usage(access, usage); });
+      std::erase_if(each.resources, [&](const auto& usage) {
+        return is_broker_traffic(each.identity.client_id, usage) || !may_see_usage(access, usage);
+      });
+      for (protocol::ResourceUsage& usage : each.resources) {
+        if (usage.error) usage.error->is_inconclusive = is_inconclusive_lookup(each.identity, usage, *ctx.here.image());
+      }
       if (!each.resources.empty()) report.clients.push_back(std::move(each));
     }
   }

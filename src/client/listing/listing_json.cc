@@ -30,7 +30,8 @@ Json usage_error_json(const ResourceUsage& usage, std::int64_t time_ms) {
                        {"time_ms", time_ms - error.age_ms},
                        {"count", error.count},
                        {"consecutive", error.consecutive},
-                       {"keeps_failing", keeps_failing(usage)}});
+                       {"keeps_failing", keeps_failing(usage)},
+                       {"missing_topic", looks_up_missing_topic(usage)}});
 }
 
 Json usage_compression_json(const ResourceUsage& usage) {

@@ -171,13 +171,19 @@ void merge_and_select(std::vector<ClientUsage>& clients, const ClientQuery& quer
   std::erase_if(clients, [](const ClientUsage& each) { return each.resources.empty(); });
 }
 
-}  // namespace
-
-bool keeps_failing(const ResourceUsage& usage) {
-  if (!usage.error) return false;
+bool has_unresolved_error(const ResourceUsage& usage, bool is_inconclusive) {
+  if (!usage.error || usage.error->is_inconclusive != is_inconclusive) return false;
   const protocol::UsageError& error = *usage.error;
   const bool was_last_request = error.age_ms <= usage.idle_ms;
   return is_persistent(error) || (was_last_request && needs_intervention(error) && error.age_ms <= 360'000);
+}
+
+}  // namespace
+
+bool keeps_failing(const ResourceUsage& usage) { return has_unresolved_error(usage, /*is_inconclusive=*/false); }
+
+bool looks_up_missing_topic(const ResourceUsage& usage) {
+  return has_unresolved_error(usage, /*is_inconclusive=*/true);
 }
 
 std::int64_t usage_total(const ClientUsage& usage, std::int64_t ResourceUsage::* count) {

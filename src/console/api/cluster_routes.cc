@@ -156,6 +156,7 @@ Reply get_overview(Call& call) {
   co_return object({{"clusterId", snapshot->cluster_id},
                     {"time", snapshot->time_ms},
                     {"problems", std::move(problems)},
+                    {"missingTopics", Json::array_of(find_missing_topics(*snapshot))},
                     {"topics", lower_bound_json(std::ssize(snapshot->topics), snapshot->is_complete("topics"))},
                     {"partitions", lower_bound_json(partitions, snapshot->is_complete("topics"))},
                     {"groups", lower_bound_json(std::ssize(snapshot->groups), snapshot->is_complete("groups"))},

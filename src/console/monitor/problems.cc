@@ -360,6 +360,20 @@ std::vector<Problem> find_problems(const Snapshot& snapshot, const History& hist
   return ProblemFinder(snapshot, history, lag_warning_ms).run();
 }
 
+std::vector<std::string> find_missing_topics(const Snapshot& snapshot) {
+  std::map<std::string_view, std::int64_t> durations_ms;
+  for (const client::ListedClient& listed : snapshot.listing.clients) {
+    for (const protocol::ResourceUsage& use : listed.usage.resources) {
+      if (!use.error || !client::looks_up_missing_topic(use)) continue;
+      std::int64_t& shortest_ms = durations_ms.try_emplace(use.name, use.error->duration_ms).first->second;
+      shortest_ms = std::min(shortest_ms, use.error->duration_ms);
+    }
+  }
+  auto names = to_vector(durations_ms, [](const auto& entry) { return std::string(entry.first); });
+  std::ranges::sort(names, {}, [&](const std::string& name) { return std::tie(durations_ms.at(name), name); });
+  return names;
+}
+
 void track_progress(const Snapshot* previous, Snapshot& snapshot) {
   const Snapshot empty;
   const Snapshot& before = previous == nullptr ? empty : *previous;

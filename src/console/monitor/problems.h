@@ -26,6 +26,10 @@ struct Problem {
 [[nodiscard]] std::vector<Problem> find_problems(const Snapshot& snapshot, const History& history,
                                                  std::int64_t lag_warning_ms);
 
+// The topics that do not exist but that clients keep looking up, the most recent first. They are not problems, because
+// many libraries do that for a deleted topic until the application restarts.
+[[nodiscard]] std::vector<std::string> find_missing_topics(const Snapshot& snapshot);
+
 // Sets since when each group and connector of `snapshot` has made no progress, and adds gaps for the groups and
 // uploads whose progress is unknown. `previous` may be null.
 void track_progress(const Snapshot* previous, Snapshot& snapshot);

@@ -138,6 +138,28 @@ def test_a_consumer_that_exits_after_one_denial_keeps_failing(production, denied
     assert usage['error']['keeps_failing']
 
 
+def test_librdkafka_looks_up_a_deleted_topic_without_failing(production):
+    """The topic's ACLs are deleted with it, so the lookups are denied."""
+    topic = production.create_topic('listed.retired')
+    user = production.add_user('listed-retired', acls.producer(topic))
+    console = production.log_in('admin')
+    producer = confluent_kafka.Producer(
+        {**production.cluster.client_config(user), 'topic.metadata.refresh.interval.ms': 1000}
+    )
+    write_with(producer, topic)
+    production.delete_topic(topic)
+    production.cluster.run('acls', '--remove', '--force', '--topic', topic)
+
+    overview = eventually(lambda: console.get('/overview'), lambda page: topic in page['missingTopics'])
+    assert not [detail for problem in overview['problems'] for detail in problem['details'] if topic in detail]
+    text = production.cluster.run('clients', '--user', user)
+    assert 'MISSING TOPIC' in text and 'KEEPS FAILING' not in text
+
+    production.create_topic(topic)
+    eventually(lambda: 'KEEPS FAILING' in production.cluster.run('clients', '--user', user))
+    production.delete_topic(topic)
+
+
 def test_a_paused_consumer_uses_its_topic(production):
     def pause(consumer, partitions):
         consumer.assign(partitions)

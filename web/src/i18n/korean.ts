@@ -85,8 +85,8 @@ export const korean = {
     '콘솔이 실행 중인지, 네트워크가 연결되어 있는지 확인하세요.',
   'Check that the service is running and that the console can reach it.':
     '서비스가 실행 중인지, 콘솔에서 접속할 수 있는지 확인하세요.',
-  'Check the ACLs of the client, its records and the topic. Restart a client that still requests a deleted topic.':
-    '클라이언트의 ACL, 전송하는 레코드, 토픽의 상태를 확인하세요. 삭제된 토픽을 계속 요청하는 클라이언트는 재시작하세요.',
+  'Check the ACLs of the client, its records and the topic.':
+    '클라이언트의 ACL, 전송하는 레코드, 토픽의 상태를 확인하세요.',
   'Check the brokers that are missing from the ISR.': 'ISR에서 빠진 브로커를 확인하세요.',
   'Check the system that they copy from or to, or add tasks.': '원본 또는 대상 시스템을 확인하거나 태스크를 늘리세요.',
   'Choose a goal. Nothing moves until you have reviewed the plan and run it.':
@@ -100,6 +100,7 @@ export const korean = {
   'Client id': '클라이언트 ID',
   Clients: '클라이언트',
   clients: '클라이언트',
+  'Clients look up topics that do not exist': '클라이언트가 존재하지 않는 토픽을 조회합니다',
   'Clients whose requests keep failing: {count}': '요청이 계속 실패하는 클라이언트: {count}',
   Close: '닫기',
   Cluster: '클러스터',
@@ -703,6 +704,8 @@ export const korean = {
   'These groups have committed no offsets, so their progress is unknown:':
     '다음 그룹은 커밋한 오프셋이 없어 진행 여부를 알 수 없습니다:',
   'Whether this topic has a schema is unknown.': '이 토픽에 스키마가 있는지 알 수 없습니다.',
+  'Whether they need them is unknown. Check for a mistyped name. Some libraries look up a deleted topic until the application restarts.':
+    '실제로 필요한 토픽인지는 알 수 없습니다. 이름에 오타가 없는지 확인하세요. 일부 라이브러리는 애플리케이션을 재시작할 때까지 삭제된 토픽을 계속 조회합니다.',
   'With its envelope': '엔벨로프 포함',
   Worker: '워커',
   'Working…': '처리 중…',

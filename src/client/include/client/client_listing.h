@@ -58,9 +58,14 @@ void add_group_members(ClientListing& listing, std::vector<protocol::ClientUsage
 [[nodiscard]] std::vector<std::string> listing_gaps(const ClientListing& listing);
 
 // Whether at least three requests in a row failed, the last within a minute. Errors that clients recover from by
-// retrying, such as those of a leader change, must also have lasted for 30 seconds. One denied lookup of a topic is
-// enough for six minutes, because clients then exit or wait five minutes for their next metadata refresh.
+// retrying, such as those of a leader change, must also have lasted for 30 seconds. One denial, or three errors that are
+// not retriable, count for six minutes unless a request succeeds: clients then exit, or wait five minutes for their
+// next metadata refresh.
 [[nodiscard]] bool keeps_failing(const protocol::ResourceUsage& usage);
+
+// The same for the lookups of a topic that does not exist, if they do not show whether the application needs it.
+// They are not counted by keeps_failing().
+[[nodiscard]] bool looks_up_missing_topic(const protocol::ResourceUsage& usage);
 
 // The output of `dohle clients --json`.
 [[nodiscard]] Json listing_to_json(const ClientListing& listing);

@@ -37,6 +37,8 @@ struct UsageError {
   std::int64_t count = 0;        // all failed requests
   std::int64_t consecutive = 0;  // failed requests since the last successful one
   std::int64_t duration_ms = 0;  // from the first to the last of the consecutive failures
+  // The request only looked up a topic that does not exist, and the client's library may do that without any need.
+  bool is_inconclusive = false;
   friend bool operator==(const UsageError&, const UsageError&) = default;
 };
 

@@ -8,6 +8,7 @@ import { formatBytes, formatCount, formatRate, sum, UNKNOWN } from '../../lib/fo
 import { BrokerTable, logBytes } from '../brokers/BrokerTable';
 import { sizeLabel, TieringStats } from '../topics/tiering';
 import { Masks } from './Masks';
+import { MissingTopics } from './MissingTopics';
 import { Problems } from './Problems';
 import { Servers } from './Servers';
 
@@ -51,6 +52,7 @@ export function OverviewScreen() {
         {(overview) => (
           <>
             <Problems problems={overview.problems} gaps={overview.gaps} isCurrent={!query.isError} />
+            {overview.missingTopics.length > 0 && <MissingTopics names={overview.missingTopics} />}
             <Totals overview={overview} />
             {overview.topics !== null && (
               <Charts graphs={overview.groups === null ? { ...overview.graphs, lag: undefined } : overview.graphs} />

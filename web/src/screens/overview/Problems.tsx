@@ -168,8 +168,7 @@ const ADVICE: Record<Problem['kind'], Advice> = {
   },
   failing_clients: {
     title: 'Clients whose requests keep failing: {count}',
-    nextStep:
-      'Check the ACLs of the client, its records and the topic. Restart a client that still requests a deleted topic.',
+    nextStep: 'Check the ACLs of the client, its records and the topic.',
     section: 'clients',
     filter: 'failing',
   },
