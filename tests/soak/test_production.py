@@ -28,6 +28,7 @@ from deployment.production import BROKER_SETTINGS, CONTROLLER_SETTINGS
 from deployment.traffic import NOTICES, ORDERS, Feed
 from fixtures import ROOT, eventually_equal
 from fixtures.manual_nodes import restart
+from fixtures.probes import metric
 
 DURATION_S = int(os.environ.get('DOHLE_SOAK_SECONDS', '3600'))
 SEED = int(os.environ.get('DOHLE_SEED', '1'))
@@ -35,6 +36,7 @@ MOVING = 'shop.moving'
 # From the second quarter of the run to the last, a resource may grow by a quarter and by this much.
 ALLOWANCE = {
     'resident KiB': 16 << 10,
+    'resident KiB outside caches': 4 << 10,
     'descriptors': 10,
     'threads': 2,
     'disk KiB': 64 << 10,
@@ -115,6 +117,11 @@ class Faults:
         self._production.delete_topic(topic)
 
 
+def cached_kib(broker):
+    """The tail cache and the cache of remote segments fill slowly up to their limits, which could hide a leak."""
+    return int(metric(broker, 'dohle_buffer_bytes') + metric(broker, 'dohle_remote_cache_bytes')) >> 10
+
+
 def usage_of(processes, cluster):
     """By process or topic, and by resource."""
     usage = collections.Counter()
@@ -123,6 +130,9 @@ def usage_of(processes, cluster):
         usage[process.name, 'resident KiB'] = int(re.search(r'RssAnon:\s*(\d+)', (proc / 'status').read_text())[1])
         usage[process.name, 'descriptors'] = len(os.listdir(proc / 'fd'))
         usage[process.name, 'threads'] = len(os.listdir(proc / 'task'))
+        if process in cluster.nodes[: cluster.brokers]:
+            cached = cached_kib(process)
+            usage[process.name, 'resident KiB outside caches'] = usage[process.name, 'resident KiB'] - cached
     for node in cluster.nodes:
         # du fails if a segment is deleted while it runs, but still prints the sizes.
         sizes = cluster.sandbox.run(['sh', '-c', 'cd "$0" && du -k --separate-dirs || true', node.directory])
