@@ -6,8 +6,10 @@ traffic had acknowledged, so the traffic must be stopped for it.
 
 import collections
 import json
+import os
 import re
 import subprocess
+import time
 
 import dohle
 from fixtures import eventually, eventually_equal
@@ -61,8 +63,8 @@ def _acknowledged_values(production, topic):
     return [record.value.decode() for record in production.traffic.acknowledged[topic]]
 
 
-def _sum_of_offsets(cluster, topic, time):
-    return sum(map(int, re.findall(r'(?m):(\d+)$', cluster.run('get-offsets', '--topic', topic, '--time', time))))
+def _sum_of_offsets(cluster, topic, position):
+    return sum(map(int, re.findall(r'(?m):(\d+)$', cluster.run('get-offsets', '--topic', topic, '--time', position))))
 
 
 class WordCount:
@@ -156,6 +158,50 @@ class Mirror:
             lambda: list(dict.fromkeys((record.partition(), record.value()) for record in self._target.read(ORDERS))),
             [(record.partition, record.value) for record in sorted(self._production.traffic.acknowledged[ORDERS])],
         )
+
+
+class Backups:
+    """Takes a restore point of the orders every ten seconds. The newest and the first are restored into `target`."""
+
+    def __init__(self, production, target):
+        self._production, self._target, source = production, target, production.cluster
+        self._location = f's3://{production.store.bucket}/backups'
+        variables = {**os.environ, 'KAFKA_OPTS': production.network.jvm_options, **production.store.env}
+        self._env = {name: value for name, value in variables.items() if value is not None}
+        config = source.properties_file(source.java_config(production.add_user('백업', acls.backup(ORDERS))))
+        self._first_orders = set(_acknowledged_values(production, ORDERS))
+        self.process = source.sandbox.spawn(
+            'backup',
+            [
+                *(dohle.binary(), 'backup', '--from', source.bootstrap_servers, '--from-config', config),
+                *('--to', self._location, '--topics', re.escape(ORDERS), '--every', '10s'),
+            ],
+            env=self._env,
+        )
+        eventually(self.progress)
+        self._first_point_at = time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime(time.time() + 1))
+
+    def progress(self):
+        return self.process.log.count(' consistent: ')
+
+    def verify(self):
+        orders = set(_acknowledged_values(self._production, ORDERS))
+        before = self.progress()
+        eventually(lambda: self.progress() > before + 1)  # The first may have begun before the last order.
+        assert self._restore('newest') == orders
+        assert set() < self._first_orders <= self._restore('first', '--at', self._first_point_at) < orders
+
+    def _restore(self, name, *options):
+        target = self._target
+        target.sandbox.run(
+            [
+                *(dohle.binary(), 'restore', '--from', self._location, '--to', target.bootstrap_servers),
+                *('--to-config', target.properties_file(target.java_config()), '--groups', ''),
+                *('--topics', re.escape(ORDERS), '--rename', f'{ORDERS}={name}', *options),
+            ],
+            env=self._env,
+        )
+        return {record.value().decode() for record in Clients(target).read(name)}
 
 
 class FileSink:

@@ -43,7 +43,7 @@ PREREQUISITES = ['nginx', 'tinyproxy', 'curl', 'openssl', 'keytool', *conda_prer
 
 
 @contextlib.contextmanager
-def production_deployment(brokers_use_proxy=True, **options):
+def production_deployment(brokers_use_proxy=True, zones=None, **options):
     """Runs a deployment, and finally verifies its traffic. `options` replace those of its dohle.Cluster."""
     require(*PREREQUISITES)
     with dohle.Sandbox(WAIT_S) as sandbox:
@@ -62,7 +62,11 @@ def production_deployment(brokers_use_proxy=True, **options):
             env={'KAFKA_OPTS': network.jvm_options, **(store if brokers_use_proxy else store.server).env},
             timeout_s=WAIT_S,
         )
+        if zones:
+            layout['env'] |= zones.env
         with dohle.Cluster(**layout | options) as cluster:
+            if zones:
+                zones.separate(cluster)
             cluster.run(
                 'configs', '--alter', '--entity-type', 'users', '--entity-default', '--add-config', DEFAULT_QUOTA
             )

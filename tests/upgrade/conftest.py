@@ -7,8 +7,9 @@ import pytest
 from fixtures import ROOT
 
 RELEASE_1_0 = 'cdfe87b4'
+RELEASE_1_1 = 'd5c2adf8'
 # Later releases must open the stored data of these commits.
-PROMISED = ['4775288', '9bcd7c80', RELEASE_1_0]
+PROMISED = ['4775288', '9bcd7c80', RELEASE_1_0, RELEASE_1_1]
 COMMITS = os.environ.get('DOHLE_FROM', '').split() or PROMISED
 
 

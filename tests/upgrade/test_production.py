@@ -1,4 +1,7 @@
-"""The production deployment and its applications are upgraded under load, in the order of docs/UPGRADING.md, while a partition moves."""
+"""The production deployment and its applications are upgraded under load, in the order of docs/UPGRADING.md.
+
+The brokers are in three zones, a partition moves, and since release 1.1 a schedule of backups runs.
+"""
 
 import subprocess
 from pathlib import Path
@@ -8,6 +11,7 @@ import pytest
 from deployment import AUTHORIZER, PREREQUISITES, production_deployment
 from deployment.applications import (
     Archive,
+    Backups,
     FileSink,
     JobQueue,
     Mirror,
@@ -16,16 +20,17 @@ from deployment.applications import (
     reassign,
     wait_for_progress,
 )
+from deployment.distance import Zones
 from deployment.traffic import Feed
 from fixtures import ROOT, eventually, eventually_equal
 from fixtures.manual_nodes import start_nodes, stop_nodes
 from fixtures.probes import active_controller
 
-from .conftest import RELEASE_1_0, includes
+from .conftest import RELEASE_1_0, RELEASE_1_1, includes
 
 MOVING = 'shop.moving'
 
-pytestmark = [pytest.mark.builds('dohle_streams_library'), pytest.mark.requires(*PREREQUISITES)]
+pytestmark = [pytest.mark.builds('dohle_streams_library', 'dohle_volume'), pytest.mark.requires(*PREREQUISITES)]
 
 
 @pytest.fixture
@@ -62,17 +67,21 @@ def finish_move(production):
     eventually_equal(lambda: production.partitions(MOVING)[0].leader, 2)
 
 
-def test_nothing_is_lost_in_a_rolling_upgrade(old_binary, old_word_count, monkeypatch, tmp_path):
+def test_nothing_is_lost_in_a_rolling_upgrade(commit, old_binary, old_word_count, monkeypatch, tmp_path):
     word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
+    zones = Zones(tmp_path)
+    is_recent = includes(commit, RELEASE_1_1)
     monkeypatch.setenv('DOHLE_BINARY', old_binary)
     # The tiered storage of release 1.0 ignores the JVM's proxy options.
     with (
-        production_deployment(brokers_use_proxy=False) as production,
+        production_deployment(brokers_use_proxy=is_recent, zones=zones) as production,
         dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target,
     ):
         cluster = production.cluster
         streams = WordCount(production, old_word_count)
         programs = [streams, Mirror(production, target), FileSink(production), JobQueue(production)]
+        if is_recent:
+            programs.append(Backups(production, target))
         applications = [*programs, Archive(production, [0, 1, 2])]
         start_slow_move(production)
         wait_for_progress(applications)

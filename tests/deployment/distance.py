@@ -1,0 +1,32 @@
+"""Puts the racks of the deployment into three zones: a round trip between brokers takes 2 ms, and each flush 1 ms more.
+
+Clients and the connections to controllers are not delayed. A test that uses this needs the build target `dohle_volume`.
+"""
+
+import struct
+
+from bench.harness.relay import Relay
+from fixtures import built
+from fixtures.manual_nodes import restart
+
+ROUND_TRIP_S = 0.002
+FLUSH_US = 1000
+
+
+class Zones:
+    """An argument of production_deployment(). Create it while DOHLE_BINARY names a program of this build."""
+
+    def __init__(self, directory):
+        volume = directory / 'volume'
+        volume.write_bytes(struct.pack('qq', FLUSH_US, 0))
+        self.env = {'LD_PRELOAD': str(built('tests/libdohle_volume.so')), 'DOHLE_VOLUME': str(volume)}
+
+    @staticmethod
+    def separate(cluster):
+        """Restarts each broker, which the others then reach through a delaying relay."""
+        for node in cluster.nodes[: cluster.brokers]:
+            port = int(node.addresses['INTERNAL'].rpartition(':')[2])
+            relay = Relay(cluster.sandbox.reserve_port(), port, ROUND_TRIP_S)
+            addresses = node.addresses | {'INTERNAL': relay.address}
+            node.settings['advertised.listeners'] = [f'{name}://{address}' for name, address in addresses.items()]
+            restart(node)
