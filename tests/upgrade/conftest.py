@@ -19,6 +19,12 @@ def includes(commit, ancestor):
     )
 
 
+def from_commits_since(ancestor):
+    """Limits a test to the commits that include `ancestor`. Skipping the others would be a failure in CI."""
+    commits = [commit for commit in COMMITS if includes(commit, ancestor)]
+    return pytest.mark.parametrize('commit', commits, indirect=True)
+
+
 @pytest.fixture(scope='session', params=COMMITS)
 def commit(request):
     return subprocess.check_output(

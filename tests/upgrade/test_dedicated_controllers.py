@@ -11,7 +11,9 @@ from fixtures import eventually, eventually_equal
 from fixtures.manual_nodes import FormattedCluster, start_nodes, stop_nodes
 from fixtures.probes import active_controller, metric, outcome_of
 
-from .conftest import RELEASE_1_0, includes
+from .conftest import RELEASE_1_0, from_commits_since
+
+pytestmark = from_commits_since(RELEASE_1_0)
 
 
 class Upgrade:
@@ -81,9 +83,7 @@ def has_login(request):
 
 
 @pytest.fixture
-def upgrade(commit, old_binary, has_login, monkeypatch):
-    if not includes(commit, RELEASE_1_0):
-        pytest.skip(f'{commit} is older than release 1.0')
+def upgrade(old_binary, has_login, monkeypatch):
     monkeypatch.setenv('DOHLE_BINARY', old_binary)
     listeners = {'CLIENT': 'SASL_SSL', 'INTERNAL': 'SASL_SSL', 'CONTROLLER': 'SASL_SSL' if has_login else 'SSL'}
     with FormattedCluster(

@@ -26,17 +26,19 @@ from fixtures import ROOT, eventually, eventually_equal
 from fixtures.manual_nodes import start_nodes, stop_nodes
 from fixtures.probes import active_controller
 
-from .conftest import RELEASE_1_0, RELEASE_1_1, includes
+from .conftest import RELEASE_1_0, RELEASE_1_1, from_commits_since, includes
 
 MOVING = 'shop.moving'
 
-pytestmark = [pytest.mark.builds('dohle_streams_library', 'dohle_volume'), pytest.mark.requires(*PREREQUISITES)]
+pytestmark = [
+    pytest.mark.builds('dohle_streams_library', 'dohle_volume'),
+    pytest.mark.requires(*PREREQUISITES),
+    from_commits_since(RELEASE_1_0),
+]
 
 
 @pytest.fixture
 def old_word_count(commit, old_binary, tmp_path):
-    if not includes(commit, RELEASE_1_0):
-        pytest.skip(f'{commit} is older than release 1.0')
     subprocess.run(
         ['tar', '-x'],
         input=subprocess.check_output(['git', 'archive', commit, 'include', 'examples'], cwd=ROOT),

@@ -9,7 +9,7 @@ from fixtures.manual_nodes import FormattedCluster, restart, start_nodes, stop_n
 from fixtures.probes import active_controller, request, wait_until_in_sync
 from fixtures.verified_load import VerifiedLoad
 
-from .conftest import includes
+from .conftest import from_commits_since, includes
 
 FIRST_WITH_ACLS_AND_SHARE_GROUPS = '9bcd7c80'
 SETTINGS = {'auto.create.topics.enable': False, 'log.dir.reserve.bytes': None, 'log.dir.journal.bytes': None}
@@ -110,7 +110,8 @@ def test_topic_settings_and_transactions_are_kept(cluster, upgrade):
     assert len(read.splitlines()) == 40
 
 
-def test_acl_is_kept_and_a_share_group_continues(commit, cluster, upgrade):
+@from_commits_since(FIRST_WITH_ACLS_AND_SHARE_GROUPS)
+def test_acl_is_kept_and_a_share_group_continues(cluster, upgrade):
     def assert_group_receives_only(numbers):
         cluster.run('console-producer', '--topic', 'jobs', input=''.join(f'{number}\n' for number in numbers))
         received = cluster.run(
@@ -118,8 +119,6 @@ def test_acl_is_kept_and_a_share_group_continues(commit, cluster, upgrade):
         )
         assert sorted(map(int, received.split())) == list(numbers)
 
-    if not has_acls(commit):
-        pytest.skip(f'{commit} has neither ACLs nor share groups')
     cluster.run(
         'acls',
         '--add',
