@@ -12,7 +12,7 @@ import dohle
 import pytest
 import requests
 from deployment.clients import Clients
-from fixtures import eventually, eventually_equal, require
+from fixtures import eventually, eventually_equal
 
 from .api import Api, error_of, unique, values
 
@@ -34,7 +34,6 @@ http {{
 
 def balanced_proxies(cluster, settings=None):
     """The URL of nginx, which alternates between two proxies, and those."""
-    require('nginx')
     proxies = [cluster.start_rest_proxy(settings) for _ in range(2)]
     for proxy in proxies:
         proxy.stop()
@@ -53,6 +52,7 @@ def balanced_proxies(cluster, settings=None):
     return f'http://127.0.0.1:{port}', proxies
 
 
+@pytest.mark.requires('nginx')
 def test_any_proxy_serves_any_instance(broker):
     url, proxies = balanced_proxies(broker)
     api, owner, other = Api(url), *(Api(proxy.url) for proxy in proxies)
@@ -147,6 +147,7 @@ def consume_until(stop, url, topic, received):
             api.request('DELETE', instance or '/')
 
 
+@pytest.mark.requires('nginx')
 def test_nothing_reported_as_stored_is_lost():
     with (
         dohle.Cluster(settings={'group.min.session.timeout.ms': 1000}) as cluster,
