@@ -278,6 +278,9 @@ Task<Answer<const TopicInfo*>> Cluster::topic(std::string name, std::int64_t tim
     if (const TopicInfo* topic = known()) co_return topic;
     problems.review(metadata_, {{name, partition}}, now().ms());
     const TopicInfo* topic = metadata_.topic(name);
+    if (topic != nullptr && topic->error == ErrorCode::kUnknownTopicOrPartition) {
+      co_return failure(topic->error, fmt::format("Topic {} does not exist", name));
+    }
     if (topic != nullptr && topic->error != ErrorCode::kNone) co_return failure(number(topic->error));
     co_return failure(ErrorCode::kUnknownTopicOrPartition,
                       fmt::format("Partition {} of topic {} with {} partitions does not exist", partition, name,

@@ -269,6 +269,14 @@ TEST_F(ProducerTest, StopsLookingUpADeletedTopic) {
   });
 }
 
+TEST_F(ProducerTest, ErrorNamesAMissingTopic) {
+  deleted_topic_ = "retired";
+  with_producer([&](Producer& producer) -> Task<void> {
+    const auto sent = co_await producer.send_and_wait({.topic = "retired", .value = as_bytes("v")});
+    EXPECT_TRUE(sent.error().message.ends_with("Topic retired does not exist")) << sent.error().message;
+  });
+}
+
 TEST_F(ProducerTest, AFinalErrorGoesToItsRecordsOnly) {
   int times = 1;
   next_error_ = [&times] { return times-- > 0 ? ErrorCode::kMessageTooLarge : ErrorCode::kNone; };
