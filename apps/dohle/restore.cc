@@ -89,10 +89,10 @@ Task<Result<>> check_patterns(backup::Archive& archive, const backup::Manifest& 
   for (const auto& [pattern, matches] : command.patterns) {
     if (std::ranges::any_of(topics, matches)) continue;
     DOHLE_CO_ASSIGN(const auto last_ms, co_await backup::last_point_with(archive, matches));
-    co_return fail(Errc::kNotFound,
-                   fmt::format("The restore point has no topic that matches '{}'; {}", pattern,
-                               last_ms ? "choose the last one that has with --at " + backup::time_text(*last_ms)
-                                       : "neither has any other"));
+    co_return fail(Errc::kNotFound, fmt::format("The restore point has no topic that matches '{}'; {}", pattern,
+                                                last_ms ? "to restore the last point that has one, use --at " +
+                                                              backup::time_text(*last_ms)
+                                                        : "neither has any other"));
   }
   co_return Result<>{};
 }

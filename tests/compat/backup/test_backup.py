@@ -293,7 +293,7 @@ def test_a_restore_fails_if_the_point_lacks_one_of_the_named_topics(source, targ
     backup.take(source)
     printed, first = backup.restore(target, '--topics', 'orders,payments', code=1), backup.points()[0]
     assert f'Earlier loss: The topic payments vanished; the last point with its records is {first}' in printed
-    assert f"no topic that matches 'payments'; choose the last one that has with --at {first}" in printed
+    assert f"no topic that matches 'payments'; to restore the last point that has one, use --at {first}" in printed
     assert not target.topics()
     backup.restore(target, '--topics', 'orders,pay.*', '--at', backup.points()[0])
     assert sorted(target.topics()) == ['orders', 'payments']
