@@ -494,6 +494,9 @@ Task<void> Consumer::Impl::auto_commit() {
   auto_committing_ = false;
   if (committed) co_return;
   log::warn("client", "Group {}: offsets were not committed: {}", *config_.group_id, committed.error().message);
+  // A deleted topic does not return soon, so its commits keep the normal interval.
+  const ErrorCode code = committed.error().code;
+  if (code == ErrorCode::kUnknownTopicOrPartition || code == ErrorCode::kUnknownTopicId) co_return;
   if (committed.error().is_retriable()) next_auto_commit_ms_ = now_ms() + cluster_.config().retry_backoff_ms;
 }
 

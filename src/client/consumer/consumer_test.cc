@@ -498,6 +498,22 @@ TEST_F(ConsumerTest, JoinsAGroupReadsCommitsAndLeaves) {
   EXPECT_GE(broker_.count(protocol::HeartbeatRequest::kApiKey), 1U);
 }
 
+TEST_F(ConsumerTest, CommitsForADeletedTopicKeepTheNormalInterval) {
+  config_.group_id = "g";
+  broker_.on<protocol::OffsetCommitRequest>([](const protocol::OffsetCommitRequest&) {
+    protocol::OffsetCommitResponse response;
+    response.topics.emplace_back().partitions.emplace_back().error_code = number(ErrorCode::kUnknownTopicOrPartition);
+    return std::optional(std::move(response));
+  });
+  with_consumer([&](Consumer& consumer) -> Task<void> {
+    add(0, {"a"});
+    consumer.subscribe({"t"});
+    (void)co_await read(consumer, 5'000, 1);
+    for (int i = 0; i < 200; ++i) (void)co_await consumer.poll(100);
+    EXPECT_NEAR(broker_.count(protocol::OffsetCommitRequest::kApiKey), 4, 1);  // in 20 seconds
+  });
+}
+
 TEST_F(ConsumerTest, JoinsAgainWhenTheGroupRebalances) {
   config_.group_id = "g";
   std::vector<std::string> events;  // the last of them comes when the consumer closes
