@@ -950,6 +950,7 @@ components:
         error: { type: [string, 'null'] }
         errorTime: { type: [integer, 'null'] }
         failing: { type: boolean }
+        missingTopic: { type: boolean, description: The client looks up a topic that does not exist and may not need it. }
     ClientList:
       description: Failing clients come first, then the busiest.
       type: object

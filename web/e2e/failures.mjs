@@ -27,7 +27,9 @@ await test('failures: a broker is killed while the page is open', async () => {
   await see('Under-replicated partitions');
   await row(new RegExp(`Broker ${victim}Down`)).waitFor();
   await see('Partitions that reject writes');
-  const otherNotices = page.locator('.notice').filter({ hasNotText: /Brokers down|Disks over 90% full|User:ada/ });
+  const otherNotices = page
+    .locator('.notice')
+    .filter({ hasNotText: /Brokers down|Disks over 90% full|User:ada|ordres/ });
   await eventually(async () => assert.deepEqual(await otherNotices.allInnerTexts(), []));
   await screenshot('overview-problems');
   await checkWidth();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { api, choose, click, eventually, field, follow, open, page, row, rows } from './harness.mjs';
 import { screenshot, see, submit, tab, test } from './harness.mjs';
@@ -68,6 +68,13 @@ await test('flow: a denied consumer is one click from the overview', async () =>
     await row(/forgotten.*User:ada.*AUTHORIZATION_FAILED.*Keeps failing/).waitFor();
     await screenshot('denied-client');
   });
+});
+
+await test('flow: the overview names a missing topic that librdkafka looks up', async () => {
+  spawnSync('kcat', ['-L', '-b', BOOTSTRAP, '-t', 'ordres', '-X', 'allow.auto.create.topics=false']);
+  await open('/');
+  await page.locator('.notice', { hasText: 'topics that do not exist' }).getByText('ordres').click();
+  await row(/ordres.*The topic does not exist/).waitFor();
 });
 
 await test('flow: a topic shows changes without their envelope, its ACLs and its validation', async () => {

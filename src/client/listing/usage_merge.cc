@@ -17,6 +17,9 @@ namespace {
 using protocol::ClientUsage;
 using protocol::ResourceUsage;
 
+// Longer than the five minutes between the metadata refreshes of an idle client.
+constexpr std::int64_t kMetadataRefreshMs = 360'000;
+
 void add_usage_count(std::int64_t& sum, std::int64_t count) { sum = std::min(sum + count, protocol::kMaxUsageCount); }
 
 bool is_ongoing(const protocol::UsageError& error) { return error.consecutive > 0 && error.age_ms <= 60'000; }
@@ -171,19 +174,18 @@ void merge_and_select(std::vector<ClientUsage>& clients, const ClientQuery& quer
   std::erase_if(clients, [](const ClientUsage& each) { return each.resources.empty(); });
 }
 
-bool has_unresolved_error(const ResourceUsage& usage, bool is_inconclusive) {
-  if (!usage.error || usage.error->is_inconclusive != is_inconclusive) return false;
-  const protocol::UsageError& error = *usage.error;
-  const bool was_last_request = error.age_ms <= usage.idle_ms;
-  return is_persistent(error) || (was_last_request && needs_intervention(error) && error.age_ms <= 360'000);
-}
-
 }  // namespace
 
-bool keeps_failing(const ResourceUsage& usage) { return has_unresolved_error(usage, /*is_inconclusive=*/false); }
+bool keeps_failing(const ResourceUsage& usage) {
+  if (!usage.error || usage.error->is_inconclusive) return false;
+  const protocol::UsageError& error = *usage.error;
+  const bool was_last_request = error.age_ms <= usage.idle_ms;
+  return is_persistent(error) || (was_last_request && needs_intervention(error) && error.age_ms <= kMetadataRefreshMs);
+}
 
 bool looks_up_missing_topic(const ResourceUsage& usage) {
-  return has_unresolved_error(usage, /*is_inconclusive=*/true);
+  return usage.error && usage.error->is_inconclusive && usage.error->consecutive > 0 &&
+         usage.error->age_ms <= kMetadataRefreshMs;
 }
 
 std::int64_t usage_total(const ClientUsage& usage, std::int64_t ResourceUsage::* count) {

@@ -95,6 +95,18 @@ TEST(UsageMerge, AClientThatGaveUpKeepsFailingUntilItSucceedsAtAnyBroker) {
   check(UsageKind::kWrite, ErrorCode::kInvalidRecord, 3, UsageKind::kWrite);
 }
 
+TEST(UsageMerge, OneInconclusiveLookupMarksAMissingTopicUntilTheNextRefresh) {
+  for (const ErrorCode code : {ErrorCode::kUnknownTopicOrPartition, ErrorCode::kTopicAuthorizationFailed}) {
+    for (const std::int64_t age_ms : {0, 300'000, 400'000}) {
+      const protocol::UsageError error{
+          .code = number(code), .age_ms = age_ms, .consecutive = 1, .is_inconclusive = true};
+      const ResourceUsage lookup{.kind = UsageKind::kLookup, .name = "t", .idle_ms = age_ms, .error = error};
+      EXPECT_FALSE(keeps_failing(lookup));
+      EXPECT_EQ(looks_up_missing_topic(lookup), age_ms <= 300'000);
+    }
+  }
+}
+
 TEST(UsageMerge, OmitsABriefWaitForATopicOnceItHasEnded) {
   for (const int consecutive : {0, 1}) {
     const protocol::UsageError error{.code = number(ErrorCode::kUnknownTopicOrPartition), .consecutive = consecutive};

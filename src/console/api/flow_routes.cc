@@ -78,7 +78,8 @@ Json client_use_json(const ClientUse& row, std::int64_t now_ms) {
                  {"batches", std::move(batches)},
                  {"error", use.error ? error_name_json(use.error->code) : Json()},
                  {"errorTime", known(use.error ? time_of_age(now_ms, use.error->age_ms) : kUnknown)},
-                 {"failing", client::keeps_failing(use)}});
+                 {"failing", client::keeps_failing(use)},
+                 {"missingTopic", client::looks_up_missing_topic(use)}});
 }
 
 Reply get_data_flow(Call& call) {

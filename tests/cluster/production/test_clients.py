@@ -152,6 +152,9 @@ def test_librdkafka_looks_up_a_deleted_topic_without_failing(production):
 
     overview = eventually(lambda: console.get('/overview'), lambda page: topic in page['missingTopics'])
     assert not [detail for problem in overview['problems'] for detail in problem['details'] if topic in detail]
+    assert [use['use'] for use in console.get(f'/clients?topic={topic}')['clients'] if use['missingTopic']] == [
+        'lookup'
+    ]
     text = production.cluster.run('clients', '--user', user)
     assert 'MISSING TOPIC' in text and 'KEEPS FAILING' not in text
 

@@ -266,6 +266,7 @@ export const korean = {
   'The balancer starts moves again.': '밸런서가 이동을 다시 시작합니다.',
   'The brokers have been watching since {time}. Earlier clients may be missing.':
     '브로커가 {time}부터 관찰한 결과입니다. 그 이전의 클라이언트는 빠져 있을 수 있습니다.',
+  'The topic does not exist': '토픽이 존재하지 않습니다',
   'The brokers keep their state in it.': '브로커가 여기에 상태를 보관합니다.',
   'The controller has no balancer. Apply this plan with: dohle balance --apply':
     '컨트롤러에 밸런서가 없습니다. 이 계획은 다음 명령으로 적용하세요: dohle balance --apply',

@@ -63,8 +63,8 @@ void add_group_members(ClientListing& listing, std::vector<protocol::ClientUsage
 // next metadata refresh.
 [[nodiscard]] bool keeps_failing(const protocol::ResourceUsage& usage);
 
-// The same for the lookups of a topic that does not exist, if they do not show whether the application needs it.
-// They are not counted by keeps_failing().
+// Whether the client has looked up a topic that does not exist within the last six minutes, and this does not show
+// whether the application needs the topic. keeps_failing() ignores such lookups.
 [[nodiscard]] bool looks_up_missing_topic(const protocol::ResourceUsage& usage);
 
 // The output of `dohle clients --json`.

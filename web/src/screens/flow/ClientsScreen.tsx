@@ -36,12 +36,17 @@ const clientCell = ({ clientId, principal, address, software, version }: ClientU
     `${software} ${version}`.trim(),
   );
 
-const activityCell = ({ use, resource, batches }: ClientUse) =>
+const activityCell = ({ use, resource, batches, missingTopic }: ClientUse) =>
   withDetails(
     <>
       <Badge>{t(USES[use])}</Badge>{' '}
-      {use === 'transaction' ? resource : <NameLink to={use === 'group' ? 'groups' : 'topics'} name={resource} />}
+      {use === 'transaction' || missingTopic ? (
+        resource
+      ) : (
+        <NameLink to={use === 'group' ? 'groups' : 'topics'} name={resource} />
+      )}
     </>,
+    missingTopic && t('The topic does not exist'),
     batches && `acks=${batches.acks < 0 ? 'all' : batches.acks}`,
     batches && (batches.compression === 'none' ? t('uncompressed') : batches.compression),
     batches && t('{size} per batch', { size: formatBytes(batches.meanBytes) }),
