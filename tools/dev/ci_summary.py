@@ -42,7 +42,7 @@ def summary(logs: pathlib.Path, total_s: int) -> tuple[list[str], bool]:
         costs += [cost for cost, _ in totals]
         times.append(
             f'{name:<10} {seconds / 60:5.1f} minutes'
-            + (', beside interop' if name == 'lint' else '')
+            + (', beside the tests' if name == 'lint' else '')
             + (', FAILED' if status else '')
         )
         if status != 0:
