@@ -1,5 +1,7 @@
 """Java connectors, whose clients inherit the worker's TLS and SASL settings and need only the documented ACLs."""
 
+import subprocess
+
 import pytest
 from deployment import acls
 from deployment.network import Api
@@ -33,9 +35,9 @@ def test_java_source_and_sink_copy_through_the_registry(production, tmp_path):
         },
         user=user,
     )
-    # On a loaded machine, the JVM's start can exceed nginx's timeout.
-    production.cluster.sandbox.run(
-        ['curl', '-fsS', '--noproxy', '*', f'{worker.url}/connector-plugins/probe.Probes$Sink/config']
+    # This waits for the JVM, which shares its CPU with the whole deployment and can take minutes on a loaded machine.
+    subprocess.run(
+        ['curl', '-fsS', '--noproxy', '*', f'{worker.url}/connector-plugins/probe.Probes$Sink/config'], check=True
     )
     api = Api(production.network, production.network.publish(worker.url))
     directory, journal = tmp_path / 'input', tmp_path / 'journal'
