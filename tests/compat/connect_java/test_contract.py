@@ -32,14 +32,12 @@ from .worker import (
     source_lines,
 )
 
-pytestmark = pytest.mark.requires('java', 'javac', 'mvn')
+pytestmark = [pytest.mark.long, pytest.mark.requires('java', 'javac', 'mvn')]
 ONLY_FOR_THE_JAR = {'connector.class': 'io.confluent.connect.s3.S3SinkConnector', 'format.class': 'com.example.Csv'}
 DEBEZIUM_LAG = re.compile(r'debezium_metrics_MilliSecondsBehindSource\{context="streaming",name="mongo",.*\} \d')
 
 
-@pytest.fixture(
-    scope='module', params=['runtime', *(pytest.param(name, marks=pytest.mark.long) for name in OLDER_RUNTIMES)]
-)
+@pytest.fixture(scope='module', params=['runtime', *OLDER_RUNTIMES])
 def kafka(request):
     options = '--add-opens java.base/java.nio=ALL-UNNAMED -javaagent:/missing.jar=hunter2'
     with dohle.Broker(registry=True, env={'MARK': '?', 'KAFKA_OPTS': options, 'CLASSPATH': '/missing.jar'}) as broker:
@@ -412,7 +410,6 @@ def test_task_configs_is_retried_on_the_same_instance(worker, tmp_path):
     assert source.calls('connector') == ['connector start 0', *['connector taskConfigs 1'] * 2]
 
 
-@pytest.mark.long
 def test_fenced_task_stays_failed(kafka, worker, tmp_path):
     source = Recorder(worker, tmp_path, 'fenced', settings={'task.restart.delay.max.ms': '1'}).start()
     source.add_source_record()
@@ -501,7 +498,6 @@ def test_rejected_setting_of_a_transform_selects_its_jar(kafka, worker, tmp_path
     assert 'The jar of org.apache.kafka.connect.transforms.RegexRouter is used' in worker.process.log
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(('how', 'cause'), [('exit', 'System.exit'), ('crash', 'native code')])
 def test_task_that_ends_the_jvm_fails_alone(worker, tmp_path, how, cause):
     neighbour = Recorder(worker, tmp_path, f'beside-{how}', settings={'task.restart.max': '0'}).start()

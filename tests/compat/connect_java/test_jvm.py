@@ -15,7 +15,7 @@ from fixtures.java_plugins import java_worker_settings
 from .recorder import Recorder
 from .worker import SOURCE, Worker, consume, process_state, produce, source_lines
 
-pytestmark = pytest.mark.requires('java', 'javac', 'mvn')
+pytestmark = [pytest.mark.long, pytest.mark.requires('java', 'javac', 'mvn')]
 CUSTOM_MIRROR = {'connector.class': 'MirrorSourceConnector', 'replication.policy.class': 'Policy'}
 
 
@@ -84,7 +84,6 @@ def test_rejection_explains_how_to_get_the_jar(dohle_broker):
         assert advice in worker.request('PUT', '/connectors/rejected/config', config).text
 
 
-@pytest.mark.long
 def test_mirror_with_a_custom_policy_runs_from_the_jar(dohle_broker, tmp_path):
     settings = java_worker_settings(tmp_path / 'plugins', 'mirror')
     jars, policy = tmp_path / 'plugins/mirror', tmp_path / 'Policy.java'
@@ -116,7 +115,6 @@ def test_built_in_connector_starts_no_jvm(dohle_broker, settings, input_file):
     assert worker.jvm() is None
 
 
-@pytest.mark.long
 def test_metrics_report_a_java_connector_as_running(dohle_broker, settings, input_file):
     worker = Worker(dohle_broker.start_connect(settings))
     worker.put('lines', SOURCE, {'directory': input_file.parent, 'topic': 'lines'})
@@ -129,7 +127,6 @@ def test_metrics_report_a_java_connector_as_running(dohle_broker, settings, inpu
         eventually(lambda: worker.request('GET', '/metrics').text, re.compile(sample).search)
 
 
-@pytest.mark.long
 def test_source_whose_records_are_all_rejected_is_failing(dohle_broker, settings, input_file):
     input_file.write_text(f'{"x" * 2000}\n' * 10)
     worker = Worker(dohle_broker.start_connect(settings))
@@ -146,7 +143,6 @@ def test_source_whose_records_are_all_rejected_is_failing(dohle_broker, settings
     worker.wait_for_task('large', health='FAILING', records=0, errors=10)
 
 
-@pytest.mark.long
 def test_jvm_ends_when_it_hangs_or_its_worker_does_or_it_is_idle(dohle_broker, settings, input_file):
     worker = Worker(dohle_broker.start_connect(settings | {'java.timeout.ms': 8000}))
     # No jar has this transform.
@@ -177,7 +173,6 @@ def test_jvm_ends_when_it_hangs_or_its_worker_does_or_it_is_idle(dohle_broker, s
     eventually(lambda: worker.jvm() is None)
 
 
-@pytest.mark.long
 def test_only_the_connector_that_keeps_ending_the_jvm_stays_failed(dohle_broker, settings, tmp_path):
     worker = Worker(dohle_broker.start_connect(settings))
     quick = {'task.restart.delay.max.ms': '1'}
@@ -199,7 +194,6 @@ def test_only_the_connector_that_keeps_ending_the_jvm_stays_failed(dohle_broker,
     eventually(lambda: culprit.states() == ['RUNNING'] * 2)
 
 
-@pytest.mark.long
 def test_standalone_worker_resumes_on_a_jre_without_a_compiler(dohle_broker, settings, input_file, tmp_path):
     sandbox = dohle_broker.sandbox
     java = tmp_path / 'jre/bin/java'
@@ -228,7 +222,6 @@ def test_standalone_worker_resumes_on_a_jre_without_a_compiler(dohle_broker, set
     assert source_lines(dohle_broker, 'lines', 2) == ['1', '2']
 
 
-@pytest.mark.long
 def test_schemaless_dates_and_floats_pass_through_built_in_classes(dohle_broker, settings, tmp_path):
     worker = Worker(dohle_broker.start_connect(settings))
     produce(dohle_broker, 'typed', ['{"at": 864000000, "price": 0.1}'])

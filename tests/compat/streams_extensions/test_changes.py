@@ -6,7 +6,7 @@ import dohle
 import pytest
 from fixtures.kafka import QUICK_GROUPS, apache_kafka
 
-pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
+pytestmark = [pytest.mark.long, pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
 NO_AUTO_CREATION = {'auto.create.topics.enable': 'false'}
 QUICK_CLEANING = {'log.cleaner.backoff.ms': 200, 'log.retention.check.interval.ms': 200, 'log.initial.task.delay.ms': 0}
@@ -30,7 +30,6 @@ def test_on_kafka(run_changes, kafka):
     run_changes(kafka, 'streams')
 
 
-@pytest.mark.long
 def test_on_kafka_3_9(run_changes):
     with apache_kafka('3.9.1', NO_AUTO_CREATION) as kafka:
         run_changes(kafka, 'classic')

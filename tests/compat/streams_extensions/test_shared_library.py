@@ -11,7 +11,7 @@ from deployment import Clients
 from fixtures import ROOT, eventually
 from fixtures.kafka import QUICK_GROUPS
 
-pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
+pytestmark = [pytest.mark.long, pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
 # Loads two shared libraries, and runs the second.
 LOADER = """#include <dlfcn.h>

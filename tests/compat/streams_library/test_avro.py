@@ -11,7 +11,7 @@ import pytest
 
 from .avro_cases import Generator
 
-pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
+pytestmark = [pytest.mark.long, pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
 # For each record, given as a JSON array of bytes: prints the struct as JSON, and the record that it is written as.
 MAIN = r"""

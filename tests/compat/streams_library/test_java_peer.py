@@ -8,7 +8,7 @@ from fixtures import JAVA, eventually, jars
 
 from .applications import Words
 
-pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
+pytestmark = [pytest.mark.long, pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
 
 def start_java(apps, application):

@@ -12,7 +12,7 @@ from fixtures.probes import failure_of, outcome_of
 from runner.report import MACHINE_LIMITS
 from runner.scripts import SKIP_STATUS
 
-pytestmark = pytest.mark.builds('dohle_streams_library')
+pytestmark = [pytest.mark.long, pytest.mark.builds('dohle_streams_library')]
 
 FORMAT = 'bin/kafka-storage.sh format -t 7S9lHyMEQlmAVZKi7h1jVQ'
 START, STOP = 'bin/kafka-server-start.sh -daemon', 'bin/kafka-server-stop.sh'

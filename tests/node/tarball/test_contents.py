@@ -7,7 +7,7 @@ import sys
 import pytest
 from fixtures import ROOT
 
-pytestmark = pytest.mark.builds('dohle_streams_library')
+pytestmark = [pytest.mark.long, pytest.mark.builds('dohle_streams_library')]
 
 CHECK_LINKS = 'import sys; from tools.tidy import docs, repository; print(*docs.check_links(repository.Repository(sys.argv[1])), sep="\\n", end="")'
 
@@ -49,7 +49,6 @@ def test_release_has_checksums(release):
     assert output_of('sha256sum', '--check', 'SHA256SUMS', cwd=release).count(': OK\n') == 9
 
 
-@pytest.mark.long
 def test_program_links_with_the_archive_of_the_libraries(release, tmp_path):
     output_of('tar', '-xf', *release.glob('libdohle-*.tar.xz'), '--strip-components=1', cwd=tmp_path)
     flags = output_of(

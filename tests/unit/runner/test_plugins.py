@@ -183,10 +183,10 @@ def test_every_listed_tier_exists():
 
 
 def suite_of(tier):
-    """The first suite in which a file of the tier runs."""
+    """The suite of the tier's script, or else the first suite in which one of its files runs."""
     folder = ROOT / 'tests' / tier
     files = [[mark.name for mark in scripts.markers_of(path)] for path in folder.glob('run')]
-    for path in folder.glob('test_*.py'):
+    for path in [] if files else folder.glob('test_*.py'):
         declaration = re.search(r'^pytestmark = (\[[^]]*|.*)', path.read_text(), re.MULTILINE)
         files.append(re.findall(r'mark\.(\w+)', declaration[1]) if declaration else [])
     if any('short' in markers for markers in files):
