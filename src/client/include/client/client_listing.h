@@ -58,8 +58,8 @@ void add_group_members(ClientListing& listing, std::vector<protocol::ClientUsage
 [[nodiscard]] std::vector<std::string> listing_gaps(const ClientListing& listing);
 
 // Whether at least three requests in a row failed, the last within a minute. Errors that clients recover from by
-// retrying, such as those of a leader change, must also have lasted for 30 seconds. One denial, or three errors that are
-// not retriable, count for six minutes unless a request succeeds: clients then exit, or wait five minutes for their
+// retrying, such as those of a leader change, must also have lasted for 30 seconds. One denial, or three errors that
+// are not retriable, count for six minutes unless a request succeeds: clients then exit, or wait five minutes for their
 // next metadata refresh.
 [[nodiscard]] bool keeps_failing(const protocol::ResourceUsage& usage);
 
