@@ -30,7 +30,7 @@ help:
 	@echo 'make tiered-demo    a topic that outgrows its disk into an object store, and a new broker that copies only its tail'
 	@echo 'make test       build, then unit tests, simulation and a short end-to-end run of every component'
 	@echo 'make test MODULE=storage   build and run the unit tests of one folder of src/, or of apps'
-	@echo "make test-interop   the long tiers: third-party clients, Apache Kafka, databases, packages, faults on real nodes"
+	@echo "make test-interop   the long tiers: third-party clients, Apache Kafka, databases, faults on real nodes"
 	@echo 'make build      build the release binary; bin/ works with it'
 	@echo 'make bench      the full benchmarks, about two hours: SUITE=x for one, RESUME=1 to continue'
 	@echo 'make bench-report   put their results into docs/PERFORMANCE.md, the guides and docs/speed.svg'
