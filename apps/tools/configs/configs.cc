@@ -10,6 +10,7 @@
 #include "configs/quota_configs.h"
 #include "groups/group_queries.h"
 #include "tools.h"
+#include "topics/topic_validation.h"
 
 namespace dohle::app {
 
@@ -207,6 +208,7 @@ Task<Checked<>> alter(Admin& admin, const EntityChange& change) {
   } else {
     fmt::print("Completed updating config for {} {}.\n", entity.singular(), *entity.name);
   }
+  if (entity.type->resource == ConfigScope::kTopic) co_await warn_of_brokers_without_registry(admin, change.add);
   co_return Checked<>{};
 }
 

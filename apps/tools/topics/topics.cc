@@ -15,6 +15,7 @@
 #include "cli/name_matcher.h"
 #include "tools.h"
 #include "topics/topic_text.h"
+#include "topics/topic_validation.h"
 
 namespace dohle::app {
 
@@ -154,11 +155,14 @@ Task<Checked<>> create(Admin& admin, const ParsedOptions& options) {
         "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. "
         "To avoid issues it is best to use either, but not both.");
   }
+  client::Properties configs;
+  for (const auto& config : request.topics.front().configs) configs[config.name.str()] = config.value->str();
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
   for (const auto& topic : answer->topics) {
     if (topic.error_code == number(ErrorCode::kTopicAlreadyExists) && options.has("if-not-exists")) continue;
     DOHLE_CO_TRY(outcome_of(topic));
     fmt::print("Created topic {}.\n", name);
+    co_await warn_of_brokers_without_registry(admin, configs);
   }
   co_return Checked<>{};
 }

@@ -1,6 +1,7 @@
 """The broker's settings for the registry, and the topic settings in mirrors and in Apache Kafka."""
 
 import json
+import subprocess
 import re
 import socket
 
@@ -92,6 +93,20 @@ def test_https_and_logins_with_confluents_names(dohle_broker):
     assert 'secret@' not in node.log + dohle_broker.run(
         'configs', '--describe', '--entity-type', 'brokers', '--entity-name', 0, '--all'
     )
+
+
+def test_the_tools_warn_about_brokers_without_a_registry(shared, dohle_broker):
+    def warnings(cluster, tool, *arguments):
+        command = [dohle.binary(), tool, '--bootstrap-server', cluster.bootstrap_servers, '--topic', 'warned']
+        return subprocess.run([*command, *arguments], capture_output=True, text=True, check=True).stderr
+
+    create_topic = ('topics', '--create', '--config', 'confluent.value.schema.validation=true')
+    alter = ('configs', '--alter', '--add-config')
+    expected = 'These brokers have no confluent.schema.registry.url: 0.'
+    assert expected in warnings(dohle_broker, *create_topic)
+    assert expected in warnings(dohle_broker, *alter, 'confluent.key.schema.validation=TRUE')
+    assert warnings(dohle_broker, *alter, 'confluent.key.schema.validation=false') == ''
+    assert warnings(shared.cluster, *create_topic) == ''
 
 
 def mirror_command(source, target, topic, *options):
