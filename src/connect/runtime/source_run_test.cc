@@ -142,6 +142,20 @@ TEST_F(SourceRunTest, IsNotRunningBetweenFailures) {
   EXPECT_TRUE(becomes("FAILING"));
 }
 
+TEST_F(SourceRunTest, AnnouncesAnAutomaticRestartOnlyIfOneFollows) {
+  make_source_ = [](const TaskContext&) { return std::make_unique<BrokenSnapshot>(); };
+  start_worker();
+  put_connector("source", {{"task.restart.max", "1"}});
+  const auto fails_with = [this](const auto& matcher) {
+    return eventually([&] {
+      const Status status = live_status();
+      return status.state == "FAILED" && testing::Value(status.trace, matcher);
+    });
+  };
+  EXPECT_TRUE(fails_with(testing::EndsWith(". Automatic restart 1 of 1, after a delay of 1 s")));
+  EXPECT_TRUE(fails_with(testing::Not(testing::HasSubstr("Automatic restart"))));
+}
+
 TEST_F(SourceRunTest, DoesNotCountARepeatedSnapshotAsProgress) {
   make_source_ = [](const TaskContext&) { return std::make_unique<BrokenSnapshot>(); };
   start_worker();

@@ -108,12 +108,15 @@ void TaskRun::work() {
       ++lost_jvms;
       suspects.note_death(jvm_deaths, services_.clock.now());
     }
-    set_failed(why);
-    const bool goes_on = may_restart_ && (has_lost_jvm || ++failures <= settings_.number("task.restart.max"));
+    const std::int64_t max_restarts = settings_.number("task.restart.max");
+    const bool goes_on = may_restart_ && (has_lost_jvm || ++failures <= max_restarts);
     const std::chrono::milliseconds max_pause(settings_.number("task.restart.delay.max.ms"));
-    const runtime::Duration pause =
+    const std::chrono::milliseconds pause =
         exponential_backoff(kFirstPause, max_pause, (has_lost_jvm ? lost_jvms : failures) - 1);
-    while (!interruption_.wait(goes_on ? pause : runtime::Duration(std::chrono::hours(1))) && !goes_on) {
+    const std::string attempt = has_lost_jvm ? "" : fmt::format(" {} of {}", failures, max_restarts);
+    const double pause_s = std::chrono::duration<double>(pause).count();
+    set_failed(goes_on ? fmt::format("{}. Automatic restart{}, after a delay of {:g} s", why, attempt, pause_s) : why);
+    while (!interruption_.wait(goes_on ? pause : std::chrono::hours(1)) && !goes_on) {
     }
     wait_while_suspended(suspects, *member, interruption_, [&](const std::string& note) { set_failed(why + note); });
   }
