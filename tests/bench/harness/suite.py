@@ -24,7 +24,7 @@ PAIRS = int(os.environ.get('DOHLE_BENCH_PAIRS', saved.DEFAULT_PAIRS)) if FULL el
 FEW_PAIRS = min(PAIRS, 3)  # where a run takes many seconds
 SECONDS = 2 if FULL else 0.3
 WARM_UP_S = 2
-WARM_UP_LIMIT_S = 80
+WARM_UP_LIMIT_S = 900
 # A run of which the host took a larger share is made again, and the least disturbed of its TRIES counts, for all brokers alike; for so long in a suite.
 LEFT_ALONE = 0.02
 TRIES = 4
@@ -137,9 +137,9 @@ class Suite:
         self.warm_up_by(lambda: node.load('produce', topic='warm-up', connections=32, seconds=WARM_UP_S))
         node.load('fetch', topic='warm-up', connections=4, partitions=32, bytes=65536, seconds=2 * WARM_UP_S)
 
-    def warm_up_by(self, run, limit_s=WARM_UP_LIMIT_S):
+    def warm_up_by(self, run):
         """Repeats `run` until Kafka is warm, and reports how that went."""
-        done = warm_up(Jvms([pid for node in self.nodes for pid in node.pids()]), run, limit_s)
+        done = warm_up(Jvms([pid for node in self.nodes for pid in node.pids()]), run, WARM_UP_LIMIT_S)
         self.warm_ups.append(done)
         print(done, flush=True)
         self.closing_lines.append(str(done))
@@ -174,7 +174,9 @@ class Suite:
                     self.spare.hold()
             disturbance = max(share / LEFT_ALONE, compiler_excess(result))
             tries.append((disturbance, len(tries), result))
-            if disturbance <= 1 or len(tries) == TRIES or self.patience_s <= 0:
+            # A run beside a busy compiler has no ratio in the manual, so it is worth repeating whatever the time.
+            may_repeat = len(tries) < TRIES and (self.patience_s > 0 or compiler_excess(result) > 1)
+            if disturbance <= 1 or not may_repeat:
                 least, _, result = min(tries)
                 if least > 1:
                     self.disturbed_runs[node.name] += 1

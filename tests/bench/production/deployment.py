@@ -20,10 +20,9 @@ DEFAULT_SHARDS = 0  # half the cores
 DEFAULT_TOPIC, OTHER_TOPIC = 'default', 'other'
 SINGLE_RECORDS = {'connections': 32, 'partitions': PARTITIONS}
 LARGE_BATCHES = {'connections': PARTITIONS, 'records': 128, 'bytes': 1000}
-WARM_UP_LIMIT_S = 300
-REPEAT_FOR_S = 90  # in each part, for runs that the host or the JIT compiler disturbed
+REPEAT_FOR_S = 90  # in each part, for runs that the host disturbed
 # A cluster is suspended while another one is measured. That must not cause a controller election at the start of its own next run.
-QUORUM_TIMEOUTS = ['controller.quorum.fetch.timeout.ms=120000', 'controller.quorum.request.timeout.ms=120000']
+QUORUM_TIMEOUTS = ['controller.quorum.fetch.timeout.ms=1200000', 'controller.quorum.request.timeout.ms=1200000']
 
 
 def produce(cluster: SpreadCluster, topic: str = DEFAULT_TOPIC, **options: float | str) -> Result:
@@ -84,7 +83,7 @@ class Deployment:
         self.warm_up: WarmUp | None = None
         if suite.libs:
             kafka = self.kafka = self._start(clusters.kafka(suite.libs, kind=SpreadCluster), other_flush_messages=1)
-            self.warm_up = suite.warm_up_by(lambda: warm_up_round(kafka), WARM_UP_LIMIT_S)
+            self.warm_up = suite.warm_up_by(lambda: warm_up_round(kafka))
         self.dohle = self.start_dohle('Dohle', DEFAULT_SHARDS)
         self.clusters = [self.dohle, *filter(None, [self.kafka])]
 
