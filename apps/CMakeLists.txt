@@ -16,7 +16,7 @@ list(REMOVE_ITEM tools ${node_commands})
 list(REMOVE_ITEM commands ${node_commands})
 dohle_optimize_for_size(tools/cli/tool.cc tools/cluster/*.cc tools/configs/*.cc tools/doctor/*.cc tools/groups/*.cc tools/reassignment/*.cc tools/security/*.cc
                         tools/storage/*.cc tools/topics/*.cc tools/cli/options.cc tools/cli/subcommands.cc tools/cli/config_providers.cc tools/cli/json_file.cc
-                        tools/cli/name_matcher.cc tools/cli/partition_filter.cc tools/perf/verifiable_*.cc tools/perf/test_events.cc dohle/*.cc dohle/dev/*.cc)
+                        tools/cli/name_matcher.cc tools/cli/partition_filter.cc tools/cli/registry_warning.cc tools/perf/verifiable_*.cc tools/perf/test_events.cc dohle/*.cc dohle/dev/*.cc)
 
 add_library(dohle_node_commands STATIC ${node_commands})
 target_include_directories(dohle_node_commands PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/tools)

@@ -7,10 +7,10 @@
 #include <fmt/core.h>
 
 #include "cli/admin_calls.h"
+#include "cli/registry_warning.h"
 #include "configs/quota_configs.h"
 #include "groups/group_queries.h"
 #include "tools.h"
-#include "topics/topic_validation.h"
 
 namespace dohle::app {
 

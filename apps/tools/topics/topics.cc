@@ -13,9 +13,9 @@
 
 #include "cli/admin_calls.h"
 #include "cli/name_matcher.h"
+#include "cli/registry_warning.h"
 #include "tools.h"
 #include "topics/topic_text.h"
-#include "topics/topic_validation.h"
 
 namespace dohle::app {
 

@@ -1,4 +1,4 @@
-#include "topics/topic_validation.h"
+#include "cli/registry_warning.h"
 
 #include <set>
 #include <string>
