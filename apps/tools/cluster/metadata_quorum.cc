@@ -99,7 +99,9 @@ Checked<int> run_add(const client::Properties& properties, const ParsedOptions& 
   if (!meta->directory_id) return complain("No directory id found in " + controller.metadata_directory);
   const bool dry_run = options.has("dry-run");
   if (!dry_run) {
-    const auto code = run_admin(properties, [&](Admin& admin) { return add(admin, controller, *meta->directory_id); });
+    client::Properties settings = properties;
+    settings.try_emplace("unused.settings", "ignore");  // most of the file is the node's
+    const auto code = run_admin(settings, [&](Admin& admin) { return add(admin, controller, *meta->directory_id); });
     if (!code || *code != 0) return code;
   }
   const std::string listeners = join(controller.listeners, ", ", &NewController::Listener::text);

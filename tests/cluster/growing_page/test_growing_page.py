@@ -138,7 +138,7 @@ def add_two_nodes(site, page):
     site.c.inherit(site.a.settings)
     site.c.format('--no-initial-controllers')
     site.c.start()
-    retried(page.run, 'add-controller')
+    assert 'has no effect' not in retried(page.run, 'add-controller')
     page.run('describe --status')
     assert site.voter_ids() == [1, 2, 3]
 
