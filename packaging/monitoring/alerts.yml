@@ -24,6 +24,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no active controller"
           description: Leaders cannot fail over and topics cannot change. Bring a majority of the controllers back.
+      - alert: DohleVoterMissing
+        expr: max by (job) (kafka_server_raft_metrics_number_of_voters) - count by (job) (kafka_server_raft_metrics_current_state_info{state=~"leader|follower"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} voters of the controller quorum of {{ $labels.job }} are missing"
+          description: A controller is down, is not scraped, or has a new disk and does not vote yet. kafka-metadata-quorum.sh describe --replication shows which.
       - alert: DohleBrokerFenced
         expr: max by (job) (kafka_controller_kafkacontroller_fencedbrokercount) > 0
         for: 10m

@@ -163,13 +163,13 @@ void add_quorum_statistics(const raft::RaftStatistics& raft, std::int64_t now_ms
   out.add(Metric::kQuorumBytesIn, number(raft.traffic->incoming_bytes.load()));
 }
 
-void add_quorum(const raft::RaftNode& raft, std::int32_t self, Samples& out) {
+void add_quorum(const raft::RaftNode& raft, const raft::ReplicaKey& self, Samples& out) {
   const auto [leader, epoch] = raft.leader_and_epoch();
   const auto voters = raft.voters();
-  const std::string_view state = !leader                          ? "unattached"
-                                 : *leader == self                ? "leader"
-                                 : voters.voters().contains(self) ? "follower"
-                                                                  : "observer";
+  const std::string_view state = !leader                 ? "unattached"
+                                 : *leader == self.id    ? "leader"
+                                 : voters.is_voter(self) ? "follower"
+                                                         : "observer";
   out.add(Metric::kQuorumState, label_text({{"state", state}}), 1);
   out.add(Metric::kQuorumRole, label_text({{"current_state", state}}), 1);
   out.add(Metric::kQuorumLeader, leader.value_or(-1));
@@ -299,7 +299,8 @@ Task<Samples> scrape(const ScrapeSources& sources) {
   add_controller(sources, out);
   add_listeners(sources, now_ms, out);
   add_quorum_statistics(sources.raft.statistics(), now_ms, out);
-  add_quorum(sources.raft, sources.broker.id().value(), out);
+  add_quorum(sources.raft, raft::ReplicaKey::of(sources.broker.id().value(), sources.logs.metadata_directory().id()),
+             out);
   sources.broker.meters().add_samples(sources.shards.at(0).clock().now(), out);
   out.add(Metric::kTelemetryClients, number(std::uint64_t{sources.broker.telemetry()->clients()}));
   out.add(Metric::kTelemetrySeries, number(std::uint64_t{sources.broker.telemetry()->series()}));

@@ -9,7 +9,7 @@ import pytest
 from fixtures import ROOT, eventually
 from fixtures.manual import Section, commands_by_section, page_text, substitute
 from fixtures.manual_nodes import CLUSTER_ID, ManualNode, restart, start_nodes, stop_nodes
-from fixtures.probes import metadata, outcome_of, partitions, retried
+from fixtures.probes import metadata, outcome_of, partitions, request, retried
 
 PAGE = 'ADDING-AND-REMOVING-NODES.md'
 SECTIONS = ADD, REMOVE, GROW, REPLACE_DISK = (
@@ -138,7 +138,7 @@ def add_two_nodes(site, page):
     site.c.inherit(site.a.settings)
     site.c.format('--no-initial-controllers')
     site.c.start()
-    assert 'has no effect' not in retried(page.run, 'add-controller')
+    assert 'has no effect' not in retried(page.run, 'add-controller', {'add-controller': 'add-controller 2>&1'})
     page.run('describe --status')
     assert site.voter_ids() == [1, 2, 3]
 
@@ -189,8 +189,18 @@ def test_disk_is_replaced(site):
     shutil.rmtree(site.b.log_dir)
     with site.section(REPLACE_DISK) as page:
         page.run('storage.sh format')
+    port = site.sandbox.reserve_port()
+    site.b.settings |= {'controller.quorum.auto.join.enable': 'false', 'metrics.listener': f'localhost:{port}'}
     site.b.start()
+
+    def wait_for_state(state):
+        eventually(lambda: f'current_state_info{{state="{state}"}}' in request(f'http://localhost:{port}/metrics').text)
+
+    wait_for_state('observer')
+    site.b.settings['controller.quorum.auto.join.enable'] = 'true'
+    restart(site.b)
     eventually(lambda: site.b.directory_id in site.voters())
+    wait_for_state('follower')
     site.wait_until_replicated()
 
 

@@ -35,6 +35,7 @@ ALERTS = {
         'DohleUnderMinIsrPartitions',
         'DohleUnderReplicatedPartitions',
         'DohleBrokerFenced',
+        'DohleVoterMissing',
         'KafkaBelowMinIsr topic=strict',
         'KafkaReplicaMissing topic=t',
         'KafkaNoLeader topic=only2',
