@@ -54,6 +54,10 @@ def start_slow_move(production):
     production.traffic.add(Feed(MOVING, 10, 0.5, value_of=lambda number: f'{number:020000}'))
     eventually(lambda: len(production.traffic.acknowledged[MOVING]) > 500)
     reassign(production, MOVING, [2, 0, 1], '--throttle', 10_000)
+    # The leader's throttle would also keep a restarted replica out of the ISR. The follower's limits only the new one.
+    production.cluster.run(
+        'configs', '--alter', '--topic', MOVING, '--delete-config', 'leader.replication.throttled.replicas'
+    )
 
 
 def finish_move(production):
