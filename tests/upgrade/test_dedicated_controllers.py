@@ -11,7 +11,7 @@ from fixtures import eventually, eventually_equal
 from fixtures.manual_nodes import FormattedCluster, start_nodes, stop_nodes
 from fixtures.probes import active_controller, metric, outcome_of
 
-from .conftest import RELEASE_1_0, from_commits_since
+from .conftest import RELEASE_1_0, RELEASE_1_1, from_commits_since, includes
 
 pytestmark = from_commits_since(RELEASE_1_0)
 
@@ -19,8 +19,10 @@ pytestmark = from_commits_since(RELEASE_1_0)
 class Upgrade:
     """The cluster, its traffic, and the nodes that run the new program."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, is_from_1_0):
         self.cluster = cluster
+        # Only the brokers of release 1.0 do not report their logs, which makes them older peers.
+        self.is_from_1_0 = is_from_1_0
         self.brokers, self.controllers = cluster.nodes[: cluster.brokers], cluster.nodes[cluster.brokers :]
         self.upgraded = []
         self.traffic = Traffic(Clients(cluster))
@@ -39,7 +41,7 @@ class Upgrade:
     def assert_older_peer_is_reported_by(self, nodes):
         eventually_equal(
             lambda: [node for node in self.upgraded if metric(node, 'dohle_node_problem{condition="older_peer"}')],
-            list(nodes),
+            list(nodes) if self.is_from_1_0 else [],
         )
 
     def kill_and_restart(self, broker):
@@ -83,7 +85,7 @@ def has_login(request):
 
 
 @pytest.fixture
-def upgrade(old_binary, has_login, monkeypatch):
+def upgrade(commit, old_binary, has_login, monkeypatch):
     monkeypatch.setenv('DOHLE_BINARY', old_binary)
     listeners = {'CLIENT': 'SASL_SSL', 'INTERNAL': 'SASL_SSL', 'CONTROLLER': 'SASL_SSL' if has_login else 'SSL'}
     with FormattedCluster(
@@ -92,7 +94,7 @@ def upgrade(old_binary, has_login, monkeypatch):
         monkeypatch.undo()
         start_nodes(*cluster.nodes)
         cluster.wait_until_ready()
-        upgrade = Upgrade(cluster)
+        upgrade = Upgrade(cluster, is_from_1_0=not includes(commit, RELEASE_1_1))
         upgrade.traffic.start()
         try:
             yield upgrade
@@ -111,7 +113,7 @@ def test_brokers_first(upgrade, has_login):
     upgrade.assert_older_peer_is_reported_by(brokers)
     upgrade.kill_and_restart(brokers[0])
     # Without a login, a controller of release 1.0 elects the last known leaders after 30 seconds.
-    upgrade.cut_power(brokers[1:] if has_login else brokers)
+    upgrade.cut_power(brokers[1:] if has_login or not upgrade.is_from_1_0 else brokers)
 
     upgrade.upgrade(upgrade.controllers)
     upgrade.assert_older_peer_is_reported_by([])
@@ -127,7 +129,7 @@ def test_controllers_first(upgrade, has_login):
     upgrade.upgrade(brokers[:1])
     upgrade.assert_older_peer_is_reported_by([active_controller(upgrade.cluster)])
     upgrade.kill_and_restart(brokers[1])
-    if has_login:
+    if has_login or not upgrade.is_from_1_0:
         upgrade.cut_power(brokers[:2])
     else:
         upgrade.cut_power(brokers, upgrade.elect_by_hand)
