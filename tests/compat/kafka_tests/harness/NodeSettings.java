@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.*;
 import java.nio.file.Files;
 import java.util.*;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.*;
@@ -16,6 +17,9 @@ import org.apache.kafka.common.utils.Utils;
 final class NodeSettings {
   private static final Pattern TEST_CLASS = Pattern.compile("(^|,)(kafka|org\\.apache\\.kafka)\\.[\\w.]*(Test|Mock|NoOp|Local|Dummy|InMemory|Grouped|\\$)");
   private static final String PROBE = "PROBE";
+  /** Below the ephemeral ports. */
+  private static final int FIRST_PORT = 20_000, PORT_COUNT = 10_000;
+  private static final AtomicInteger PORTS_TAKEN = new AtomicInteger();
 
   private final boolean isBroker;
   private final Map<String, String> values = new TreeMap<>();
@@ -109,7 +113,7 @@ final class NodeSettings {
   }
 
   /** The harness needs a plain listener for its own requests. */
-  private void addProbeListener() throws IOException {
+  private void addProbeListener() {
     probePort = ownListeners.stream().filter(name -> protocols.get(name) == SecurityProtocol.PLAINTEXT).map(bound::get).findFirst().orElse(0);
     if (probePort != 0) return;
     probePort = freePort();
@@ -121,7 +125,7 @@ final class NodeSettings {
   }
 
   /** Tests with SASL count logins. Others get no metrics, which would add the telemetry APIs to ApiVersions. */
-  private void addMetricsListener() throws IOException {
+  private void addMetricsListener() {
     boolean hasSasl = relays.isEmpty() && bound.keySet().stream().anyMatch(name -> protocols.get(name).name.startsWith("SASL"));
     boolean hasKerberos = hasSasl && values.getOrDefault("sasl.enabled.mechanisms", "GSSAPI").contains("GSSAPI");
     if (!isBroker || !values.containsKey("connections.max.reauth.ms") && !hasKerberos) return;
@@ -132,11 +136,8 @@ final class NodeSettings {
 
   private static String prefix(String listener) { return "listener.name." + listener.toLowerCase(Locale.ROOT) + "."; }
 
-  private static int freePort() throws IOException {
-    try (var socket = new ServerSocket(0, 1, Node.LOOPBACK)) {
-      return socket.getLocalPort();
-    }
-  }
+  /** This JVM has its own loopback. The kernel's choice would not do, because it can offer a released port twice. */
+  private static int freePort() { return FIRST_PORT + PORTS_TAKEN.getAndIncrement() % PORT_COUNT; }
 
   private static String text(Object value) {
     if (value instanceof Password password) return password.value();
