@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -25,14 +26,6 @@ Missing find_missing(const metadata::MetadataImage& image, std::int32_t broker, 
            std::ranges::any_of(found.all, [&id](const FoundDirectory& each) { return each.id == id; });
   };
   Missing out;
-  if (const auto* registration = image.cluster().broker(broker); registration != nullptr) {
-    for (const Uuid& id : registration->directories) {
-      out.known.insert(id);
-      if (!metadata::is_reserved_directory(id) && !is_here(id)) out.directories.insert(id);
-    }
-  }
-  out.needed = out.directories;
-  out.registered = out.directories.size();
   for (const auto& [name, topic] : image.topics().by_name()) {
     for (const auto& [number, partition] : topic->partitions) {
       const Uuid id = partition->directory(broker);
@@ -42,6 +35,21 @@ Missing find_missing(const metadata::MetadataImage& image, std::int32_t broker, 
       if (partition->replicas.size() == 1) out.needed.insert(id);
       if (out.partitions++ == 0) out.first = fmt::format("{}-{}", name, number);
     }
+  }
+  const auto* registration = image.cluster().broker(broker);
+  if (registration == nullptr) return out;
+  const auto& registered = registration->directories;
+  // A controller also registers a separate metadata directory. A new one replaces a directory without partitions.
+  bool has_new_metadata_directory =
+      std::ranges::count(registered, found.metadata_id) == 0 &&
+      std::ranges::none_of(found.all, [&found](const FoundDirectory& each) { return each.id == found.metadata_id; });
+  for (const Uuid& id : registered) {
+    const bool has_partitions = !out.known.insert(id).second;
+    if (metadata::is_reserved_directory(id) || is_here(id)) continue;
+    if (!has_partitions && std::exchange(has_new_metadata_directory, false)) continue;
+    out.directories.insert(id);
+    out.needed.insert(id);
+    ++out.registered;
   }
   return out;
 }

@@ -25,7 +25,7 @@ struct FoundDirectories {
   std::vector<FoundDirectory> all;
   std::size_t failed = 0;                                 // of log.dirs, which could not even be opened
   std::function<bool(const TopicPartition&)> has_log_of;  // in any of them
-  Uuid metadata_id = {};  // releases up to 1.1 registered a separate metadata directory too
+  Uuid metadata_id = {};  // a controller registers a separate metadata directory too, as every broker did up to 1.1
 };
 
 // kInvalidConfig, with one sentence that says what to do, when a directory that `broker` had is missing and its records
