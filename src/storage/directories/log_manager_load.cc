@@ -284,6 +284,7 @@ Result<> LogManager::State::set_aside(const Found& log) {
 }
 
 // A replica that was created again while the directory of its old log was offline has two logs of one topic.
+// After a crash, both can still lack their topic ids.
 Result<> LogManager::State::drop_unassigned_copies(FoundList& found, const LoadOptions& options) {
   for (auto first = found.begin(); first != found.end() && options.directory_of;) {
     const auto end =
@@ -292,7 +293,7 @@ Result<> LogManager::State::drop_unassigned_copies(FoundList& found, const LoadO
     const auto used =
         std::find_if(first, end, [&](const auto& log) { return log->slot->directory->id() == directory; });
     for (; first != end; ++first) {
-      if (used == end || first == used || !(*first)->topic_id || (*first)->topic_id != (*used)->topic_id) continue;
+      if (used == end || first == used || (*first)->topic_id != (*used)->topic_id) continue;
       DOHLE_TRY(set_aside(**first));
       first->reset();
     }

@@ -461,6 +461,18 @@ TEST_P(LogManagerTest, StraysAreSetAside) {
   EXPECT_TRUE(stray);
 }
 
+TEST_P(LogManagerTest, OfTwoLogsWithoutTopicIdsTheAssignedOneIsKept) {
+  LogManagerConfig config;
+  config.log_dirs = {"/data", "/more"};
+  world.start(config);
+  const Uuid assigned = world.manager->directories().back()->id();
+  world.stop_cleanly();
+  for (const char* path : {"/data/t-0", "/more/t-0"}) ASSERT_TRUE(world.files().create_directories(path));
+  ASSERT_TRUE(world.try_start(config, {.directory_of = [assigned](const TopicPartition&) { return assigned; }}));
+  EXPECT_FALSE(world.files().exists("/data/t-0"));
+  EXPECT_TRUE(world.files().exists("/more/t-0"));
+}
+
 TEST_P(LogManagerTest, CheckpointsAreWrittenWhileRunning) {
   LogManagerConfig config;
   config.log_dirs = {"/data", "/more"};
