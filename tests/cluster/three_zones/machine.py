@@ -28,9 +28,11 @@ cp --remove-destination "$1"/bin/*.sh /usr/bin
 touch /usr/bin/dohle
 mount --bind "$2" /usr/bin/dohle
 """
-# One shell session, in which exported variables last. `scp FILE... HOST:` copies into the other machine's directory.
+# One shell session, in which exported variables last. `scp FILE... HOST:` copies into the other machine's directory,
+# and `ssh HOST COMMAND` runs there.
 SESSION = """
 scp() { local host=${*: -1}; cp "${@:1:$#-1}" "../${host%:}"; }
+ssh() { nsenter -t "$(cat "../$1/.pid")" --net --mount --wd bash -c "$2"; }
 [ ! -e .variables ] || . ./.variables
 trap 'export -p > .variables' EXIT
 """
@@ -64,6 +66,7 @@ class Machine:
         holder = sandbox.spawn(name, ['unshare', '--net', '--mount', 'sh', '-ec', BOOT], cwd=home, umask=0o022)
         holder.wait_until(lambda: 'ready' in holder.log.split())
         self.pid = holder.pid
+        (home / '.pid').write_text(str(self.pid))
         self._shell = ['nsenter', '-t', self.pid, '--net', '--mount', '--wd', 'bash', '-eo', 'pipefail', '-c']
         self.run(INSTALL, ROOT, pathlib.Path(os.environ['DOHLE']).resolve())
 

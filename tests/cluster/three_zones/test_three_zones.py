@@ -1,4 +1,4 @@
-"""Follows "A cluster" in docs/OPERATIONS.md, with its names, ports and paths, and checks what it promises."""
+"""Follows "A cluster" and "Maintaining that cluster" in docs/OPERATIONS.md, with their names, ports and paths."""
 
 import json
 import re
@@ -8,6 +8,7 @@ import dohle
 import pytest
 from fixtures import eventually, eventually_equal, requires
 from fixtures.manual import page_text
+from fixtures.probes import retried
 
 from .machine import Machine, connect
 
@@ -16,9 +17,10 @@ pytestmark = pytest.mark.long
 AS_SHOP = '--bootstrap-server $BROKERS --command-config shop.properties'
 
 
-def recipe():
-    """The machines, the file name if any, and the text of each code block."""
-    section = page_text('OPERATIONS.md').split('\n## A cluster\n')[1].split('\n## ')[0]
+def recipe(heading):
+    """The machines, the file name if any, and the text of each code block below a heading such as `## A cluster`."""
+    level = len(heading.split()[0])
+    section = re.split(rf'\n#{{2,{level}}} ', page_text('OPERATIONS.md').split(f'\n{heading}\n')[1])[0]
     blocks = re.findall(r'(?ms)^```\w+\n# On ([a-z ]+)(?:: (\S+))?\n(.*?)^```$', section)
     assert 2 * len(blocks) == section.count('```'), 'Each block must begin with the machines that it is for'
     return blocks
@@ -32,7 +34,7 @@ def settings_of_node(text, number, shards):
 def run_block(machine, text):
     output = machine.run(re.sub(r'(?m)^(apt|systemctl) .*', '', text))
     assert not re.search(r'(?m)^Error', output)
-    for name in re.findall(r'(?m)^systemctl (?:enable --now|restart) (\S+)$', text):
+    for name in re.findall(r'(?m)^systemctl (?:enable --now|restart|start) (\S+)$', text):
         machine.start(name)
     if backup := machine.services.get('dohle-backup'):
         backup.wait_until(lambda: ' consistent' in backup.log)
@@ -46,7 +48,7 @@ class Site:
         connect(self.admin, self.nodes)
         self.output = ''
         machines = {'admin': [self.admin], 'each node': self.nodes, 'all machines': [self.admin, *self.nodes]}
-        for where, path, text in recipe():
+        for where, path, text in recipe('## A cluster'):
             for number, machine in enumerate(machines[where], 1):
                 if path:
                     machine.write(path, text if machine is self.admin else settings_of_node(text, number, shards))
@@ -122,3 +124,31 @@ def test_loss_of_a_zone_raises_alerts_and_loses_no_record(site):
     site.admin.run(f'ip link set zone{leader} master zones')
     eventually_equal(site.alerts, set())
     site.admin.run(f'dohle safe-to-stop $AS_ADMIN --node-id {int(leader) % 3 + 1} --wait 100')
+
+
+def test_certificates_are_renewed_without_a_restart(site):
+    def presented(node):
+        return site.admin.run(f'openssl s_client -connect {node.name}:9092 </dev/null 2>/dev/null | openssl x509')
+
+    before = {node: presented(node) for node in site.nodes}
+    renew, check = (text for _, _, text in recipe('### Renew the certificates'))
+    run_block(site.admin, renew)
+    eventually(lambda: all(presented(node) != before[node] for node in site.nodes))
+    assert 'notAfter=' in run_block(site.admin, check)
+    site.produce(range(200, 210))
+
+
+def test_node_with_a_new_disk_votes_again(site):
+    node = site.nodes[2]
+    replace, check = (text for _, _, text in recipe("### Replace a node's disk"))
+    cluster_id = site.admin.run('kafka-cluster.sh cluster-id $AS_ADMIN').split()[-1]
+    node.services['dohle'].stop()
+    node.run('rm -r /srv/dohle/data')
+    run_block(node, replace.replace('CLUSTER_ID', cluster_id))
+    new_directory = node.run("sed -n 's/^directory.id=//p' /srv/dohle/data/meta.properties").strip()
+
+    def roles():
+        rows = re.findall(r'(?m)^\d\s+(\S+)\s.*\t(\w+)\s*$', retried(site.admin.run, check))
+        return sorted(role for _, role in rows), dict(rows).get(new_directory)
+
+    eventually_equal(roles, (['Follower', 'Follower', 'Leader'], 'Follower'))
