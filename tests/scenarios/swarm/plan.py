@@ -31,7 +31,7 @@ ALLOWED = {
     'failed_disk': ['(fatal|start_failed): .*(injected|offline|no online log directory)'],
     'io_errors': ['(fatal|start_failed): .*(injected|offline|no online log directory)'],
     # A partition's files can vanish between the scan and the load. The next start finds them missing.
-    'damaged_files': ['start_failed: [^ ]*/[tc]-[0-9]+[^ ]*: no such file or directory'],
+    'damaged_files': ['start_failed: ([^ ]*/[tc]-[0-9]+[^ ]*: )+no such file or directory'],
     # Queued slow operations can exceed the stall timeout, and the node then hands over as it does for a hung disk.
     'slow_disk': [
         '^log: error (storage: log directory [^ ]* has stalled|raft: stalled disk in|broker: Shard [0-9]+ is blocked)',
