@@ -174,7 +174,7 @@ class Suite:
                     self.spare.hold()
             disturbance = max(share / LEFT_ALONE, compiler_excess(result))
             tries.append((disturbance, len(tries), result))
-            # A run beside a busy compiler has no ratio in the manual, so it is worth repeating whatever the time.
+            # A run beside a busy compiler would favour Dohle, so it is repeated whatever the time.
             may_repeat = len(tries) < TRIES and (self.patience_s > 0 or compiler_excess(result) > 1)
             if disturbance <= 1 or not may_repeat:
                 least, _, result = min(tries)
