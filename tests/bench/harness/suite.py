@@ -16,7 +16,7 @@ import time
 from . import broker as brokers
 from . import layout, machine, page, results as saved
 from .table import Mark, Table
-from .warm_up import Jvms, compiler_excess, warm_up
+from .warm_up import COMPILER_ROW, Jvms, compiler_excess, warm_up
 
 FULL = os.environ.get('DOHLE_BENCH', 'small') == 'full'
 SHARDS = int(os.environ.get('DOHLE_SHARDS', '1'))
@@ -25,6 +25,7 @@ FEW_PAIRS = min(PAIRS, 3)  # where a run takes many seconds
 SECONDS = 2 if FULL else 0.3
 WARM_UP_S = 2
 WARM_UP_LIMIT_S = 900
+MAX_DISCARDED_RUNS = 30
 # A run of which the host took a larger share is made again, and the least disturbed of its TRIES counts, for all brokers alike; for so long in a suite.
 LEFT_ALONE = 0.02
 TRIES = 4
@@ -185,20 +186,28 @@ class Suite:
             self.made_again += 1
 
     def runs(self, nodes, run, pairs=PAIRS):
-        """Results by broker, in pairs that run forwards and backwards in turn, after a run of each that does not count."""
+        """Results by broker, in pairs that run forwards and backwards in turn. The first run of each is discarded, and more while a JIT compiler is busy."""
         results = {node.name: [] for node in nodes}
-        if FULL:
-            for node in nodes:
-                run(node)
+        for node in nodes if FULL else ():
+            for _ in range(MAX_DISCARDED_RUNS):
+                if compiler_excess(run(node)) <= 1:
+                    break
         for pair in range(pairs):
             for node in nodes if pair % 2 == 0 else reversed(nodes):
                 results[node.name].append(self.left_alone(run, node))
         return results
 
+    def warm_runs(self, table, title, nodes, run, pairs=PAIRS):
+        """As `runs`, on running brokers. It adds a row with the JIT compiler's share, which decides whether the manual shows Kafka's figures for `title`."""
+        results = self.runs(nodes, lambda node: Jvms(node.pids()).with_compiler_share(lambda: run(node)), pairs)
+        if 'Kafka' in results:
+            table.row(f'{title}: {COMPILER_ROW}', {'Kafka': [each['compiler_share'] * 100 for each in results['Kafka']]}, 1)
+        return results
+
     def measure(self, table, title, nodes, run, per='requests', marks=None, two_shards_beat_one=False, **how):
         """A load's rows. `marks`: by row, of 'cpu', 'p50', 'p99', 'p99.9' and 'p99 to p50'. `two_shards_beat_one`: in a closed loop over many connections."""
         marks = marks or {}
-        results = self.runs([node for node in nodes if two_shards_beat_one or node.name != TWO_SHARDS], run, **how)
+        results = self.warm_runs(table, title, [node for node in nodes if two_shards_beat_one or node.name != TWO_SHARDS], run, **how)
         unit, scale, digits = {'requests': ('us CPU a request', 1e6, 1), 'bytes': ('CPU-s/GiB', 2**30, 2)}[per]
         figures = {name: [r['cpu_s'] / max(r[per], 1) * scale for r in of] for name, of in results.items()}
         notes = {name: f'({sum(r["system_s"] for r in of) / max(sum(r["cpu_s"] for r in of), 1e-9):.0%} sys)' for name, of in results.items()}
