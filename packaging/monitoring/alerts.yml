@@ -30,7 +30,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} voters of the controller quorum of {{ $labels.job }} are missing"
-          description: A controller is down, is not scraped, or has a new disk and does not vote yet. kafka-metadata-quorum.sh describe --replication shows which.
+          description: A controller is down, is not scraped (such as one that still runs Apache Kafka), or has a new disk and does not vote yet. kafka-metadata-quorum.sh describe --replication shows which.
       - alert: DohleBrokerFenced
         expr: max by (job) (kafka_controller_kafkacontroller_fencedbrokercount) > 0
         for: 10m

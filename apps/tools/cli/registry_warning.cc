@@ -41,7 +41,13 @@ Task<Answer<std::set<std::string>>> brokers_without_registry(client::Admin& admi
 Task<void> warn_of_brokers_without_registry(client::Admin& admin, client::Properties configs) {
   if (!turns_on_validation(configs)) co_return;
   const auto brokers = co_await brokers_without_registry(admin);
-  if (!brokers || brokers->empty()) co_return;
+  if (!brokers) {
+    fmt::print(stderr,
+               "WARNING: It is unknown whether every broker has {}, because their settings cannot be described: {}\n",
+               kRegistryUrl, brokers.error().message);
+    co_return;
+  }
+  if (brokers->empty()) co_return;
   fmt::print(stderr,
              "WARNING: These brokers have no {}: {}. They cannot validate this topic, so they reject all of its new "
              "records unless it has schema.validation.mode=count. Add the setting to their files, and restart them.\n",

@@ -95,11 +95,12 @@ def test_https_and_logins_with_confluents_names(dohle_broker):
     )
 
 
-def test_the_tools_warn_about_brokers_without_a_registry(shared, dohle_broker):
-    def warnings(cluster, tool, *arguments):
-        command = [dohle.binary(), tool, '--bootstrap-server', cluster.bootstrap_servers, '--topic', 'warned']
-        return subprocess.run([*command, *arguments], capture_output=True, text=True, check=True).stderr
+def warnings(cluster, tool, *arguments):
+    command = [dohle.binary(), tool, '--bootstrap-server', cluster.bootstrap_servers, '--topic', 'warned']
+    return subprocess.run([*command, *arguments], capture_output=True, text=True, check=True).stderr
 
+
+def test_the_tools_warn_about_brokers_without_a_registry(shared, dohle_broker):
     create_topic = ('topics', '--create', '--config', 'confluent.value.schema.validation=true')
     alter = ('configs', '--alter', '--add-config')
     expected = 'These brokers have no confluent.schema.registry.url: 0.'
@@ -107,6 +108,18 @@ def test_the_tools_warn_about_brokers_without_a_registry(shared, dohle_broker):
     assert expected in warnings(dohle_broker, *alter, 'confluent.key.schema.validation=TRUE')
     assert warnings(dohle_broker, *alter, 'confluent.key.schema.validation=false') == ''
     assert warnings(shared.cluster, *create_topic) == ''
+
+
+def test_the_tools_warn_if_they_may_not_check_for_a_registry():
+    settings = {
+        'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'allow.everyone.if.no.acl.found': True,
+    }
+    turn_on = ('configs', '--alter', '--add-config', 'confluent.value.schema.validation=true')
+    with dohle.Broker(settings=settings) as broker:
+        create(broker, 'warned', {})
+        broker.run('acls', '--add', '--allow-principal', 'User:*', '--operation', 'ClusterAction', '--cluster')
+        eventually(lambda: 'It is unknown whether every broker has' in warnings(broker, *turn_on))
 
 
 def mirror_command(source, target, topic, *options):
