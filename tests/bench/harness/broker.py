@@ -87,8 +87,9 @@ class Running:
             memory = max(memory, self.broker.memory_mib())
             if time.monotonic() - began > LOAD_TIMEOUT_S:
                 self.process.kill()
-        self.process.wait()
+        # Before the load cleans up.
         cpu, system = self.broker.cpu_s()
+        self.process.wait()
         if self.pinned:
             os.sched_setaffinity(0, self.everywhere)
             self.broker.pin(self.everywhere)

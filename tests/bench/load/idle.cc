@@ -4,6 +4,8 @@
 //   offset=1 (where the partitions end) wait_ms=500 (fetch.max.wait.ms) seconds=5
 //
 // A request here is a fetch that was answered with nothing after the sessions stood.
+#include <cstdio>
+
 #include "fetches.h"
 #include "loads.h"
 #include "report.h"
@@ -12,6 +14,7 @@ namespace dohle::load {
 namespace {
 
 constexpr std::int32_t kLastSessionEpoch = INT32_MAX;
+constexpr std::int32_t kCloseSessionEpoch = -1;
 
 class IdleConsumers final : public Load {
  public:
@@ -34,12 +37,20 @@ class IdleConsumers final : public Load {
     const auto start = now();
     while (now() < start + duration_) wires_.turn(start + duration_);
     report_.print(now() - start);
+    // The measurement ends with the report. Abandoned sessions would fill the broker's cache within a few runs.
+    std::fflush(stdout);
+    is_closing_ = true;
+    while (standing_ > 0) wires_.turn(now() + std::chrono::seconds(1));
   }
 
   void answered(Wire& wire, Bytes bytes) override {
     auto& consumer = consumers_[static_cast<std::size_t>(wire.index())];
     const auto response = parse_answer<protocol::FetchResponse>(bytes, kFetchVersion);
     check_error(response.error_code, "fetch");
+    if (is_closing_) {
+      close_session(wire, consumer);
+      return;
+    }
     if (consumer.epoch == 0) {
       if (response.session_id == 0) give_up("no fetch session was granted");
       consumer.session = response.session_id;
@@ -88,6 +99,19 @@ class IdleConsumers final : public Load {
     send(wires_.at(index), request);
   }
 
+  // Called for each response after the run: first for the pending fetch, and then for the one that closes the session.
+  void close_session(Wire& wire, Consumer& consumer) {
+    if (consumer.epoch == kCloseSessionEpoch) {
+      --standing_;
+      return;
+    }
+    consumer.epoch = kCloseSessionEpoch;
+    protocol::FetchRequest request = empty_request();
+    request.session_id = consumer.session;
+    request.session_epoch = consumer.epoch;
+    send(wire, request);
+  }
+
   void send(Wire& wire, const protocol::FetchRequest& request) {
     auto& consumer = consumers_[static_cast<std::size_t>(wire.index())];
     consumer.asked = now();
@@ -104,6 +128,7 @@ class IdleConsumers final : public Load {
   Wires wires_;
   std::vector<Consumer> consumers_;
   int standing_ = 0;
+  bool is_closing_ = false;
   Report report_;
 };
 
