@@ -32,7 +32,7 @@ help:
 	@echo 'make test MODULE=storage   build and run the unit tests of one folder of src/, or of apps'
 	@echo "make test-interop   the long tiers: third-party clients, Apache Kafka, databases, faults on real nodes"
 	@echo 'make build      build the release binary; bin/ works with it'
-	@echo 'make bench      the full benchmarks, about two hours: SUITE=x for one, RESUME=1 to continue'
+	@echo 'make bench      the full benchmarks, about four hours: SUITE=x for one, RESUME=1 to continue'
 	@echo 'make bench-report   put their results into docs/PERFORMANCE.md, the guides and docs/speed.svg'
 	@echo 'make sim        simulated scenarios: SEEDS=n, FIRST=s, SCENARIO=x, SEED=s, BRIEF=1'
 	@echo 'make mutants    plant bugs, one at a time, and check that the scenarios catch each'

@@ -37,6 +37,7 @@ def same_durability(name: str, table: str) -> list[Row]:
     return [
         production(f'{name}, large batches: throughput', 'large batches: MiB/s', 'MiB/s', table),
         production(f'{name}, large batches: CPU per GiB', 'large batches: broker CPU, s/GiB', 's', table),
+        production(f'{name}, large batches: p99 latency', 'large batches: p99, µs', 'µs', table),
         production(f'{name}, single records: requests per second', 'single records: requests/s', '', table),
         production(f'{name}, single records: CPU per request', 'single records: broker CPU, µs/request', 'µs', table),
         production(f'{name}, single records: p99 latency', 'single records: p99, µs', 'µs', table),
@@ -191,6 +192,7 @@ BLOCKS = [
             production(
                 'Large batches with consumers: CPU per GiB', 'large batches with consumers: broker CPU, s/GiB', 's'
             ),
+            production('Large batches with consumers: p99 latency', 'large batches with consumers: p99, µs', 'µs'),
             production('Single records: requests per second', 'single records: requests/s', ''),
             production('Single records: CPU per request', 'single records: broker CPU, µs/request', 'µs'),
             production(

@@ -15,7 +15,7 @@ from .warm_up import COMPILER_ROW, MAX_COMPILER_SHARE
 
 MACHINE = 'machine'
 NOISE = 'noise'
-NOISE_HEADER = "| Section | Disturbed runs in its suites | Kafka's warm-up |\n|---|---|---|"
+NOISE_HEADER = '| Section | Disturbed runs in its suites |\n|---|---|'
 SECONDS_IN = {'s': 1, 'ms': 1e-3, 'µs': 1e-6, 'ns': 1e-9}
 
 
@@ -141,12 +141,13 @@ def _table(block: Block, results: Mapping[str, Results]) -> tuple[str, list[str]
             lines.append(
                 [row.label, *(_median(measured['figures'].get(name), row.unit) for name in block.columns.values())]
             )
-        elif block.against and _was_compiling(block.against, measured, results[row.suite]):
-            lines.append([row.label, _median(measured['figures']['Dohle'], row.unit), 'not warm', ''])
-        else:
-            cells, is_worse = _cells(row, measured, block.against)
-            lines.append(cells)
-            worse += [row.label] * is_worse
+            continue
+        cells, is_worse = _cells(row, measured, block.against)
+        # A busy compiler favours Dohle, so only a result in the peer's favour still stands.
+        if block.against and not is_worse and _was_compiling(block.against, measured, results[row.suite]):
+            cells[2:] = ['not warm', '']
+        lines.append(cells)
+        worse += [row.label] * is_worse
     text = [_line(cells) for cells in lines]
     return '\n'.join([text[0], '|' + '---|' * len(lines[0]), *text[1:]]), worse
 
@@ -192,7 +193,7 @@ def _disturbed_runs(block: Block, results: Mapping[str, Results]) -> str:
 
 
 def describe_noise(text: str, blocks: Sequence[Block], results: Mapping[str, Results]) -> str:
-    """A row for each table with disturbed runs or an incomplete warm-up. A table without new results keeps its row from the page `text`."""
+    """A row for each table with disturbed runs. A table without new results keeps its row from the page `text`."""
     previous = text.partition(f'<!-- bench {NOISE} -->')[2].partition('<!-- end -->')[0].splitlines()
     measured = measured_blocks(blocks, results)
     lines = [NOISE_HEADER]
@@ -200,11 +201,8 @@ def describe_noise(text: str, blocks: Sequence[Block], results: Mapping[str, Res
         section = section_of(text, block)
         if block not in measured:
             lines += [line for line in previous if line.startswith(_line([section]))]
-            continue
-        disturbed = _disturbed_runs(block, results)
-        has_converged = all(warm_up['has_converged'] for suite in block.suites for warm_up in results[suite].warm_ups)
-        if disturbed or not has_converged:
-            lines.append(_line([section, disturbed, '' if has_converged else 'did not converge']))
+        elif disturbed := _disturbed_runs(block, results):
+            lines.append(_line([section, disturbed]))
     return '\n'.join(lines)
 
 

@@ -164,27 +164,29 @@ class Pages(unittest.TestCase):
         block = Block('first', [self.CPU], columns={'Theirs': 'Kafka', 'Ours': 'Dohle'})
         self.assertEqual(page.render(block, {'one': measured()}).splitlines(), ['| | Theirs | Ours |', '|---|---|---|', '| CPU | 4.0 ms | 1.5 ms |'])
 
-    def test_says_when_kafka_was_not_warm(self):
+    def test_run_whose_warm_up_did_not_converge_is_not_published(self):
         for has_converged in (False, True):
-            text = page.update(self.PAGE_WITH_NOISE, self.BLOCKS, {'one': measured(warm_ups=[{'seconds': 9, 'has_converged': has_converged}])})
-            self.assertEqual('| First | | did not converge |' in text, not has_converged)
+            reason = measured(warm_ups=[{'seconds': 9, 'has_converged': has_converged}]).why_not_publishable()
+            self.assertEqual(reason is None, has_converged)
 
-    def test_load_during_which_kafka_compiled_has_no_ratio(self):
+    def test_load_during_which_kafka_compiled_has_only_the_ratios_in_its_favour(self):
         for percent in (4, 6):
             results = measured()
             cpu = self.CPU.find(results)
             results.rows.append({**cpu, 'title': cpu['title'].replace('CPU, us', page.COMPILER_ROW), 'figures': {'Kafka': [percent]}})
-            self.assertEqual('| CPU | 1.5 ms | not warm | |' in page.render(self.BLOCKS[0], {'one': results}), percent > 5)
+            table = page.render(self.BLOCKS[0], {'one': results})
+            self.assertEqual('| CPU | 1.5 ms | not warm | |' in table, percent > 5)
+            self.assertIn('| Throughput | 2.0 MiB/s | 4.0 MiB/s | **0.50**', table)
 
     def test_counts_disturbed_runs(self):
         both = {'one': measured(disturbed_runs={'Kafka': 2}), 'two': measured('two', disturbed_runs={'Kafka': 1, 'Dohle': 4})}
         self.assertEqual(page.describe_noise(self.PAGE_WITH_NOISE, self.BLOCKS, both).splitlines()[2:],
-                         ['| First | Kafka: 2 | |', '| Second | Dohle: 4; Kafka: 3 | |'])
+                         ['| First | Kafka: 2 |', '| Second | Dohle: 4; Kafka: 3 |'])
         self.assertEqual(page.render(self.BLOCKS[0], both), page.render(self.BLOCKS[0], {'one': measured()}))
 
     def test_table_that_is_not_replaced_keeps_its_noise(self):
         noisy = page.update(self.PAGE_WITH_NOISE, self.BLOCKS, {'one': measured(disturbed_runs={'Kafka': 2}), 'two': measured('two')})
-        self.assertIn(f'{page.NOISE_HEADER}\n| Second | Kafka: 2 | |\n\n', page.update(noisy, self.BLOCKS, {'one': measured()}))
+        self.assertIn(f'{page.NOISE_HEADER}\n| Second | Kafka: 2 |\n\n', page.update(noisy, self.BLOCKS, {'one': measured()}))
 
     def test_noise_in_the_manual_names_one_table_per_row(self):
         text = (ROOT / 'docs/PERFORMANCE.md').read_text()

@@ -12,6 +12,7 @@ from deployment import SINGLE_RECORDS, Deployment, Result, Variant, measure, pro
 from harness import open_loop
 from harness.cluster import SpreadCluster
 from harness.suite import FEW_PAIRS, FULL, RESULTS, Suite
+from harness.warm_up import COMPILER_ROW
 
 # By offered load, and then by product.
 Curves = dict[int, dict[str, list[Result]]]
@@ -71,7 +72,7 @@ def add_table(suite: Suite, transport: str, names: list[str], curves: Curves, hi
             {name: [run['cpu_s'] / run['requests'] * 1e6 for run in of] for name, of in runs.items()},
         )
         table.row(
-            f"{rate:,}/s: the JIT compiler's share, %",
+            f'{rate:,}/s: {COMPILER_ROW}',
             {name: [run['compiler_share'] * 100 for run in of] for name, of in runs.items()},
             1,
         )

@@ -19,6 +19,7 @@ from harness import disk
 from harness.cluster import IDS, SpreadCluster
 from harness.suite import FULL, PAIRS, SECONDS, Mark
 from harness.table import Table
+from harness.warm_up import COMPILER_ROW
 
 Runs = Mapping[str, Sequence[Result]]
 
@@ -120,7 +121,7 @@ def add_rows(table: Table, load: str, runs: Runs, marks: Mapping[str, Mark]) -> 
         row('MiB/s until all is on disk', lambda run: mib_per_s(run, 'flushed_seconds'))
     row(f'broker CPU, {unit}', lambda run: run['cpu_s'] / run[per] * scale, digits, BROKER_CPU)
     row("broker CPU, the kernel's share, %", lambda run: run['system_s'] / run['cpu_s'] * 100)
-    row("broker CPU, the JIT compiler's share, %", lambda run: run['compiler_share'] * 100, 1)
+    row(COMPILER_ROW, lambda run: run['compiler_share'] * 100, 1)
     row(f'machine CPU, {unit}', lambda run: run['machine_cpu_s'] / run[per] * scale, digits)
     row(f'load generator CPU, {unit}', lambda run: run['load_cpu_s'] / run[per] * scale, digits)
     row('p50, µs', lambda run: run['p50_us'])
