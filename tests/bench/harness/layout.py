@@ -187,11 +187,13 @@ BLOCKS = [
             ),
             production('Large batches: CPU per GiB', 'large batches: broker CPU, s/GiB', 's'),
             production('Large batches: CPU of the whole machine per GiB', 'large batches: machine CPU, s/GiB', 's'),
+            production('Large batches: p50 latency', 'large batches: p50, µs', 'µs'),
             production('Large batches: p99 latency', 'large batches: p99, µs', 'µs'),
             production('Large batches with consumers: throughput', 'large batches with consumers: MiB/s', 'MiB/s'),
             production(
                 'Large batches with consumers: CPU per GiB', 'large batches with consumers: broker CPU, s/GiB', 's'
             ),
+            production('Large batches with consumers: p50 latency', 'large batches with consumers: p50, µs', 'µs'),
             production('Large batches with consumers: p99 latency', 'large batches with consumers: p99, µs', 'µs'),
             production('Single records: requests per second', 'single records: requests/s', ''),
             production('Single records: CPU per request', 'single records: broker CPU, µs/request', 'µs'),
@@ -222,7 +224,12 @@ BLOCKS = [
         [
             *failover('A broker', '* that is not the active *'),
             *failover('The active controller', '* that is the active *'),
-            Row('10,000 partitions have new leaders after `kill -9`', 'cluster', '* have another leader *', 's'),
+            Row(
+                '10,000 partitions have new leaders (one run, without flushing)',
+                'cluster',
+                '* have another leader *',
+                's',
+            ),
         ],
         against=None,
     ),
@@ -276,6 +283,7 @@ BLOCKS = [
                 '32 connections: resident memory, MiB',
                 'MiB',
             ),
+            Row('Produce of one record, 100 connections: p99 latency', 'small', '100 connections: p99, us', 'µs'),
             Row(
                 '1,000 connections with 10 requests per second each: CPU per request',
                 'small',
@@ -288,10 +296,16 @@ BLOCKS = [
                 'after fdatasync*: requests a second',
                 is_higher_better=True,
             ),
+            Row(
+                'Only Dohle flushes, as by default, 32 connections: p99 latency', 'small', 'p99, us: ours after*', 'µs'
+            ),
             Row('1 KiB records in batches of 128 KiB: CPU per GiB', 'batches', '1 KiB records*: CPU-s/GiB', 's'),
             Row('100-byte records in batches of 16 KiB: CPU per GiB', 'batches', '100 B records*: CPU-s/GiB', 's'),
             Row('JSON in zstd batches: CPU per uncompressed GiB', 'batches', 'zstd*: CPU-s/GiB', 's'),
+            Row('JSON in zstd batches: p99.9 latency', 'batches', 'zstd*: p99.9, us', 'µs'),
+            Row('JSON in snappy batches: CPU per uncompressed GiB', 'batches', 'snappy*: CPU-s/GiB', 's'),
             Row('Fetches of 1 MiB, 16 consumers: CPU per GiB', 'fetch', '16 readers: CPU-s/GiB', 's'),
+            Row('Fetches of 1 MiB, 16 consumers: p99 latency', 'fetch', '16 readers: p99, us', 'µs'),
             Row(
                 '16 consumers at the end of a partition: CPU per batch delivered',
                 'fetch',
@@ -299,7 +313,8 @@ BLOCKS = [
                 'µs',
             ),
             Row('Reading 8 GiB from disk while producing 50 MB/s', 'fetch', 'until it has read all, s', 's'),
-            Row("The producers' p99 latency meanwhile", 'fetch', "producers' p99 meanwhile, us", 'µs'),
+            Row("The producers' p99 latency before that read", 'fetch', "producers' p99 before, us", 'µs'),
+            Row("The producers' p99 latency during a read from disk", 'fetch', "producers' p99 meanwhile, us", 'µs'),
         ],
     ),
     Block(
@@ -345,13 +360,13 @@ BLOCKS = [
             Row('Format and start, to the first accepted Produce', 'start', 'format and start*', 'ms'),
             Row('From Python, to the first acknowledged record', 'start', 'from Python*', 'ms'),
             Row('An idle node: resident memory', 'start', 'resident memory idle, MiB', 'MiB'),
+            Row('1,000 partitions: create and write to each', 'start', '* partitions created*', 's'),
             Row('5,000 partitions: clean restart', 'start', 'clean restart*', 'ms'),
             Row('5,000 partitions: resident memory', 'start', 'resident memory with*', 'MiB'),
             Row('100,000 partitions: start after a clean shutdown', 'scale', '*: clean start, s', 's'),
             Row('100,000 partitions: start after `kill -9`', 'scale', '*: start after kill -9, s', 's'),
             Row('100,000 partitions: resident memory', 'scale', '* each: resident memory, MiB', 'MiB'),
-            Row('A partition of 1 GiB: start after `kill -9`', 'scale', '*kill -9 over 1 GiB*', 'ms'),
-            Row('The largest partition: start after `kill -9`, relative to 1 GiB', 'scale', 'the last of these*', ''),
+            Row('Start after `kill -9` with 50 GiB of records, relative to 1 GiB', 'scale', 'the last of these*', ''),
             Row('`dohle dev --all`: startup time, relative to a broker alone', 'start', 'all servers are ready*', ''),
             Row('`dohle dev --all`: resident memory', 'start', 'resident memory of all servers*', 'MiB'),
             Row('The same with `--sample`: share of a core', 'start', 'CPU of all servers*', '%'),
