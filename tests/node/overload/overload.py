@@ -1,4 +1,4 @@
-"""overload.py HOST:PORT PROCESS LIMIT SHARDS: see run."""
+"""overload.py HOST:PORT PROCESS LIMIT SHARDS [small-send-buffers]: see run."""
 import os
 import selectors
 import struct
@@ -97,8 +97,8 @@ def slow_readers_of_large_fetches():
     return f'{len(readers)} readers, {note}'
 
 
-def answers_that_nobody_takes():
-    """Every setting of the broker, sixteen times each, to connections that do not read: when buffers are full these are closed."""
+def answers_that_nobody_takes(least_peak_mib=0):
+    """Every setting of the broker, sixteen times each, to connections that do not read."""
     ask = wire.request(32, 1, wire.array([b'\4' + wire.text('1') + struct.pack('>i', -1)]) + b'\1')
     with NODE.connect() as connection:
         size = len(connection.ask(ask))
@@ -109,12 +109,18 @@ def answers_that_nobody_takes():
                 reader = NODE.connect(receive_buffer=4096)
                 readers.append(reader)
                 reader.send(ask * 16)
-            # These may wait until room has been made: about 6 s each time that the remaining readers fill the buffers again.
+            # The first of these waits while the shard serves the readers' requests, which takes up to 1 ms for each.
             note = within_the_limit(memory, max(NODE.serves(timeout=60) for _ in range(5)), most_s=45)
+            assert memory.most_mib() >= least_peak_mib, f'the responses did not fill the buffers: {note}'
         finally:
             for reader in readers:
                 reader.reset()
     return f'{len(readers)} readers, {len(readers) * 16 * size // MIB} MiB of answers, {note}'
+
+
+def unread_responses_that_stay_in_the_node():
+    """With small send buffers the kernel cannot take the responses, so the node must stop serving the readers."""
+    return answers_that_nobody_takes(least_peak_mib=LIMIT_MIB // 3)
 
 
 def in_flight(connections, data):
@@ -166,5 +172,7 @@ for each in 'healthy', 'large', 'crowded':
     NODE.create_topic(each)
 with wire.Memory(NODE) as idle:
     print(f'a node without clients has {idle.before / MIB:.0f} MiB', file=sys.stderr)
+if sys.argv[5:] == ['small-send-buffers']:
+    sys.exit(wire.run_cases([unread_responses_that_stay_in_the_node]))
 sys.exit(1 if wire.run_cases([ten_thousand_sizes_and_then_silence, ten_thousand_beginnings_of_large_frames, slow_readers_of_large_fetches, answers_that_nobody_takes,
                               a_thousand_producers_with_a_megabyte_each]) else 0)
