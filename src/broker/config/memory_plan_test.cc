@@ -18,6 +18,14 @@ TEST(MemoryPlan, DividesWhatThereIs) {
   EXPECT_EQ(shared.buffer_bytes, small.buffer_bytes);
 }
 
+TEST(MemoryPlan, TheRemoteCacheReducesOnlyTheBuffers) {
+  const auto local = plan_memory(256 * kMiB, 1);
+  const auto tiered = plan_memory(256 * kMiB, 1, 32 * kMiB);
+  EXPECT_EQ(tiered.buffer_bytes, 140 * kMiB);
+  EXPECT_EQ(tiered.request_bytes, local.request_bytes);
+  EXPECT_EQ(tiered.tail_cache_bytes, local.tail_cache_bytes);
+}
+
 TEST(MemoryPlan, HasBounds) {
   const auto large = plan_memory(512ULL << 30U, 4);
   EXPECT_EQ(large.request_bytes, 256 * kMiB);
@@ -30,10 +38,12 @@ TEST(MemoryPlan, HasBounds) {
 TEST(MemoryPlan, APartOfTheBuffersIsLeftForAnswers) {
   for (const std::uint64_t total : {16 * kMiB, 64 * kMiB, 256 * kMiB, 1024 * kMiB, 64 * 1024 * kMiB}) {
     for (const std::size_t shards : {1, 2, 4}) {
-      const auto plan = plan_memory(total, shards);
-      const auto frames = plan.request_bytes + plan.privileged_bytes + plan.unauthenticated_bytes;
-      EXPECT_LT(shards * (frames + frames / 4 + plan.tail_cache_bytes), plan.buffer_bytes)
-          << total << " " << shards;
+      for (const std::uint64_t remote_cache : {std::uint64_t{0}, total / 8, total}) {
+        const auto plan = plan_memory(total, shards, remote_cache);
+        const auto frames = plan.request_bytes + plan.privileged_bytes + plan.unauthenticated_bytes;
+        EXPECT_LT(shards * (frames + frames / 4 + plan.tail_cache_bytes), plan.buffer_bytes)
+            << total << " " << shards << " " << remote_cache;
+      }
     }
   }
 }

@@ -84,9 +84,7 @@ class ListenerSwitch final : public transport::RequestSink {
 class NodeOfRoles final : public Node {
  public:
   NodeOfRoles(runtime::Shards& shards, config::ServerConfig config, NodeOptions options)
-      : shards_(shards), config_(std::move(config)), options_(std::move(options)) {
-    if (options_.memory_bytes > 0) memory_ = config::plan_memory(options_.memory_bytes, shards_.size());
-  }
+      : shards_(shards), config_(std::move(config)), options_(std::move(options)) {}
 
   runtime::Task<Result<>> start();
   runtime::Task<void> stop() override;
@@ -490,6 +488,10 @@ runtime::Task<Result<>> NodeOfRoles::start_all_parts() {
   DOHLE_CO_TRY(co_await security_->load());
   DOHLE_CO_ASSIGN(tiered_storage_,
                   TieredStorage::open(shards_, config_, options_.memory_bytes, options_.make_object_store));
+  if (options_.memory_bytes > 0) {
+    const std::uint64_t remote_cache_bytes = tiered_storage_ ? tiered_storage_->cache_bytes * shards_.size() : 0;
+    memory_ = config::plan_memory(options_.memory_bytes, shards_.size(), remote_cache_bytes);
+  }
   DOHLE_CO_TRY(open_directories());
   DOHLE_CO_ASSIGN(audit_log_, security::AuditLog::open(config_.originals(),
                                                        {shards_, config_.is_broker() ? "broker" : "controller",

@@ -66,7 +66,8 @@ Result<std::unique_ptr<TieredStorage>> TieredStorage::open(runtime::Shards& shar
     cache_bytes = std::min(cache_bytes, memory_bytes / 8);
   }
   tiered->cache_bytes = cache_bytes / shards.size();
-  tiered->buffers.emplace(shards, memory_bytes > 0 ? config::plan_memory(memory_bytes, shards.size()).buffer_bytes : 0);
+  const config::MemoryPlan plan = config::plan_memory(memory_bytes, shards.size(), tiered->cache_bytes * shards.size());
+  tiered->buffers.emplace(shards, memory_bytes > 0 ? plan.buffer_bytes : 0);
   tiered->copy_quota.set_window(
       std::chrono::seconds(values.get_int("remote.log.manager.copy.quota.window.size.seconds")));
   tiered->fetch_quota.set_window(

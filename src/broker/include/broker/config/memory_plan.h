@@ -21,14 +21,19 @@ struct MemoryPlan {
 // other three eighths are for everything else: connections, decoded requests, the state of partitions and groups. With
 // plenty of memory the parts do not grow without end: what left the tail cache is in the page cache, and beyond 32 MiB a
 // shard it brings nothing but a larger process.
-[[nodiscard]] constexpr MemoryPlan plan_memory(std::uint64_t total_bytes, std::size_t shards) {
+//
+// The cache of remote segments is not made of buffers, so the five eighths are taken from what it leaves. At most an
+// eighth of the total is deducted for it, which keeps room for responses.
+[[nodiscard]] constexpr MemoryPlan plan_memory(std::uint64_t total_bytes, std::size_t shards,
+                                               std::uint64_t remote_cache_bytes = 0) {
   constexpr std::uint64_t kMiB = 1U << 20U;
   const std::uint64_t share = total_bytes / std::max<std::size_t>(1, shards);
+  const std::uint64_t uncached_bytes = total_bytes - std::min(remote_cache_bytes, total_bytes / 8);
   return {.request_bytes = std::clamp(share / 5, 1 * kMiB, 256 * kMiB),
           .privileged_bytes = std::clamp(share / 16, 1 * kMiB, 64 * kMiB),
           .unauthenticated_bytes = std::clamp(share / 64, 1 * kMiB, 4 * kMiB),
           .tail_cache_bytes = std::clamp(share / 8, 1 * kMiB, 32 * kMiB),
-          .buffer_bytes = std::max(total_bytes / 8 * 5, 8 * kMiB * std::max<std::size_t>(1, shards))};
+          .buffer_bytes = std::max(uncached_bytes / 8 * 5, 8 * kMiB * std::max<std::size_t>(1, shards))};
 }
 
 }  // namespace dohle::broker::config
