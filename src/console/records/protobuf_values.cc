@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <formats/protobuf/json_mapping.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/dynamic_message.h>
 #include <google/protobuf/text_format.h>
@@ -66,6 +67,9 @@ Json undecodable_part(const pb::Message& message, const std::string& why) {
 Json print_message(const pb::Message& message) {
   // The library aborts on a message that lacks required fields.
   if (!message.IsInitialized()) return undecodable_part(message, "missing " + message.InitializationErrorString());
+  if (const auto printable = registry::protobuf::check_printable(message); !printable) {
+    return undecodable_part(message, printable.error().message);
+  }
   pb::util::JsonPrintOptions options;
   options.always_print_primitive_fields = true;
   std::string text;

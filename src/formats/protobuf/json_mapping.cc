@@ -1,11 +1,13 @@
-#include "protobuf/json_mapping.h"
+#include <formats/protobuf/json_mapping.h>
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <base/exact_number.h>
 #include <fmt/format.h>
+#include <google/protobuf/any.pb.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
@@ -18,6 +20,22 @@ namespace {
 std::unexpected<Error> unsupported_group(const pb::FieldDescriptor& field) {
   return fail(Errc::kMalformed,
               fmt::format("{} is a proto2 group, and groups cannot be converted to or from JSON", field.full_name()));
+}
+
+bool has_undefined_type(const pb::FieldDescriptor& field) {
+  return field.message_type() != nullptr && field.message_type()->file()->is_placeholder();
+}
+
+std::unexpected<Error> undefined_type(const pb::FieldDescriptor& field) {
+  return fail(Errc::kMalformed, fmt::format("{} has the type {}, which the schema neither defines nor imports",
+                                            field.full_name(), field.message_type()->full_name()));
+}
+
+bool is_any(const pb::Descriptor& type) { return type.full_name() == "google.protobuf.Any"; }
+
+// Null if the schema has no such type.
+const pb::Descriptor* packed_type(const pb::Descriptor& any, const std::string& url) {
+  return any.file()->pool()->FindMessageTypeByName(url.substr(url.rfind('/') + 1));
 }
 
 const pb::FieldDescriptor* field_for_member(const pb::Descriptor& type, const std::string& name) {
@@ -39,6 +57,10 @@ Result<Json> exact_integer(const pb::FieldDescriptor& field, const Json& value) 
 Result<Json> exact_field(const pb::FieldDescriptor& field, const Json& value) {
   if (value.is_null()) return value;
   if (field.type() == pb::FieldDescriptor::TYPE_GROUP) return unsupported_group(field);
+  if (has_undefined_type(field)) {
+    if (value.is_array() && value.items().empty()) return Json();
+    return undefined_type(field);
+  }
   if (value.is_array()) {
     Json out = Json::array();
     for (const Json& item : value.items()) {
@@ -68,6 +90,42 @@ Result<Json> exact_field(const pb::FieldDescriptor& field, const Json& value) {
   }
 }
 
+Result<> check_message(const pb::Message& message, int depth);
+
+Result<> check_packed_message(const pb::Message& message, int depth) {
+  pb::Any any;
+  if (!any.ParseFromString(message.SerializePartialAsString())) return {};
+  const pb::Descriptor* type = packed_type(*message.GetDescriptor(), any.type_url());
+  if (type == nullptr) return {};  // libprotobuf reports it
+  const std::unique_ptr<pb::Message> packed(message.GetReflection()->GetMessageFactory()->GetPrototype(type)->New());
+  if (!packed->ParsePartialFromString(any.value())) {
+    return fail(Errc::kMalformed, fmt::format("the bytes are not a valid {}", type->full_name()));
+  }
+  return check_message(*packed, depth + 1);
+}
+
+Result<> check_message(const pb::Message& message, int depth) {
+  constexpr int kMaxDepth = 128;  // more than libprotobuf parses or prints
+  if (depth > kMaxDepth) return fail(Errc::kMalformed, "the message is nested too deeply");
+  if (is_any(*message.GetDescriptor())) DOHLE_TRY(check_packed_message(message, depth));
+  const pb::Reflection& reflection = *message.GetReflection();
+  std::vector<const pb::FieldDescriptor*> fields;
+  reflection.ListFields(message, &fields);
+  for (const pb::FieldDescriptor* field : fields) {
+    if (field->type() == pb::FieldDescriptor::TYPE_GROUP) return unsupported_group(*field);
+    if (field->type() != pb::FieldDescriptor::TYPE_MESSAGE) continue;
+    if (has_undefined_type(*field)) return undefined_type(*field);
+    if (!field->is_repeated()) {
+      DOHLE_TRY(check_message(reflection.GetMessage(message, field), depth + 1));
+      continue;
+    }
+    for (int at = 0; at < reflection.FieldSize(message, field); ++at) {
+      DOHLE_TRY(check_message(reflection.GetRepeatedMessage(message, field, at), depth + 1));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Json> with_exact_integers(const pb::Descriptor& type, const Json& value) {
@@ -76,14 +134,15 @@ Result<Json> with_exact_integers(const pb::Descriptor& type, const Json& value) 
     const bool is_wrapper = type.file()->name() == "google/protobuf/wrappers.proto" && type.field_count() == 1;
     return is_wrapper ? exact_field(*type.field(0), value) : Result<Json>(value);
   }
-  const pb::Descriptor* actual = &type;
-  if (type.full_name() == "google.protobuf.Any") {
-    const std::string url = value.text_of("@type");
-    actual = type.file()->pool()->FindMessageTypeByName(url.substr(url.rfind('/') + 1));
-    if (actual == nullptr) return value;
-  }
+  const pb::Descriptor* actual = is_any(type) ? packed_type(type, value.text_of("@type")) : &type;
+  if (actual == nullptr) return value;
   Json out = Json::object();
   for (const Json::Member& member : value.members()) {
+    if (is_any(*actual) && member.name == "value") {  // an Any in an Any
+      DOHLE_ASSIGN(Json inner, with_exact_integers(*actual, member.value));
+      out.add(member.name, std::move(inner));
+      continue;
+    }
     const pb::FieldDescriptor* field = field_for_member(*actual, member.name);
     DOHLE_ASSIGN(Json exact, field == nullptr ? Result<Json>(member.value) : exact_field(*field, member.value));
     out.add(member.name, std::move(exact));
@@ -91,22 +150,6 @@ Result<Json> with_exact_integers(const pb::Descriptor& type, const Json& value) 
   return out;
 }
 
-Result<> check_no_groups(const pb::Message& message) {
-  const pb::Reflection& reflection = *message.GetReflection();
-  std::vector<const pb::FieldDescriptor*> fields;
-  reflection.ListFields(message, &fields);
-  for (const pb::FieldDescriptor* field : fields) {
-    if (field->type() == pb::FieldDescriptor::TYPE_GROUP) return unsupported_group(*field);
-    if (field->type() != pb::FieldDescriptor::TYPE_MESSAGE) continue;
-    if (!field->is_repeated()) {
-      DOHLE_TRY(check_no_groups(reflection.GetMessage(message, field)));
-      continue;
-    }
-    for (int at = 0; at < reflection.FieldSize(message, field); ++at) {
-      DOHLE_TRY(check_no_groups(reflection.GetRepeatedMessage(message, field, at)));
-    }
-  }
-  return {};
-}
+Result<> check_printable(const pb::Message& message) { return check_message(message, 0); }
 
 }  // namespace dohle::registry::protobuf

@@ -5,6 +5,7 @@
 
 #include <base/base64.h>
 #include <fmt/format.h>
+#include <formats/protobuf/json_mapping.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/descriptor_database.h>
 #include <google/protobuf/dynamic_message.h>
@@ -12,7 +13,6 @@
 #include <google/protobuf/util/json_util.h>
 
 #include "protobuf/files.h"
-#include "protobuf/json_mapping.h"
 #include "protobuf/message_indexes.h"
 #include "protobuf/tags.h"
 #include "protobuf/text.h"
@@ -252,7 +252,7 @@ Result<Json> ProtobufSchema::decode(Bytes bytes, bool preserve_field_names) cons
   if (!message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return fail(Errc::kMalformed, fmt::format("the bytes are not a valid {}", type->full_name()));
   }
-  DOHLE_TRY(protobuf::check_no_groups(*message));
+  DOHLE_TRY(protobuf::check_printable(*message));
   pb::util::JsonPrintOptions options;
   options.always_print_primitive_fields = true;
   options.preserve_proto_field_names = preserve_field_names;

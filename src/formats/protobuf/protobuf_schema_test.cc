@@ -152,5 +152,40 @@ TEST(ProtobufSchema, RecordsSayWhichMessageTheyHave) {
   EXPECT_FALSE(schema->decode({}));
 }
 
+// Confluent's registry has stored schemas that lack an import.
+TEST(ProtobufUndefinedType, AValueIsAnErrorInBothDirections) {
+  const std::string text = R"(syntax = "proto3"; import "google/protobuf/any.proto";
+    message Order { int32 id = 1; repeated Item items = 2; Item first = 3; map<string, Item> named = 4;
+                    google.protobuf.Any extra = 5; Order parent = 6; })";
+  const auto complete = parse(text + " message Item { int32 count = 1; }");
+  const auto stored = parse_schema("PROTOBUF", text, {}, false);
+  ASSERT_TRUE(complete && stored);
+  for (const char* const json : {
+           R"({"items": [{"count": 1}]})",
+           R"({"first": {"count": 1}})",
+           R"({"named": {"a": {"count": 1}}})",
+           R"({"parent": {"items": [{}]}})",
+           R"({"extra": {"@type": "type.googleapis.com/Order", "items": [{}]}})",
+           R"({"extra": {"@type": "type.googleapis.com/google.protobuf.Any",
+                         "value": {"@type": "type.googleapis.com/Order", "items": [{}]}}})",
+       }) {
+    SCOPED_TRACE(json);
+    const Json value = parse_json(json).value();
+    const auto bytes = complete->encode(value);
+    ASSERT_TRUE(bytes) << bytes.error().message;
+    EXPECT_TRUE(complete->decode(*bytes));
+    const auto decoded = (*stored)->decode(*bytes);
+    const auto encoded = (*stored)->encode(value);
+    ASSERT_FALSE(decoded || encoded);
+    EXPECT_THAT(decoded.error().message, HasSubstr("has the type Item, which the schema neither defines nor imports"));
+    EXPECT_EQ(encoded.error().message, decoded.error().message);
+  }
+
+  const auto bytes = complete->encode(parse_json(R"({"id": 7})").value()).value();
+  const auto without_items = (*stored)->decode(bytes);
+  ASSERT_TRUE(without_items) << without_items.error().message;
+  EXPECT_EQ((*stored)->encode(*without_items).value(), bytes);
+}
+
 }  // namespace
 }  // namespace dohle::registry
