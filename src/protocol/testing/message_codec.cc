@@ -92,7 +92,7 @@ struct FormWriter {
       case FieldType::kInt64:
         return whole<std::int64_t>(w, field, node);
       case FieldType::kFloat64: {
-        const std::string text = node.dump();
+        const std::string text = node.is_string() ? node.as_string() : node.dump();  // NaN and the infinities
         double number = 0;
         const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number);
         if (parsed.ec != std::errc()) return say(field.name, "expected a number");
