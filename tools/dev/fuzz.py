@@ -96,7 +96,11 @@ def run_for(command, seconds, out):
     if process.poll() is not None:
         return process.returncode, spent
     process.send_signal(signal.SIGINT)
-    process.wait()
+    try:
+        process.wait(INPUT_S)
+    except subprocess.TimeoutExpired:  # libFuzzer's signal handler can deadlock
+        process.kill()
+        process.wait()
     return 0, spent
 
 
