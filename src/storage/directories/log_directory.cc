@@ -117,11 +117,11 @@ runtime::Task<Result<>> LogDirectory::write_checkpoints_on_owner(CollectedOffset
 }
 
 // Without them a start takes longer: a full disk goes without.
-void LogDirectory::write_log_summaries(std::int64_t epoch) const {
+void LogDirectory::write_log_summaries(std::int64_t epoch, const TransactionIndexFiles& written) const {
   if (epoch < 0) return;
-  const auto content = format_log_summaries(epoch, summarize_logs(files_, path_));
-  const auto written = runtime::write_file_atomically(files_, path_of(kLogSummariesFile), as_text(content));
-  if (!written) log::warn("storage", "{}", written.error().message);
+  const auto content = format_log_summaries(epoch, summarize_logs(files_, path_, written));
+  const auto saved = runtime::write_file_atomically(files_, path_of(kLogSummariesFile), as_text(content));
+  if (!saved) log::warn("storage", "{}", saved.error().message);
 }
 
 Result<std::unique_ptr<LogDirectory>> LogDirectory::open(const std::string& path, runtime::Shards& shards,
@@ -305,9 +305,9 @@ runtime::Task<void> LogDirectory::sync_everything() {
   if (!synced) commit_log_.report_failure(synced.error());
 }
 
-runtime::Task<Result<>> LogDirectory::write_clean_marker(std::int64_t broker_epoch) {
-  co_return co_await runtime::run_on(commit_log_.background(), [this, broker_epoch]() -> Result<> {
-    write_log_summaries(broker_epoch);
+runtime::Task<Result<>> LogDirectory::write_clean_marker(std::int64_t broker_epoch, TransactionIndexFiles written) {
+  co_return co_await runtime::run_on(commit_log_.background(), [this, broker_epoch, &written]() -> Result<> {
+    write_log_summaries(broker_epoch, written);
     DOHLE_TRY(write_whatever_happens(kCleanMarkerFile, format_clean_marker(broker_epoch)));
     if (!incarnations_ || incarnations_->has_lost_records) return {};
     static_cast<void>(files_.rename(path_of(incarnations_file_), path_of(kStoppedIncarnationsFile)));

@@ -330,7 +330,9 @@ runtime::Task<Result<>> LogManager::State::shutdown(State* self, std::int64_t br
   for (std::size_t i = 0; i < self->directories.size(); ++i) {
     LogDirectory& directory = *self->directories[i];
     if (self->loaded && result && !directory.offline()) {
-      auto marked = co_await directory.write_clean_marker(broker_epoch);
+      const auto slot = std::ranges::find(self->slots, &directory, &DirectorySlot::directory);
+      auto written = slot == self->slots.end() ? TransactionIndexFiles{} : std::move((*slot)->transaction_indexes);
+      auto marked = co_await directory.write_clean_marker(broker_epoch, std::move(written));
       if (!marked) result = std::move(marked);
     }
     directory.release();

@@ -386,7 +386,10 @@ runtime::Task<Result<>> ShardLogsImpl::close_logs() {
 
 runtime::Task<runtime::Unit> ShardLogsImpl::drop_logs() {
   for (auto& [partition, managed] : logs_) {
-    if (!managed.slot->directory->offline()) managed.log->note_close_synced();
+    if (managed.slot->directory->offline()) continue;
+    managed.log->note_close_synced();
+    auto files = managed.log->transaction_index_files();
+    if (!files.empty()) managed.slot->transaction_indexes.emplace(partition, std::move(files));
   }
   stopped_offsets_ = offsets();
   logs_.clear();  // on their own shard: so are the buffers they hold

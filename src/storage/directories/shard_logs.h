@@ -37,6 +37,7 @@ struct DirectorySlot {
   std::atomic<std::uint64_t> scanned_bytes{0};
   // Replicated logs without a topic id, which get_or_create() opens. Set before any log is opened.
   std::set<TopicPartition> unidentified_replicas;
+  TransactionIndexFiles transaction_indexes;  // at a clean stop; the shards add theirs one after another
 };
 using DirectorySlots = std::vector<std::unique_ptr<DirectorySlot>>;
 

@@ -1,5 +1,6 @@
 #include "files/log_summaries.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -54,9 +55,18 @@ std::optional<LogSummary> summarize(runtime::FileSystem& fs, const std::string& 
       .topic_id = **id, .epochs = std::move(*entries), .files = std::move(*files), .last_change = *changed};
 }
 
+void insert_or_replace(std::vector<runtime::DirectoryEntry>& sorted, const runtime::DirectoryEntry& file) {
+  const auto at = std::ranges::lower_bound(sorted, file.name, {}, &runtime::DirectoryEntry::name);
+  if (at != sorted.end() && at->name == file.name) {
+    *at = file;
+  } else {
+    sorted.insert(at, file);
+  }
+}
+
 }  // namespace
 
-LogSummaries summarize_logs(runtime::FileSystem& fs, const std::string& log_directory) {
+LogSummaries summarize_logs(runtime::FileSystem& fs, const std::string& log_directory, const TransactionIndexFiles& written) {
   LogSummaries out;
   const auto entries = fs.list(log_directory, [](std::string_view) { return false; });
   if (!entries) return out;
@@ -66,6 +76,11 @@ LogSummaries summarize_logs(runtime::FileSystem& fs, const std::string& log_dire
     if (auto summary = summarize(fs, runtime::join_path(log_directory, entry.name))) {
       out.emplace(parsed->partition, std::move(*summary));
     }
+  }
+  for (const auto& [partition, files] : written) {
+    const auto summary = out.find(partition);
+    if (summary == out.end()) continue;
+    for (const auto& file : files) insert_or_replace(summary->second.files, file);
   }
   return out;
 }

@@ -27,7 +27,8 @@ struct LogSummary {
 };
 
 // Of all partitions in a log directory that nobody uses. What cannot be read is left out. Blocks.
-[[nodiscard]] LogSummaries summarize_logs(runtime::FileSystem& fs, const std::string& log_directory);
+// Transaction indexes are listed as they were `written`: nothing else would tell the next start that one is missing.
+[[nodiscard]] LogSummaries summarize_logs(runtime::FileSystem& fs, const std::string& log_directory, const TransactionIndexFiles& written);
 [[nodiscard]] std::vector<std::uint8_t> format_log_summaries(std::int64_t broker_epoch, const LogSummaries& summaries);
 // kCorrupt when it is damaged; kNotFound when it is of another life than the one that ended with this broker epoch.
 [[nodiscard]] Result<LogSummaries> parse_log_summaries(Bytes content, std::int64_t broker_epoch);

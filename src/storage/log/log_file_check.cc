@@ -68,6 +68,15 @@ runtime::Task<Result<>> Log::check_files(std::function<bool()> is_current) {
   return state_->check_files(std::move(is_current));
 }
 
+std::vector<runtime::DirectoryEntry> Log::transaction_index_files() const {
+  std::vector<runtime::DirectoryEntry> files;
+  for (const auto& [base, segment] : state_->segments) {
+    const std::uint64_t size = segment->transaction_index().written_bytes();
+    if (size > 0) files.push_back({.name = file_name(base, kTxnIndexSuffix), .size = size});
+  }
+  return files;
+}
+
 Log::State::SegmentLayout Log::State::segment_layout() {
   if (segments.size() == 1) return {};
   return {.count = segments.size(),

@@ -225,6 +225,24 @@ TEST_F(LogRepairTest, LostTransactionIndexIsRebuiltAfterACleanStop) {
   }
 }
 
+TEST_F(LogRepairTest, TransactionIndexThatIsLostJustBeforeACleanStopIsRebuilt) {
+  const std::string index = "/data/t-0/00000000000000000000.txnindex";
+  append_records(2, ProducerId(7));
+  append_abort_marker(ProducerId(7));
+  for (const bool is_active_segment : {true, false}) {
+    if (!is_active_segment) roll();
+    for (const bool is_removed : {true, false}) {
+      append_records(1);
+      ASSERT_TRUE(is_removed ? world.files().remove_file(index).has_value()
+                             : world.files().open(index, runtime::OpenMode::kTruncate).has_value());
+      world.stop_cleanly();
+      start();
+      EXPECT_EQ(world.read(*log, 0, {.tell_aborted = true}).value().aborted.size(), 1U)
+          << is_active_segment << is_removed;
+    }
+  }
+}
+
 TEST_F(LogRepairTest, ScanRebuildsACorruptTransactionIndex) {
   const std::string index = "/data/t-0/00000000000000000000.txnindex";
   append_records(2, ProducerId(7));

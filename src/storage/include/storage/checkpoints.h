@@ -8,6 +8,7 @@
 
 #include <base/ids.h>
 #include <base/result.h>
+#include <runtime/file_system.h>
 #include <runtime/task.h>
 
 namespace dohle::storage {
@@ -22,6 +23,8 @@ using OffsetMap = std::map<TopicPartition, Offset>;
 
 struct LogSummary;
 using LogSummaries = std::map<TopicPartition, LogSummary>;
+// By partition, the result of Log::transaction_index_files() where it is not empty.
+using TransactionIndexFiles = std::map<TopicPartition, std::vector<runtime::DirectoryEntry>>;
 
 // One log's entries in the four checkpoints.
 struct LogCheckpoint {

@@ -224,6 +224,8 @@ class Log {
   // is open; otherwise a removed or short segment becomes suspect. Also updates .dohle-segments. Nothing is changed
   // unless `is_current` confirms that the log's directory is still its own.
   [[nodiscard]] runtime::Task<Result<>> check_files(std::function<bool()> is_current);
+  // The names of its transaction indexes and the sizes that it has written, whatever is on disk now.
+  [[nodiscard]] std::vector<runtime::DirectoryEntry> transaction_index_files() const;
   // Whether its closed segments have changed since check_files().
   [[nodiscard]] bool has_new_segment_list() const;
   // Removes files whose file.delete.delay.ms has passed; on a full disk, without that delay. A busy log keeps some

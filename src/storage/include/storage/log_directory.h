@@ -99,7 +99,7 @@ class LogDirectory final : public CheckpointStore {
   // Everything that was written to it so far is durable afterwards, or it is offline.
   [[nodiscard]] runtime::Task<void> sync_everything();
   // Its logs are closed. What they are like is written down too, so that the next start need not look into each.
-  [[nodiscard]] runtime::Task<Result<>> write_clean_marker(std::int64_t broker_epoch);
+  [[nodiscard]] runtime::Task<Result<>> write_clean_marker(std::int64_t broker_epoch, TransactionIndexFiles written = {});
   [[nodiscard]] Result<runtime::SpaceInfo> space() { return files_.space(path_); }
   // Gives the lock back. Nothing may be in flight.
   void release() { lock_.reset(); }
@@ -111,7 +111,7 @@ class LogDirectory final : public CheckpointStore {
   [[nodiscard]] bool drop_stale_entries(const std::string& file, OffsetMap& offsets) const;
   [[nodiscard]] runtime::Task<Result<>> lower_checkpoints_on_owner(TopicPartition partition, LogCheckpoint limits);
   [[nodiscard]] runtime::Task<Result<>> write_checkpoints_on_owner(CollectedOffsets collected);
-  void write_log_summaries(std::int64_t epoch) const;
+  void write_log_summaries(std::int64_t epoch, const TransactionIndexFiles& written) const;
 
   std::string path_;
   runtime::Shard& owner_;
