@@ -31,11 +31,11 @@ std::unique_ptr<runtime::Connection> with_tls(ShardServer& server, std::unique_p
 ServerConnection::ServerConnection(ShardServer& server, std::unique_ptr<runtime::Connection> connection,
                                    const ListenerOptions& listener, std::uint64_t number)
     : server_(&server),
-      number_(number),
       security_(listener.security != nullptr ? listener.security->get() : nullptr),
       connection_(with_tls(server, std::move(connection), security_.get(), listener.file_reader)),
       input_(*connection_, server.scratch(), server.options().max_frame_bytes),
       last_active_(server.now()) {
+  number_ = number;
   listener_ = listener.name;
   peer_ = connection_->peer();
   local_ = connection_->local();

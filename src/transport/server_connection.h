@@ -65,7 +65,6 @@ class ServerConnection final : public ConnectionContext,
   [[nodiscard]] Usage usage() const { return {is_closed_, last_started_ > 0, running_ > 0, last_active_}; }
   void add_counts(ServerCounts& counts) const;
   [[nodiscard]] ShardServer& server() { return *server_; }
-  [[nodiscard]] std::uint64_t number() const { return number_; }
 
  private:
   // What the reader waits for: bytes, memory for a frame, or that the frame's request may start.
@@ -97,7 +96,6 @@ class ServerConnection final : public ConnectionContext,
   void end_unauthenticated(const Error& why);
 
   ShardServer* server_;
-  std::uint64_t number_;  // unique in its server
   std::shared_ptr<const ListenerSecurity> security_;  // until run() has begun
   std::unique_ptr<runtime::Connection> connection_;
   std::unique_ptr<SaslSession> sasl_;  // null without SASL

@@ -1,6 +1,7 @@
 // EndTxn (26): a producer commits or aborts. From version 5 on its epoch rises by it (KIP-890).
 #include <protocol/messages/end_txn_request.h>
 
+#include "handlers/abandoned_request.h"
 #include "handlers/transaction_request.h"
 
 namespace dohle::broker {
@@ -15,6 +16,12 @@ constexpr std::int16_t kFirstVersionThatRaises = 5;
 Answer<protocol::EndTxnResponse> handle_end_txn(RequestContext& ctx, const protocol::EndTxnRequest& request,
                                                 ShardTransactions& transactions) {
   const auto client_version = static_cast<std::int16_t>(ctx.version() >= kFirstVersionThatRaises ? 2 : 0);
+  if (client_version == 0) {
+    const auto sender = sender_of(ctx, request.producer_id, request.transactional_id.get());
+    if (co_await is_abandoned(ctx, {sender})) {
+      co_return protocol::EndTxnResponse{.error_code = number(protocol::ErrorCode::kRequestTimedOut)};
+    }
+  }
   auto response = co_await transactions.router().call(
       request.transactional_id, &coordinator::TransactionCoordinator::end, client_version, request);
   response.error_code = fenced_error(response.error_code, ctx.version(), kFirstVersionWithFenced);

@@ -4,6 +4,7 @@
 #include <coordinator/group/offset_errors.h>
 #include <protocol/messages/txn_offset_commit_request.h>
 
+#include "handlers/abandoned_request.h"
 #include "handlers/committed_topics.h"
 #include "handlers/group_request.h"
 #include "handlers/transaction_request.h"
@@ -77,6 +78,10 @@ Answer<TxnOffsetCommitResponse> handle_txn_offset_commit(RequestContext& ctx, co
   if (known.group_id.empty()) {
     join_topics(response, by_id, coordinator::commit_error(known, ErrorCode::kInvalidGroupId));
     co_return response;
+  }
+  if (enlistment_of_offset_commit(ctx.version()) != Enlistment::kAdd) {
+    const auto sender = sender_of(ctx, request.producer_id, request.group_id.get());
+    if (co_await is_abandoned(ctx, {sender})) co_return TxnOffsetCommitResponse{};
   }
   const Verification confirmed = co_await confirm(ctx, known, groups, transactions);
   if (confirmed.error != ErrorCode::kNone) {

@@ -30,6 +30,8 @@ class ConnectionContext {
   [[nodiscard]] const runtime::Endpoint& local() const { return local_; }
   // Unique in the process, with both addresses, as Kafka's: "127.0.0.1:9092-127.0.0.1:40000-7".
   [[nodiscard]] const std::string& id() const { return id_; }
+  // Unique in its server, and higher for a connection that was accepted later.
+  [[nodiscard]] std::uint64_t number() const { return number_; }
   // Stopped when the connection is closed: a parked request then need not wait any longer.
   [[nodiscard]] runtime::StopSource& closed() { return closed_; }
 
@@ -59,6 +61,7 @@ class ConnectionContext {
   runtime::Endpoint peer_;
   runtime::Endpoint local_;
   std::string id_;
+  std::uint64_t number_ = 0;
   bool privileged_ = false;
   bool authenticated_ = false;
   runtime::StopSource closed_;

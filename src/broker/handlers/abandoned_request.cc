@@ -1,0 +1,41 @@
+#include "handlers/abandoned_request.h"
+
+#include <chrono>
+
+#include <base/hash_map.h>
+#include <base/log.h>
+#include <base/mark.h>
+#include <runtime/sync.h>
+
+namespace dohle::broker {
+namespace {
+
+// The end of the stream follows the last request within a round trip.
+constexpr std::chrono::seconds kWaitForClose{1};
+
+}  // namespace
+
+SenderConnections::Sender sender_of(const RequestContext& ctx, std::int64_t producer_id, std::string_view scope) {
+  const FixedHash hash;
+  return mix_hash(hash(ctx.request.header().api_key) + hash(scope)) + hash(producer_id);
+}
+
+runtime::Task<bool> is_abandoned(RequestContext& ctx, std::vector<SenderConnections::Sender> senders) {
+  SenderConnections& known = ctx.broker.sender_connections();
+  transport::ConnectionContext& connection = ctx.request.connection();
+  std::erase_if(senders, [&](auto sender) { return !known.is_replaced(sender, connection.number()); });
+  if (senders.empty()) co_return false;
+
+  ctx.request.enqueued();  // the end of the stream may be behind further requests
+  const bool stays_open = co_await runtime::sleep_for(kWaitForClose, &connection.closed());
+  if (stays_open) {
+    for (const auto sender : senders) known.note_pool(sender);
+    co_return false;
+  }
+  DOHLE_MARK("transactions.abandoned_request_ignored");
+  log::info("coordinator", "Ignoring a late transactional request from {}, which has already retried it",
+            connection.peer().to_string());
+  co_return true;
+}
+
+}  // namespace dohle::broker
