@@ -13,6 +13,8 @@ def check(history):
     found = []
     for (tp, value), at in sorted(offsets.items()):
         at = {offset for offset in at if not history.rotted(tp, offset)}
-        if len(at) > 1 and value.rsplit('-', 1)[0] in idempotent and not history.expired_before_retry(tp, value):
+        if len(at) == 2 and history.expired_before_retry(tp, value, min(at)):
+            continue
+        if len(at) > 1 and value.rsplit('-', 1)[0] in idempotent:
             found.append(f'{value} is at {len(at)} offsets of {place(tp)}: {sorted(at)}')
     return found

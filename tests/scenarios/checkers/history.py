@@ -38,12 +38,13 @@ class History:
         which is lower again on a new leader if the request was not replicated, as in Kafka."""
         return any(trim['tp'] == tp and offset < trim['o'] <= trim['end'] and trim['n'] < before['n'] for trim in self.by_kind['trim'])
 
-    def expired_before_retry(self, tp: tuple[str, int], value: str) -> bool:
-        """Whether a node started while the record was unacknowledged and older than retention.ms. If retention has deleted
-        the record, the node knows only the producer's last batch, from a snapshot, and stores a retry of an earlier one again."""
+    def expired_before_retry(self, tp: tuple[str, int], value: str, original: int) -> bool:
+        """Whether retention has deleted the record's copy at `original`, and a node started while the record was unacknowledged and
+        older than retention.ms. That node knows only the producer's last batch, from a snapshot, and stores a retry of an earlier one again."""
         retention_us = int(self.topics().get(tp[0], {}).get('retention.ms', -1)) * 1000
         times = {event['e']: event['t'] for event in self.of('send', 'ack') if (event['tp'], event['v']) == (tp, value)}
-        if retention_us < 0 or len(times) < 2:
+        is_deleted = any(event['tp'] == tp and original < event['start'] for event in self.by_kind['final'])
+        if retention_us < 0 or len(times) < 2 or not is_deleted:
             return False
         return any(times['send'] + retention_us < boot['t'] < times['ack'] for boot in self.by_kind['boot'])
 

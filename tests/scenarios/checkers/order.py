@@ -53,6 +53,8 @@ def producers(history):
     for (who, tp), records in sorted(acked.items()):
         records.sort()
         for before, after in zip(records, records[1:]):
-            if after[1] <= before[1] and not was_stored_again(history, tp, before, after) and not history.expired_before_retry(tp, before[2]):
+            if after[1] > before[1] or was_stored_again(history, tp, before, after):
+                continue
+            if not history.expired_before_retry(tp, before[2], after[1] - 1):  # its original preceded the later record
                 found.append(f'{who}: {before[2]} is at {place(tp)}@{before[1]}, {after[2]}, sent later, at {after[1]}')
     return found

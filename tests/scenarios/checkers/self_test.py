@@ -307,17 +307,20 @@ class Order(unittest.TestCase):
         self.assertTrue(found('C5', idempotent, ack('p1-1', 1), ack('p1-2', 0)))
 
     def test_a_retry_is_stored_again_only_after_retention_and_a_restart(self):
-        def findings(config, boot_us):
+        def findings(config, boot_us, log_start=2, more=()):
             lines = [event(0, 'p1', 'producer', acks=-1, idem=1), event(0, 'setup', 'topic', name='t', config=config),
                      event(0, 'p1', 'send', tp=T, v='p1-1'), event(boot_us, 'node1', 'boot'),
                      event(5000, 'p1', 'ack', tp=T, v='p1-2', o=1), event(5000, 'p1', 'ack', tp=T, v='p1-1', o=2),
-                     poll('r', (0, 'p1-1', 5), (1, 'p1-2', 5), (2, 'p1-1', 5))]
+                     poll('r', (0, 'p1-1', 5), (1, 'p1-2', 5), (2, 'p1-1', 5), *more),
+                     event(9000, 'final', 'final', tp=T, start=log_start, end=4)]
             return [bool(found(name, *lines)) for name in ('C3', 'C5')]
 
         self.assertEqual(findings({'retention.ms': '3'}, 4000), [False, False])
         self.assertEqual(findings({'retention.ms': '3'}, 2000), [True, True])
         self.assertEqual(findings({'retention.ms': '3'}, 6000), [True, True])
         self.assertEqual(findings({}, 4000), [True, True])
+        self.assertEqual(findings({'retention.ms': '3'}, 4000, log_start=0), [True, True])
+        self.assertEqual(findings({'retention.ms': '3'}, 4000, more=[(3, 'p1-1', 5)]), [True, False])
 
 
 class Bounds(unittest.TestCase):
