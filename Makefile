@@ -117,7 +117,7 @@ endif
 test-interop: interop-packages
 	@tools/dev/fetch_jars.sh
 	@$(configure_for_tests)
-	@$(call pytest_then_alone,interop,interop and not other_shards)
+	@$(call pytest_then_alone,interop,interop and not other_shards,$(WITHOUT:%=--ignore %))
 
 SEEDS ?= 400
 .PHONY: sim

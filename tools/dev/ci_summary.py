@@ -1,6 +1,7 @@
 """Prints the end of the output of .ci/run, and exits with 1 unless every phase has passed: ci_summary.py LOGS SECONDS
 
 LOGS has NAME.log for each phase, and the file `phases` with a line `NAME STATUS SECONDS` for each.
+The file `omitted` names the tiers for which there was no time.
 """
 
 import pathlib
@@ -47,6 +48,9 @@ def summary(logs: pathlib.Path, total_s: int) -> tuple[list[str], bool]:
         )
         if status != 0:
             explanations += explanation(name, output)
+    omitted = (logs / 'omitted').read_text().strip() if 'interop' in ran else ''
+    if omitted:
+        times.insert(0, f'NOT RUN, because the build was slow; run .ci/run again to include them: {omitted}')
     lines = [
         *costs,
         f'{passed} passed, {failed} failed, {skipped} skipped',
