@@ -18,6 +18,8 @@ namespace {
 constexpr std::uint32_t kMagic = 0x444f484c;  // DOHL
 constexpr std::size_t kCrcAt = 4;
 constexpr std::size_t kCoveredFrom = 8;
+// As `last_change` it matches no directory, so the next start reads the topic id and the epochs itself.
+constexpr std::int64_t kOnlyFilesAreKnown = -1;
 
 void append_text(std::vector<std::uint8_t>& out, std::string_view text) {
   append_be(out, static_cast<std::uint16_t>(text.size()));
@@ -41,16 +43,21 @@ LogSummary read_summary(Reader& reader) {
   return out;
 }
 
+Result<std::vector<runtime::DirectoryEntry>> list_files(runtime::FileSystem& fs, const std::string& path) {
+  DOHLE_ASSIGN(auto files, fs.list(path, begins_with_an_offset));
+  std::erase_if(files, [](const auto& entry) { return entry.is_directory || !begins_with_an_offset(entry.name); });
+  return files;
+}
+
 // Nothing where a start has something to mend.
 std::optional<LogSummary> summarize(runtime::FileSystem& fs, const std::string& path) {
   const auto id = read_partition_metadata(fs, path);
   const auto epochs = runtime::read_file(fs, runtime::join_path(path, kLeaderEpochFile));
-  auto files = fs.list(path, begins_with_an_offset);
+  auto files = list_files(fs, path);
   const auto changed = fs.last_change(path);
   if (!id || !*id || !epochs || !files || !changed) return std::nullopt;
   auto entries = parse_epoch_checkpoint(*epochs);
   if (!entries || epochs->empty()) return std::nullopt;
-  std::erase_if(*files, [](const auto& entry) { return entry.is_directory || !begins_with_an_offset(entry.name); });
   return LogSummary{
       .topic_id = **id, .epochs = std::move(*entries), .files = std::move(*files), .last_change = *changed};
 }
@@ -78,9 +85,12 @@ LogSummaries summarize_logs(runtime::FileSystem& fs, const std::string& log_dire
     }
   }
   for (const auto& [partition, files] : written) {
-    const auto summary = out.find(partition);
-    if (summary == out.end()) continue;
-    for (const auto& file : files) insert_or_replace(summary->second.files, file);
+    if (!out.contains(partition)) {
+      auto on_disk = list_files(fs, runtime::join_path(log_directory, partition_directory_name(partition)));
+      if (!on_disk) continue;
+      out[partition] = {.topic_id = {}, .epochs = {}, .files = std::move(*on_disk), .last_change = kOnlyFilesAreKnown};
+    }
+    for (const auto& file : files) insert_or_replace(out[partition].files, file);
   }
   return out;
 }

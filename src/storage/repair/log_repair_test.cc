@@ -243,6 +243,18 @@ TEST_F(LogRepairTest, TransactionIndexThatIsLostJustBeforeACleanStopIsRebuilt) {
   }
 }
 
+TEST_F(LogRepairTest, TransactionIndexThatIsLostWithTheLeaderEpochsIsRebuilt) {
+  append_records(2, ProducerId(7));
+  append_abort_marker(ProducerId(7));
+  world.stop_cleanly();
+  start();
+  ASSERT_TRUE(world.files().remove_file("/data/t-0/00000000000000000000.txnindex"));
+  ASSERT_TRUE(world.files().remove_file("/data/t-0/leader-epoch-checkpoint"));
+  world.stop_cleanly();
+  start();
+  EXPECT_EQ(world.read(*log, 0, {.tell_aborted = true}).value().aborted.size(), 1U);
+}
+
 TEST_F(LogRepairTest, ScanRebuildsACorruptTransactionIndex) {
   const std::string index = "/data/t-0/00000000000000000000.txnindex";
   append_records(2, ProducerId(7));
