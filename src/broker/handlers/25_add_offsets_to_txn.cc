@@ -3,6 +3,7 @@
 #include <protocol/messages/add_offsets_to_txn_request.h>
 
 #include "groups/shard_groups.h"
+#include "handlers/abandoned_request.h"
 #include "handlers/transaction_request.h"
 
 namespace dohle::broker {
@@ -17,6 +18,10 @@ Answer<protocol::AddOffsetsToTxnResponse> handle_add_offsets_to_txn(RequestConte
                                                                     const protocol::AddOffsetsToTxnRequest& request,
                                                                     ShardGroups& groups,
                                                                     ShardTransactions& transactions) {
+  const auto sender = sender_of(ctx, request.producer_id, request.producer_epoch, request.transactional_id.get());
+  if (co_await is_abandoned(ctx, {sender})) {
+    co_return protocol::AddOffsetsToTxnResponse{.error_code = number(protocol::ErrorCode::kRequestTimedOut)};
+  }
   const auto offsets = offsets_to_add(request, groups.router().partition_for(request.group_id));
   const auto added = co_await transactions.router().call(
       request.transactional_id, &coordinator::TransactionCoordinator::add_partitions, 0, offsets);

@@ -15,7 +15,7 @@ namespace dohle::broker {
 
 // The sender of this kind of request for a producer. `scope` separates senders that have their own connections.
 [[nodiscard]] SenderConnections::Sender sender_of(const RequestContext& ctx, std::int64_t producer_id,
-                                                  std::string_view scope);
+                                                  std::int16_t producer_epoch, std::string_view scope);
 
 // True if one of `senders` has replaced the request's connection and closed it. The request must then have no effect.
 // On a replaced connection that stays open, this takes a second.

@@ -4,16 +4,23 @@
 
 namespace dohle::broker {
 
-bool SenderConnections::is_replaced(Sender sender, std::uint64_t connection) {
+bool SenderConnections::begin_wait(Sender sender, std::uint64_t connection) {
   const std::scoped_lock lock(mutex_);
   Entry& entry = entry_of(sender);
-  if (connection > entry.newest) entry = {.newest = connection};
-  return connection < entry.newest && !entry.has_pool;
+  if (connection > entry.newest) {
+    entry.newest = connection;
+    entry.has_pool = false;
+  }
+  if (connection == entry.newest || (entry.has_pool && entry.waiting == 0)) return false;
+  ++entry.waiting;
+  return true;
 }
 
-void SenderConnections::note_pool(Sender sender) {
+void SenderConnections::end_wait(Sender sender, bool stays_open) {
   const std::scoped_lock lock(mutex_);
-  entry_of(sender).has_pool = true;
+  Entry& entry = entry_of(sender);
+  if (entry.waiting > 0) --entry.waiting;  // unless the sender was forgotten meanwhile
+  if (stays_open) entry.has_pool = true;
 }
 
 SenderConnections::Entry& SenderConnections::entry_of(Sender sender) {

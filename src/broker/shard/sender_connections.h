@@ -21,14 +21,17 @@ class SenderConnections {
   // A sender is remembered until at least this many others have sent a request.
   static constexpr std::size_t kSendersPerGeneration = 25'000;
 
-  // Records a request. True if the sender has replaced that connection with a newer one.
-  [[nodiscard]] bool is_replaced(Sender sender, std::uint64_t connection);
-  // The sender still uses a replaced connection, so it has a pool of them. Holds until it uses a newer one again.
-  void note_pool(Sender sender);
+  // Records a request. True if the sender has used a newer connection, so that the request must wait to see whether its
+  // own is closed. end_wait() must follow then.
+  [[nodiscard]] bool begin_wait(Sender sender, std::uint64_t connection);
+  // If the connection stays open, the sender has a pool of them. Until it uses a newer one again, its requests wait
+  // only so as not to overtake one that does.
+  void end_wait(Sender sender, bool stays_open);
 
  private:
   struct Entry {
     std::uint64_t newest = 0;
+    std::uint32_t waiting = 0;
     bool has_pool = false;
   };
   [[nodiscard]] Entry& entry_of(Sender sender);
