@@ -39,7 +39,7 @@ Answer<AddPartitionsToTxnResponse> handle_add_partitions_to_txn(RequestContext& 
   only.producer_id = request.v3_and_below_producer_id;
   only.producer_epoch = request.v3_and_below_producer_epoch;
   only.topics = request.v3_and_below_topics;
-  const auto sender = sender_of(ctx, only.producer_id, only.producer_epoch, only.transactional_id.get());
+  const auto sender = SenderConnections::sender_of(AddPartitionsToTxnRequest::kApiKey, only.producer_id, only.producer_epoch, only.transactional_id.get());
   if (co_await is_abandoned(ctx, {sender})) co_return response;
   auto added = co_await add_to_transaction(ctx.here, transactions, &access, only);
   response.results_by_topic_v3_and_below = std::move(added.topic_results);

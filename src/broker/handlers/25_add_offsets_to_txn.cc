@@ -18,7 +18,7 @@ Answer<protocol::AddOffsetsToTxnResponse> handle_add_offsets_to_txn(RequestConte
                                                                     const protocol::AddOffsetsToTxnRequest& request,
                                                                     ShardGroups& groups,
                                                                     ShardTransactions& transactions) {
-  const auto sender = sender_of(ctx, request.producer_id, request.producer_epoch, request.transactional_id.get());
+  const auto sender = SenderConnections::sender_of(protocol::AddOffsetsToTxnRequest::kApiKey, request.producer_id, request.producer_epoch, request.transactional_id.get());
   if (co_await is_abandoned(ctx, {sender})) {
     co_return protocol::AddOffsetsToTxnResponse{.error_code = number(protocol::ErrorCode::kRequestTimedOut)};
   }

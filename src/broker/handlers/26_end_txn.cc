@@ -17,7 +17,7 @@ Answer<protocol::EndTxnResponse> handle_end_txn(RequestContext& ctx, const proto
                                                 ShardTransactions& transactions) {
   const auto client_version = static_cast<std::int16_t>(ctx.version() >= kFirstVersionThatRaises ? 2 : 0);
   if (client_version == 0) {
-    const auto sender = sender_of(ctx, request.producer_id, request.producer_epoch, request.transactional_id.get());
+    const auto sender = SenderConnections::sender_of(protocol::EndTxnRequest::kApiKey, request.producer_id, request.producer_epoch, request.transactional_id.get());
     if (co_await is_abandoned(ctx, {sender})) {
       co_return protocol::EndTxnResponse{.error_code = number(protocol::ErrorCode::kRequestTimedOut)};
     }

@@ -19,7 +19,7 @@ Answer<protocol::WriteTxnMarkersResponse> handle_write_txn_markers(
   for (const auto& marker : request.markers) {
     // From transaction version 2 on, the partition rejects a late marker by its epoch.
     if (marker.transaction_version >= 2) continue;
-    senders.push_back(sender_of(ctx, marker.producer_id, marker.producer_epoch, std::to_string(marker.coordinator_epoch)));
+    senders.push_back(SenderConnections::sender_of(protocol::WriteTxnMarkersRequest::kApiKey, marker.producer_id, marker.producer_epoch, std::to_string(marker.coordinator_epoch)));
   }
   if (co_await is_abandoned(ctx, std::move(senders))) co_return protocol::WriteTxnMarkersResponse{};
   co_return co_await write_markers(ctx.here, group_coordinators, request);

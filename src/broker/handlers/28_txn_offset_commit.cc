@@ -79,14 +79,11 @@ Answer<TxnOffsetCommitResponse> handle_txn_offset_commit(RequestContext& ctx, co
     join_topics(response, by_id, coordinator::commit_error(known, ErrorCode::kInvalidGroupId));
     co_return response;
   }
-  const bool keeps_epoch = enlistment_of_offset_commit(ctx.version()) != Enlistment::kAdd;
-  if (keeps_epoch) {
-    const auto sender = sender_of(ctx, request.producer_id, request.producer_epoch, request.group_id.get());
+  if (enlistment_of_offset_commit(ctx.version()) != Enlistment::kAdd) {
+    const auto sender = SenderConnections::sender_of(TxnOffsetCommitRequest::kApiKey, request.producer_id, request.producer_epoch);
     if (co_await is_abandoned(ctx, {sender})) co_return TxnOffsetCommitResponse{};
   }
   const Verification confirmed = co_await confirm(ctx, known, groups, transactions);
-  // A producer that has given up on this request may have aborted, and the confirmed transaction may be its next one.
-  if (keeps_epoch && ctx.request.connection().closed().stopped()) co_return TxnOffsetCommitResponse{};
   if (confirmed.error != ErrorCode::kNone) {
     join_topics(response, by_id, coordinator::commit_error(known, coordinator_error(confirmed.error)));
   } else {

@@ -2,7 +2,6 @@
 
 #include <chrono>
 
-#include <base/hash_map.h>
 #include <base/log.h>
 #include <base/mark.h>
 #include <runtime/sync.h>
@@ -15,16 +14,6 @@ constexpr std::chrono::seconds kWaitForClose{1};
 
 }  // namespace
 
-SenderConnections::Sender sender_of(const RequestContext& ctx, std::int64_t producer_id, std::int16_t producer_epoch,
-                                    std::string_view scope) {
-  const FixedHash hash;
-  std::uint64_t sender = hash(scope);
-  for (const auto part : {hash(ctx.request.header().api_key), hash(producer_id), hash(producer_epoch)}) {
-    sender = mix_hash(sender + part);
-  }
-  return sender;
-}
-
 runtime::Task<bool> is_abandoned(RequestContext& ctx, std::vector<SenderConnections::Sender> senders) {
   SenderConnections& known = ctx.broker.sender_connections();
   transport::ConnectionContext& connection = ctx.request.connection();
@@ -33,11 +22,10 @@ runtime::Task<bool> is_abandoned(RequestContext& ctx, std::vector<SenderConnecti
 
   ctx.request.enqueued();  // the end of the stream may be behind further requests
   const bool stays_open = co_await runtime::sleep_for(kWaitForClose, &connection.closed());
-  for (const auto sender : senders) known.end_wait(sender, stays_open);
+  for (const auto sender : senders) known.end_wait(sender, connection.number(), stays_open);
   if (stays_open) co_return false;
   DOHLE_MARK("transactions.abandoned_request_ignored");
-  log::info("coordinator",
-            "Ignoring a transactional request from {}: its connection is closed, and the sender has used a newer one",
+  log::info("coordinator", "Ignoring a transactional request from {}: it may be late, and its connection is closed",
             connection.peer().to_string());
   co_return true;
 }

@@ -20,9 +20,9 @@ TEST(SenderConnections, APoolIsAcceptedUntilTheNextNewConnection) {
   SenderConnections senders;
   EXPECT_FALSE(senders.begin_wait(1, 12));
   EXPECT_TRUE(senders.begin_wait(1, 10));
-  senders.end_wait(1, false);
+  senders.end_wait(1, 10, false);
   EXPECT_TRUE(senders.begin_wait(1, 11));
-  senders.end_wait(1, true);
+  senders.end_wait(1, 11, true);
   EXPECT_FALSE(senders.begin_wait(1, 10));
   EXPECT_FALSE(senders.begin_wait(1, 12));
   EXPECT_FALSE(senders.begin_wait(1, 11));
@@ -35,11 +35,28 @@ TEST(SenderConnections, ARequestDoesNotOvertakeOneThatWaits) {
   EXPECT_FALSE(senders.begin_wait(1, 11));
   EXPECT_TRUE(senders.begin_wait(1, 10));
   EXPECT_TRUE(senders.begin_wait(1, 10));
-  senders.end_wait(1, true);
+  senders.end_wait(1, 10, true);
   EXPECT_TRUE(senders.begin_wait(1, 10));
-  senders.end_wait(1, true);
-  senders.end_wait(1, true);
+  senders.end_wait(1, 10, true);
+  senders.end_wait(1, 10, true);
   EXPECT_FALSE(senders.begin_wait(1, 10));
+}
+
+TEST(SenderConnections, AfterAnAbortWithoutARequestEveryConnectionWaitsUntilOneStaysOpen) {
+  SenderConnections senders;
+  senders.end_transaction(1, true);
+  EXPECT_FALSE(senders.begin_wait(1, 10));
+  senders.end_transaction(1, false);
+  EXPECT_FALSE(senders.begin_wait(1, 10));
+  senders.end_transaction(1, true);
+
+  senders.end_transaction(1, false);
+  EXPECT_TRUE(senders.begin_wait(1, 10));
+  senders.end_wait(1, 10, false);
+  EXPECT_TRUE(senders.begin_wait(1, 12));
+  senders.end_wait(1, 12, true);
+  EXPECT_FALSE(senders.begin_wait(1, 12));
+  EXPECT_TRUE(senders.begin_wait(1, 11));
 }
 
 TEST(SenderConnections, IdleSendersAreForgottenAndActiveOnesKept) {

@@ -10,6 +10,7 @@
 #include <base/topic_name.h>
 #include <coordinator/core/turn.h>
 #include <protocol/error_map.h>
+#include <protocol/messages/txn_offset_commit_request.h>
 #include <records/builder.h>
 
 #include "shard/mirror_topics.h"
@@ -132,6 +133,10 @@ runtime::Task<Response> write_markers(BrokerShard& here, const runtime::PerShard
                                           .committed = marker.transaction_result};
     for (const auto& topic : marker.topics) {
       const auto* known = image->topics().find(topic.name.get());
+      if (topic.name.get() == kConsumerOffsetsTopic && end.version < 2) {
+        const auto sender = SenderConnections::sender_of(protocol::TxnOffsetCommitRequest::kApiKey, marker.producer_id, marker.producer_epoch);
+        here.broker().sender_connections().end_transaction(sender, end.committed);
+      }
       for (const std::int32_t partition : topic.partition_indexes) {
         const Place at = rows.add(marker.producer_id, topic.name.get());
         auto& answer = response.markers[at.marker].topics[at.topic].partitions.back();

@@ -5,14 +5,18 @@
 
 #include <gtest/gtest.h>
 
+#include <protocol/messages/add_offsets_to_txn_request.h>
 #include <protocol/messages/end_txn_request.h>
 #include <protocol/messages/fetch_response.h>
 #include <protocol/messages/find_coordinator_request.h>
 #include <protocol/messages/init_producer_id_request.h>
 #include <protocol/messages/list_transactions_request.h>
+#include <protocol/messages/offset_fetch_request.h>
 #include <protocol/messages/produce_response.h>
+#include <protocol/messages/txn_offset_commit_request.h>
 #include <records/builder.h>
 
+#include "frames.h"
 #include "node_world.h"
 
 namespace dohle::broker {
@@ -25,10 +29,18 @@ struct Producer {
   std::int16_t epoch = -1;
 };
 
+runtime::Task<void> send_and_close(std::unique_ptr<runtime::Connection> connection, runtime::Fragments frame) {
+  EXPECT_TRUE(co_await connection->write(std::move(frame)));
+  co_await runtime::sleep_for(std::chrono::milliseconds(100));
+  connection->close();
+}
+
 class NodeTransactions : public ::testing::TestWithParam<std::size_t> {
  protected:
   NodeTransactions()
-      : world(GetParam(), {{"transaction.state.log.num.partitions", "4"},
+      : world(GetParam(), {{"offsets.topic.num.partitions", "4"},
+{"offsets.topic.replication.factor", "1"},
+{"transaction.state.log.num.partitions", "4"},
                            {"transaction.state.log.replication.factor", "1"},
                            {"transaction.state.log.min.isr", "1"}}) {
     world.start();
@@ -181,6 +193,53 @@ TEST_P(NodeTransactions, EndByThemselvesWhenNobodyEndsThem) {
   world.shards.advance(std::chrono::seconds(80));
   EXPECT_EQ(committed(0), (std::pair<std::int64_t, std::size_t>{2, 1}));
   EXPECT_EQ(write("a", producer, 0, 1), ErrorCode::kInvalidProducerEpoch);
+}
+
+TEST_P(NodeTransactions, AbandonedOffsetCommitDoesNotJoinTheNextTransaction) {
+  constexpr std::int16_t kVersion = 3;  // before KIP-890
+  protocol::FindCoordinatorRequest find;
+  find.coordinator_keys.emplace_back("g");
+  (void)world.call(find, 4);
+  const Producer producer = begin("a");
+  const auto succeed = [&](auto request) {
+    request.transactional_id = Text("a");
+    request.producer_id = producer.id;
+    request.producer_epoch = producer.epoch;
+    world.shards.advance(std::chrono::seconds(2));
+    EXPECT_EQ(world.call(request, kVersion).error_code, 0) << request.kName;
+  };
+  const auto commit_of = [&](std::int32_t partition) {
+    protocol::TxnOffsetCommitRequest request{
+        .transactional_id = Text("a"), .group_id = Text("g"), .producer_id = producer.id, .producer_epoch = producer.epoch};
+    auto& topic = request.topics.emplace_back();
+    topic.name = "orders";
+    topic.partitions.push_back({.partition_index = partition, .committed_offset = 7});
+    return request;
+  };
+  succeed(protocol::AddOffsetsToTxnRequest{.group_id = Text("g")});
+  succeed(protocol::EndTxnRequest{.committed = false});
+  succeed(protocol::AddOffsetsToTxnRequest{.group_id = Text("g")});
+  {
+    auto late = world.raw_connection();
+    const auto scope = world.shards.enter(0);
+    runtime::Fragments frame;
+    frame.emplace_back(frame_of(commit_of(0), kVersion));
+    runtime::spawn(send_and_close(std::move(late), std::move(frame)));
+  }
+  world.shards.advance(std::chrono::seconds(2));
+  EXPECT_EQ(world.call(commit_of(1), kVersion).topics.at(0).partitions.at(0).error_code, 0);
+  succeed(protocol::EndTxnRequest{.committed = true});
+  world.shards.advance(std::chrono::seconds(2));
+
+  protocol::OffsetFetchRequest fetch;
+  auto& group = fetch.groups.emplace_back();
+  group.group_id = "g";
+  auto& topic = group.topics.emplace().emplace_back();
+  topic.name = "orders";
+  topic.partition_indexes = {0, 1};
+  const auto fetched = world.call(fetch, 8).groups.at(0).topics.at(0).partitions;
+  EXPECT_EQ(fetched.at(0).committed_offset, -1);
+  EXPECT_EQ(fetched.at(1).committed_offset, 7);
 }
 
 TEST_P(NodeTransactions, APatternThatIsNoneIsRefused) {
