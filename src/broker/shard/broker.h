@@ -18,7 +18,6 @@
 
 #include "quotas/client_meters.h"
 #include "quotas/quota_window.h"
-#include "shard/sender_connections.h"
 
 namespace dohle::metadata {
 class BrokerWatch;
@@ -78,8 +77,6 @@ class Broker : public replication::LocalBroker {
   [[nodiscard]] const config::NodeConfig& config() const { return config_; }
   // On shard 0.
   [[nodiscard]] ClientMeters& meters() { return meters_; }
-  // On any shard.
-  [[nodiscard]] SenderConnections& sender_connections() { return sender_connections_; }
   // Null without metrics.listener. It lives on shard 0.
   [[nodiscard]] ClientTelemetry* telemetry() { return telemetry_; }
   // Null in tests that have no node.
@@ -103,7 +100,6 @@ class Broker : public replication::LocalBroker {
   RequestSettings settings_;
   runtime::PerShard<BrokerShard> shards_;
   ClientMeters meters_;
-  SenderConnections sender_connections_;
   security::AuditLog* audit_log_ = nullptr;
   metadata::BrokerWatch* broker_watch_ = nullptr;
   ClientTelemetry* telemetry_ = nullptr;

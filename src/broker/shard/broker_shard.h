@@ -11,6 +11,7 @@
 
 #include "metrics/shard_metrics.h"
 #include "shard/broker.h"
+#include "shard/sender_connections.h"
 #include "shard/shard_settings.h"
 
 namespace dohle::broker {
@@ -34,11 +35,17 @@ class BrokerShard final : public replication::ShardReplicas {
   [[nodiscard]] ShardMetrics& metrics() { return metrics_; }
   [[nodiscard]] const ShardSettings& settings() const { return settings_; }
   void set_settings(const ShardSettings& settings) { settings_ = settings; }
+  // Runs `work(SenderConnections&)` on the shard that knows `sender`, and returns its result.
+  [[nodiscard]] auto on_shard_of(SenderConnections::Sender sender, auto work) {
+    BrokerShard& home = broker_.at(sender % broker_.shard_count());
+    return runtime::submit_to(home.shard(), [&home, work] { return work(home.sender_connections_); });
+  }
 
  private:
   Broker& broker_;
   ShardMetrics metrics_;
   ShardSettings settings_;
+  SenderConnections sender_connections_;
 };
 
 }  // namespace dohle::broker

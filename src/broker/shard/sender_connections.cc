@@ -13,7 +13,6 @@ SenderConnections::Sender SenderConnections::sender_of(std::int16_t api_key, std
 }
 
 bool SenderConnections::begin_wait(Sender sender, std::uint64_t connection) {
-  const std::scoped_lock lock(mutex_);
   Entry& entry = entry_of(sender);
   entry.has_request = true;
   if (connection > entry.newest) {
@@ -27,7 +26,6 @@ bool SenderConnections::begin_wait(Sender sender, std::uint64_t connection) {
 }
 
 void SenderConnections::end_wait(Sender sender, std::uint64_t connection, bool stays_open) {
-  const std::scoped_lock lock(mutex_);
   Entry& entry = entry_of(sender);
   if (entry.waiting > 0) --entry.waiting;  // unless the sender was forgotten meanwhile
   if (!stays_open) return;
@@ -36,7 +34,6 @@ void SenderConnections::end_wait(Sender sender, std::uint64_t connection, bool s
 }
 
 void SenderConnections::end_transaction(Sender sender, bool is_committed) {
-  const std::scoped_lock lock(mutex_);
   Entry& entry = entry_of(sender);
   const bool had_request = std::exchange(entry.has_request, false);
   if (!had_request && !is_committed) entry.is_request_missing = true;

@@ -6,14 +6,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
 #include <string_view>
 
 #include <base/hash_map.h>
 
 namespace dohle::broker {
 
-// Any shard may use it. Connections are numbered in the order in which they were accepted.
+// Each shard has one for its share of the senders. Connections are numbered in the order in which they were accepted.
 class SenderConnections {
  public:
   // A hash. Each API counts separately, because a client may use another connection for it.
@@ -45,7 +44,6 @@ class SenderConnections {
   };
   [[nodiscard]] Entry& entry_of(Sender sender);
 
-  std::mutex mutex_;
   HashMap<Sender, Entry> current_;
   HashMap<Sender, Entry> previous_;
 };
