@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
+
+#include <runtime/future.h>
 
 namespace dohle::broker {
 namespace {
@@ -12,6 +15,11 @@ using runtime::Duration;
 ShardQuotas::Client client_of(const RequestContext& ctx) {
   const std::string_view principal = ctx.request.connection().principal;
   return {.user = principal.substr(principal.find(':') + 1), .client_id = ctx.client_id()};
+}
+
+runtime::Task<void> run_and_signal(runtime::Completion handler, runtime::Promise<> done) {
+  co_await handler;
+  done.set();
 }
 
 }  // namespace
@@ -37,6 +45,15 @@ runtime::Task<std::int32_t> settle_throttle(RequestContext& ctx, std::int32_t by
   const Duration by_time = co_await ctx.client_quotas.charge(QuotaKind::kRequest, client_of(ctx), percent);
   ctx.throttle = std::max({ctx.throttle, by_time, Duration(std::chrono::milliseconds(by_controller_ms))});
   co_return static_cast<std::int32_t>(std::chrono::round<std::chrono::milliseconds>(ctx.throttle).count());
+}
+
+runtime::Task<void> run_measured(RequestContext& ctx, runtime::Completion handler) {
+  runtime::Promise<> done;
+  auto finished = done.future();
+  const auto started = ctx.here.shard().clock().now();
+  runtime::spawn(run_and_signal(handler, std::move(done)));
+  ctx.worked = ctx.here.shard().clock().now() - started;
+  co_await finished;
 }
 
 }  // namespace dohle::broker

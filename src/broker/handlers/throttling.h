@@ -2,11 +2,8 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
-#include <utility>
 
 #include <metadata/client_quotas.h>
-#include <runtime/future.h>
 #include <runtime/task.h>
 
 #include "handlers/request_context.h"
@@ -21,34 +18,7 @@ namespace dohle::broker {
 [[nodiscard]] std::uint64_t most_to_fetch(const RequestContext& ctx);
 // The answer's throttle_time_ms: the longest of what its bytes, its time and the controller ask for.
 [[nodiscard]] runtime::Task<std::int32_t> settle_throttle(RequestContext& ctx, std::int32_t by_controller_ms);
-
-namespace detail {
-
-template <typename T>
-runtime::Task<void> keep(runtime::Task<T> work, std::optional<T>* into, runtime::Promise<> done) {
-  into->emplace(co_await std::move(work));
-  done.set();
-}
-
-template <typename T>
-runtime::Task<T> measure(RequestContext& ctx, runtime::Task<T> work) {
-  std::optional<T> out;
-  runtime::Promise<> done;
-  auto finished = done.future();
-  const auto begun = ctx.here.shard().clock().now();
-  runtime::spawn(keep(std::move(work), &out, std::move(done)));  // until it waits for the first time
-  ctx.worked = ctx.here.shard().clock().now() - begun;
-  co_await finished;
-  co_return std::move(*out);
-}
-
-// Notes in ctx.worked how long the shard worked before it had to wait for others; only where that counts.
-template <typename T>
-runtime::Task<T> measured(RequestContext& ctx, runtime::Task<T> work) {
-  if (ctx.client_quotas.has(metadata::QuotaKind::kRequest)) return measure(ctx, std::move(work));
-  return work;
-}
-
-}  // namespace detail
+// Runs `handler`, and sets ctx.worked to the time until it first waits.
+[[nodiscard]] runtime::Task<void> run_measured(RequestContext& ctx, runtime::Completion handler);
 
 }  // namespace dohle::broker

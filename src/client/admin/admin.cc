@@ -91,7 +91,45 @@ Answer<PerPartition<CommittedOffset>> committed_offsets_in(const Group& group) {
   return out;
 }
 
+// A response with a retriable top-level error becomes a failure, so that the request is retried.
+Answer<> check_top_level(Answer<> sent, const ApiCall& call) {
+  if (sent && protocol::is_retriable(protocol::error_code_from(call.error_code()))) return failure(call.error_code());
+  return sent;
+}
+
 }  // namespace
+
+Task<Answer<>> Admin::retry_on_controller(ApiCall& call, const CallOptions& options) {
+  const Deadline deadline(*cluster_);
+  co_return co_await cluster_->retry(timeout_ms(), [&]() -> Task<Answer<>> {
+    DOHLE_CO_ASSIGN(const std::int32_t node, co_await cluster_->controller());
+    Answer<> outcome = check_top_level(co_await cluster_->execute(node, call, deadline.within(options)), call);
+    if (!outcome) co_await look_for_controller(outcome.error());
+    co_return outcome;
+  });
+}
+
+Task<Answer<>> Admin::retry_on_node(std::int32_t node, ApiCall& call, const CallOptions& options) {
+  const Deadline deadline(*cluster_);
+  co_return co_await cluster_->retry(timeout_ms(), [&]() -> Task<Answer<>> {
+    DOHLE_CO_TRY(co_await know_nodes());
+    co_return check_top_level(co_await cluster_->execute(node, call, deadline.within(options)), call);
+  });
+}
+
+Task<Answer<>> Admin::retry_on_coordinator(CoordinatorType type, const std::string& key, ApiCall& call,
+                                           const std::function<std::int16_t()>& error_of_response,
+                                           const CallOptions& options) {
+  const Deadline deadline(*cluster_);
+  co_return co_await cluster_->retry(timeout_ms(), [&]() -> Task<Answer<>> {
+    DOHLE_CO_ASSIGN(const std::int32_t node, co_await cluster_->coordinator(type, key));
+    Answer<> outcome = co_await cluster_->execute(node, call, deadline.within(options));
+    const std::int16_t code = outcome ? error_of_response() : std::int16_t{0};
+    if (is_coordinator_error(code)) outcome = failure(code);
+    if (!outcome) cluster_->forget_coordinator(type, key);
+    co_return outcome;
+  });
+}
 
 bool Admin::is_coordinator_error(std::int16_t code) {
   const ErrorCode error = protocol::error_code_from(code);

@@ -103,10 +103,24 @@ KafkaError Cluster::failure_of(const Error& error, std::int32_t node) {
   }
 }
 
-Task<Answer<Cluster::Link>> Cluster::open(std::int32_t node, Wanted wanted, std::string_view name) {
+Task<Answer<>> Cluster::execute(std::int32_t node, ApiCall& call, CallOptions options) {
+  const auto pass = gate_.enter();
+  DOHLE_CO_ASSIGN(const Link link, co_await open(node, call.api(), options));
+  if (options.unwanted && options.unwanted->stopped()) {
+    co_return failure(ErrorCode::kNetworkException, "The request was cancelled");
+  }
+  auto frame = co_await call.send(*link.connection, link.version, timeout_of(options));
+  if (!frame) co_return std::unexpected(failure_of(frame.error(), node));
+  const auto decoded = call.decode_response(std::move(*frame), link.version, node);
+  if (!decoded) co_return std::unexpected(failure_of(decoded.error(), node));
+  co_return Answer<>{};
+}
+
+Task<Answer<Cluster::Link>> Cluster::open(std::int32_t node, const ApiDescription& api, const CallOptions& options) {
   DOHLE_CO_ASSIGN(const auto way, connection(node));
   DOHLE_CO_ASSIGN(auto ready, co_await way->ready());
-  const auto version = way->versions().usable(wanted.api_key, wanted.versions.min, wanted.versions.max);
+  const auto version = way->versions().usable(api.key, std::max(api.versions.min, options.min_version),
+                                              std::min(api.versions.max, options.max_version));
   if (!version && !config_.bootstrap_controllers && is_controller_listener(way->versions())) {
     co_return failure(ErrorCode::kUnsupportedVersion,
                       fmt::format("{} is a controller listener; use a broker's address (port 9092 by default)",
@@ -115,7 +129,7 @@ Task<Answer<Cluster::Link>> Cluster::open(std::int32_t node, Wanted wanted, std:
   }
   if (!version) {
     co_return failure(ErrorCode::kUnsupportedVersion,
-                      fmt::format("Node {} does not support {} in any version this client knows", node_of(node), name));
+                      fmt::format("Node {} does not support {} in any version this client knows", node_of(node), api.name));
   }
   co_return Link{std::move(ready), *version};
 }

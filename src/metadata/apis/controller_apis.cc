@@ -57,6 +57,8 @@ bool read_principal(const protocol::EnvelopeRequest& envelope, ControllerApis::R
   return true;
 }
 
+runtime::Task<std::optional<Writer>> no_response() { co_return std::nullopt; }
+
 }  // namespace
 
 // X(message): the APIs that do not go through Controller::handle. Each has a respond(), by default that of raft.
@@ -197,17 +199,16 @@ runtime::Task<std::optional<Writer>> ControllerApis::to_controller(Request reque
 
 runtime::Task<std::optional<Writer>> ControllerApis::handle(Request request) {
   const std::int16_t key = request.header.api_key;
-#define DOHLE_X(name)                          \
-  if (key == protocol::name##Request::kApiKey) \
-    co_return co_await to_controller<protocol::name##Request>(std::move(request));
+#define DOHLE_X(name) \
+  if (key == protocol::name##Request::kApiKey) return to_controller<protocol::name##Request>(std::move(request));
   DOHLE_CONTROLLER_MESSAGES(DOHLE_X)
 #undef DOHLE_X
 #define DOHLE_X(name) \
-  if (key == protocol::name##Request::kApiKey) co_return co_await serve<protocol::name##Request>(std::move(request));
+  if (key == protocol::name##Request::kApiKey) return serve<protocol::name##Request>(std::move(request));
   DOHLE_LISTENER_MESSAGES(DOHLE_X)
 #undef DOHLE_X
 #undef DOHLE_LISTENER_MESSAGES
-  co_return std::nullopt;
+  return no_response();
 }
 
 }  // namespace dohle::metadata

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <base/check.h>
 #include <channel/owned.h>
 #include <controller/core/broker_calls.h>
 #include <controller/core/controller_messages.h>
@@ -41,16 +42,93 @@ Blob encode_principal(const ControllerRequestContext& context) {
   return Blob::copy_of(writer.bytes());
 }
 
+// Before version 2, UpdateFeatures reports errors per feature. A newer client reads only the top-level error.
+void promote_feature_error(protocol::UpdateFeaturesResponse& response) {
+  for (const auto& result : response.results) {
+    if (response.error_code != 0 || result.error_code == 0) continue;
+    response.error_code = result.error_code;
+    response.error_message = result.error_message;
+  }
+}
+
+// A request and its response behind an interface, so that the routing is compiled once and not for each API.
+class RoutedCall {
+ public:
+  [[nodiscard]] virtual std::int16_t api_key() const = 0;
+  [[nodiscard]] virtual std::int16_t min_version() const = 0;
+  [[nodiscard]] virtual Task<void> run_locally(Controller& controller, ControllerRequestContext context) = 0;
+  // With the principal of the node's connection, so without an Envelope.
+  [[nodiscard]] virtual Task<Result<>> send_directly(transport::Peer& peer, runtime::Duration timeout) = 0;
+  // The contents of the Envelope and of its response.
+  virtual void encode(protocol::Writer& writer, std::int16_t version) const = 0;
+  [[nodiscard]] virtual Result<> decode(Reader& reader, std::int16_t version, std::int16_t client_version) = 0;
+
+ protected:
+  ~RoutedCall() = default;
+};
+
+// Whether a node sends its own requests of this API without an Envelope.
+constexpr bool has_direct_form(std::int16_t api_key) {
+  return !is_forwarded(api_key) || api_key == protocol::CreateTopicsRequest::kApiKey ||
+         api_key == protocol::DescribeQuorumRequest::kApiKey;
+}
+
 template <typename Request>
-Result<protocol::EnvelopeRequest> wrap(const Request& request, std::int16_t version,
+class TypedRoutedCall final : public RoutedCall {
+ public:
+  TypedRoutedCall(const Request& request, Request::Response& response) : request_(request), response_(response) {}
+
+  std::int16_t api_key() const override { return Request::kApiKey; }
+  std::int16_t min_version() const override { return Request::kMinVersion; }
+
+  Task<void> run_locally(Controller& controller, ControllerRequestContext context) override {
+    response_ = co_await controller.handle(request_, std::move(context));
+  }
+
+  Task<Result<>> send_directly(transport::Peer& peer, runtime::Duration timeout) override {
+    if constexpr (has_direct_form(Request::kApiKey)) return exchange_with(peer, timeout);
+    check_failed("has_direct_form(api_key())", __FILE_NAME__, __LINE__);
+  }
+
+  void encode(protocol::Writer& writer, std::int16_t version) const override { request_.encode(writer, version); }
+
+  Result<> decode(Reader& reader, std::int16_t version, std::int16_t client_version) override {
+    DOHLE_ASSIGN(response_, Request::Response::decode(reader, version));
+    if constexpr (std::is_same_v<Request, protocol::UpdateFeaturesRequest>) {
+      if (version < client_version) promote_feature_error(response_);
+    }
+    own(response_);
+    return {};
+  }
+
+ private:
+  Task<Result<>> exchange_with(transport::Peer& peer, runtime::Duration timeout) {
+    DOHLE_CO_ASSIGN(auto reply, co_await peer.call(request_, timeout));
+    if constexpr (std::is_same_v<Request, protocol::CreateTopicsRequest>) {
+      for (const auto& topic : reply.message.topics) {
+        if (topic.error_code == number(ErrorCode::kNotController)) {
+          co_return fail(Errc::kNotLeader, "the controller has changed");
+        }
+      }
+    }
+    own(reply.message);
+    response_ = std::move(reply.message);
+    co_return Result<>{};
+  }
+
+  const Request& request_;
+  Request::Response& response_;
+};
+
+Result<protocol::EnvelopeRequest> wrap(const RoutedCall& call, std::int16_t version,
                                        const ControllerRequestContext& context) {
   protocol::Writer writer;
   protocol::RequestHeader header;
-  header.api_key = Request::kApiKey;
+  header.api_key = call.api_key();
   header.api_version = version;
   header.client_id = Text(context.client_id);
   header.encode(writer);
-  request.encode(writer, version);
+  call.encode(writer, version);
   if (version < context.api_version && writer.dropped() != nullptr) {
     return fail(Errc::kUnsupported,
                 fmt::format("the controller serves only version {}, which has no {}", version, writer.dropped()));
@@ -62,33 +140,17 @@ Result<protocol::EnvelopeRequest> wrap(const Request& request, std::int16_t vers
   return envelope;
 }
 
-template <typename Request>
-Result<typename Request::Response> unwrap(const protocol::EnvelopeResponse& envelope, std::int16_t version) {
-  if (!envelope.response_data) return fail(Errc::kMalformed, "the controller's envelope is empty");
-  Reader reader(envelope.response_data->get());
-  DOHLE_TRY(protocol::ResponseHeader::decode(reader, Request::kApiKey, version));
-  return Request::Response::decode(reader, version);
-}
-
-// Before version 2, UpdateFeatures reports errors per feature. A newer client reads only the top-level error.
-void promote_feature_error(protocol::UpdateFeaturesResponse& response) {
-  for (const auto& result : response.results) {
-    if (response.error_code != 0 || result.error_code == 0) continue;
-    response.error_code = result.error_code;
-    response.error_message = result.error_message;
-  }
-}
-
 class Channel final : public QuorumChannel {
  public:
   Channel(QuorumChannelParts parts, QuorumChannelConfig config) : parts_(parts), config_(std::move(config)) {}
 
-#define DOHLE_X(name)                                                                                              \
-  Task<Result<protocol::name##Response>> send(const protocol::name##Request& request,                              \
-                                              ControllerRequestContext context) override {                         \
-    co_return co_await runtime::submit_to(parts_.shard, [this, &request, context = std::move(context)]() mutable { \
-      return ask(request, std::move(context));                                                                     \
-    });                                                                                                            \
+#define DOHLE_X(name)                                                                      \
+  Task<Result<protocol::name##Response>> send(const protocol::name##Request& request,      \
+                                              ControllerRequestContext context) override { \
+    protocol::name##Response response;                                                     \
+    TypedRoutedCall<protocol::name##Request> call(request, response);                      \
+    DOHLE_CO_TRY(co_await ask_on_own_shard(call, context));                                \
+    co_return std::move(response);                                                         \
   }
   DOHLE_CONTROLLER_MESSAGES(DOHLE_X)
 #undef DOHLE_X
@@ -104,21 +166,23 @@ class Channel final : public QuorumChannel {
   }
 
  private:
-  template <typename Request>
-  using Answered = Result<typename Request::Response>;
+  // The caller's shard must not touch the arguments until the task ends.
+  Task<Result<>> ask_on_own_shard(RoutedCall& call, ControllerRequestContext& context) {
+    return runtime::submit_to(parts_.shard, [this, &call, &context] { return ask(call, std::move(context)); });
+  }
 
-  template <typename Request>
-  Task<Answered<Request>> ask(const Request& request, ControllerRequestContext context) {
+  Task<Result<>> ask(RoutedCall& call, ControllerRequestContext context) {
     const auto pass = gate_.enter();
-    context.from_this_node |= !is_forwarded(Request::kApiKey);
+    context.from_this_node |= !is_forwarded(call.api_key());
     const auto deadline = parts_.shard.clock().now() + config_.request_timeout;
-    const bool is_health_check = std::is_same_v<Request, protocol::DescribeQuorumRequest> && context.from_this_node;
-    const bool has_retries = is_forwarded(Request::kApiKey) && !is_health_check;
+    const bool is_health_check = call.api_key() == protocol::DescribeQuorumRequest::kApiKey && context.from_this_node;
+    const bool has_retries = is_forwarded(call.api_key()) && !is_health_check;
     for (;;) {
       if (parts_.controller != nullptr && parts_.controller->is_active()) {
-        co_return co_await parts_.controller->handle(request, std::move(context));
+        co_await call.run_locally(*parts_.controller, std::move(context));
+        co_return Result<>{};
       }
-      Answered<Request> answer = co_await ask_elsewhere(request, context, deadline);
+      Result<> answer = co_await ask_elsewhere(call, context, deadline);
       const bool may_pass =
           !answer && (answer.error().code == Errc::kNotLeader || answer.error().code == Errc::kClosed);
       if (!has_retries || !may_pass || parts_.shard.clock().now() >= deadline) co_return answer;
@@ -126,69 +190,49 @@ class Channel final : public QuorumChannel {
     }
   }
 
-  template <typename Request>
-  Task<Answered<Request>> ask_elsewhere(const Request& request, const ControllerRequestContext& context,
-                                        runtime::MonotonicTime deadline) {
+  Task<Result<>> ask_elsewhere(RoutedCall& call, const ControllerRequestContext& context,
+                               runtime::MonotonicTime deadline) {
     const auto peer = active_controller();
     if (peer == nullptr) {
       const std::string why = parts_.raft.trouble();
       co_return fail(Errc::kNotLeader, why.empty() ? "no active controller is known" : why);
     }
-    if constexpr (std::is_same_v<Request, protocol::CreateTopicsRequest>) {
-      if (context.from_this_node) co_return co_await create_own_topics(*peer, request);
+    if (!context.from_this_node || !has_direct_form(call.api_key())) {
+      co_return co_await send_in_envelope(*peer, call, context, deadline);
     }
-    if constexpr (std::is_same_v<Request, protocol::DescribeQuorumRequest>) {
-      if (context.from_this_node) co_return co_await call_directly(*peer, request);
-    }
-    if constexpr (is_forwarded(Request::kApiKey)) {
-      const auto left = std::max<runtime::Duration>(deadline - parts_.shard.clock().now(), milliseconds(1));
-      DOHLE_CO_TRY(co_await peer->ready(left));
-      // The client chose its version by what this broker serves, and the controller may be of an older release.
-      DOHLE_CO_ASSIGN(const std::int16_t version,
-                      peer->versions().usable(Request::kApiKey, Request::kMinVersion, context.api_version));
-      DOHLE_CO_ASSIGN(const auto envelope, wrap(request, version, context));
-      const auto answer = co_await peer->call(envelope, left);
-      // It may have been carried out: asked again, a topic that was just created would exist already.
-      if (!answer) co_return fail(Errc::kTimedOut, "the controller did not respond: " + answer.error().message);
-      const auto& reply = *answer;
-      const auto error = static_cast<ErrorCode>(reply.message.error_code);
-      if (error == ErrorCode::kNotController) co_return fail(Errc::kNotLeader, "the controller has changed");
-      if (error != ErrorCode::kNone) {
-        co_return fail(Errc::kInvalidRequest, "the controller returned " + std::string(protocol::name(error)));
-      }
-      DOHLE_CO_ASSIGN(auto response, unwrap<Request>(reply.message, version));
-      if constexpr (std::is_same_v<Request, protocol::UpdateFeaturesRequest>) {
-        if (version < context.api_version) promote_feature_error(response);
-      }
-      own(response);
-      co_await wait_until_known(*peer);
-      co_return response;
-    } else {
-      co_return co_await call_directly(*peer, request);
-    }
+    if (call.api_key() == protocol::CreateTopicsRequest::kApiKey) co_return co_await create_own_topics(*peer, call);
+    co_return co_await call.send_directly(*peer, kOwnTimeout);
   }
 
-  // With the principal of the node's connection, so without an Envelope.
-  template <typename Request>
-  static Task<Answered<Request>> call_directly(transport::Peer& peer, const Request& request) {
-    DOHLE_CO_ASSIGN(auto reply, co_await peer.call(request, kOwnTimeout));
-    own(reply.message);
-    co_return std::move(reply.message);
-  }
-
-  // Internal topics are created with the principal of the node's connection, so without an Envelope.
-  Task<Result<protocol::CreateTopicsResponse>> create_own_topics(transport::Peer& peer,
-                                                                 const protocol::CreateTopicsRequest& request) {
-    DOHLE_CO_TRY(co_await peer.ready(config_.request_timeout));
-    DOHLE_CO_ASSIGN(auto reply, co_await peer.call(request, config_.request_timeout));
-    for (const auto& topic : reply.message.topics) {
-      if (topic.error_code == number(ErrorCode::kNotController)) {
-        co_return fail(Errc::kNotLeader, "the controller has changed");
-      }
+  Task<Result<>> send_in_envelope(transport::Peer& peer, RoutedCall& call, const ControllerRequestContext& context,
+                                  runtime::MonotonicTime deadline) {
+    const auto left = std::max<runtime::Duration>(deadline - parts_.shard.clock().now(), milliseconds(1));
+    DOHLE_CO_TRY(co_await peer.ready(left));
+    // The client chose its version by what this broker serves, and the controller may be of an older release.
+    DOHLE_CO_ASSIGN(const std::int16_t version,
+                    peer.versions().usable(call.api_key(), call.min_version(), context.api_version));
+    DOHLE_CO_ASSIGN(const auto envelope, wrap(call, version, context));
+    const auto reply = co_await peer.call(envelope, left);
+    // It may have been carried out: asked again, a topic that was just created would exist already.
+    if (!reply) co_return fail(Errc::kTimedOut, "the controller did not respond: " + reply.error().message);
+    const auto error = static_cast<ErrorCode>(reply->message.error_code);
+    if (error == ErrorCode::kNotController) co_return fail(Errc::kNotLeader, "the controller has changed");
+    if (error != ErrorCode::kNone) {
+      co_return fail(Errc::kInvalidRequest, "the controller returned " + std::string(protocol::name(error)));
     }
-    own(reply.message);
+    if (!reply->message.response_data) co_return fail(Errc::kMalformed, "the controller's envelope is empty");
+    Reader reader(reply->message.response_data->get());
+    DOHLE_CO_TRY(protocol::ResponseHeader::decode(reader, call.api_key(), version));
+    DOHLE_CO_TRY(call.decode(reader, version, context.api_version));
     co_await wait_until_known(peer);
-    co_return std::move(reply.message);
+    co_return Result<>{};
+  }
+
+  Task<Result<>> create_own_topics(transport::Peer& peer, RoutedCall& call) {
+    DOHLE_CO_TRY(co_await peer.ready(config_.request_timeout));
+    DOHLE_CO_TRY(co_await call.send_directly(peer, config_.request_timeout));
+    co_await wait_until_known(peer);
+    co_return Result<>{};
   }
 
   std::shared_ptr<transport::Peer> active_controller() {

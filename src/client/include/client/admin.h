@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -91,25 +92,15 @@ class Admin {
   // items inside the answer are left to the caller.
   template <typename Request>
   runtime::Task<Answer<Reply<typename Request::Response>>> call(Request request, CallOptions options = {}) {
-    using Out = Answer<Reply<typename Request::Response>>;
-    const Deadline deadline(*cluster_);
-    co_return co_await cluster_->retry(timeout_ms(), [&]() -> runtime::Task<Out> {
-      DOHLE_CO_ASSIGN(const std::int32_t node, co_await cluster_->controller());
-      Out answer = check_top_level(co_await cluster_->send(node, request, deadline.within(options)));
-      if (!answer) co_await look_for_controller(answer.error());
-      co_return answer;
-    });
+    TypedCall<Request> typed(request);
+    co_return typed.take_reply(co_await retry_on_controller(typed, options));
   }
   // The same on one node.
   template <typename Request>
   runtime::Task<Answer<Reply<typename Request::Response>>> call_node(std::int32_t node, Request request,
                                                                      CallOptions options = {}) {
-    using Out = Answer<Reply<typename Request::Response>>;
-    const Deadline deadline(*cluster_);
-    co_return co_await cluster_->retry(timeout_ms(), [&]() -> runtime::Task<Out> {
-      DOHLE_CO_TRY(co_await know_nodes());
-      co_return check_top_level(co_await cluster_->send(node, request, deadline.within(options)));
-    });
+    TypedCall<Request> typed(request);
+    co_return typed.take_reply(co_await retry_on_node(node, typed, options));
   }
   // On the coordinator of a group or transactional id. `retriable(body)` says whether the answer's errors ask for
   // another try (NOT_COORDINATOR and its kin); the coordinator is then looked up anew.
@@ -117,16 +108,9 @@ class Admin {
   runtime::Task<Answer<Reply<typename Request::Response>>> call_coordinator(CoordinatorType type, std::string key,
                                                                             Request request, Retriable asks_again,
                                                                             CallOptions options = {}) {
-    using Out = Answer<Reply<typename Request::Response>>;
-    const Deadline deadline(*cluster_);
-    co_return co_await cluster_->retry(timeout_ms(), [&]() -> runtime::Task<Out> {
-      DOHLE_CO_ASSIGN(const std::int32_t node, co_await cluster_->coordinator(type, key));
-      Out answer = co_await cluster_->send(node, request, deadline.within(options));
-      const std::int16_t code = answer ? asks_again(answer->body) : std::int16_t{0};
-      if (is_coordinator_error(code)) answer = failure(code);
-      if (!answer) cluster_->forget_coordinator(type, key);
-      co_return answer;
-    });
+    TypedCall<Request> typed(request);
+    const std::function<std::int16_t()> error_of_response = [&] { return asks_again(typed.response()); };
+    co_return typed.take_reply(co_await retry_on_coordinator(type, key, typed, error_of_response, options));
   }
 
   // Refreshes Cluster::metadata(): of all topics, or of these.
@@ -222,16 +206,12 @@ class Admin {
   runtime::Task<PerPartition<T>> ask_leaders(Request request, std::int64_t Row::* field,
                                              std::map<TopicPartition, std::int64_t> arguments, Value value);
 
-  // An answer whose own error code is retriable becomes a failure, so that it is tried again.
-  template <typename T>
-  static Answer<Reply<T>> check_top_level(Answer<Reply<T>> answer) {
-    if constexpr (requires { answer->body.error_code; }) {
-      if (answer && protocol::is_retriable(protocol::error_code_from(answer->body.error_code))) {
-        return failure(answer->body.error_code);
-      }
-    }
-    return answer;
-  }
+  // The loops of call(), call_node() and call_coordinator(). The arguments must outlive the task.
+  runtime::Task<Answer<>> retry_on_controller(ApiCall& call, const CallOptions& options);
+  runtime::Task<Answer<>> retry_on_node(std::int32_t node, ApiCall& call, const CallOptions& options);
+  runtime::Task<Answer<>> retry_on_coordinator(CoordinatorType type, const std::string& key, ApiCall& call,
+                                               const std::function<std::int16_t()>& error_of_response,
+                                               const CallOptions& options);
 
   Cluster* cluster_;
 };

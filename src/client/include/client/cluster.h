@@ -15,6 +15,7 @@
 #include <base/backoff.h>
 #include <base/buffer.h>
 #include <base/check.h>
+#include <client/api_call.h>
 #include <client/client_config.h>
 #include <client/cluster_metadata.h>
 #include <client/kafka_error.h>
@@ -26,22 +27,6 @@
 namespace dohle::client {
 
 class NodeConnection;
-
-// A decoded answer with the bytes that its texts and blobs are views of.
-template <typename T>
-struct Reply {
-  Slice frame;
-  T body;
-  std::int16_t version = 0;
-  std::int32_t node = kNoNode;  // who answered
-  const T* operator->() const { return &body; }
-  const T& operator*() const { return body; }
-};
-
-struct VersionRange {
-  std::int16_t min = 0;
-  std::int16_t max = -1;
-};
 
 struct CallOptions {
   std::int64_t timeout_ms = 0;  // 0: request.timeout.ms
@@ -80,26 +65,23 @@ class Cluster {
   template <typename Request>
   runtime::Task<Answer<Reply<typename Request::Response>>> send(std::int32_t node, Request request,
                                                                 CallOptions options = {}) {
-    const auto pass = gate_.enter();
-    DOHLE_CO_ASSIGN(const Link link, co_await open(node, range_of<Request>(options), Request::kName));
-    if (options.unwanted && options.unwanted->stopped()) {
-      co_return failure(protocol::ErrorCode::kNetworkException, "The request was cancelled");
-    }
-    auto reply = co_await link.connection->call(request, link.version, timeout_of(options));
-    if (!reply) co_return std::unexpected(failure_of(reply.error(), node));
-    co_return Reply<typename Request::Response>{std::move(reply->bytes), std::move(reply->message), link.version, node};
+    TypedCall<Request> call(request);
+    co_return call.take_reply(co_await execute(node, call, std::move(options)));
   }
+  // The same for a request of any type. `call` must outlive the task.
+  [[nodiscard]] runtime::Task<Answer<>> execute(std::int32_t node, ApiCall& call, CallOptions options);
   // One attempt on whichever node is at hand: a connected one, else one that is not backing off.
   template <typename Request>
   runtime::Task<Answer<Reply<typename Request::Response>>> send_any(Request request, CallOptions options = {}) {
     DOHLE_CO_ASSIGN(const std::int32_t node, co_await any_node());
-    co_return co_await send(node, std::move(request), options);
+    TypedCall<Request> call(request);
+    co_return call.take_reply(co_await execute(node, call, std::move(options)));
   }
   // Without an answer (Produce with acks=0): done when it has been written.
   template <typename Request>
   runtime::Task<Answer<>> send_only(std::int32_t node, Request request, CallOptions options = {}) {
     const auto pass = gate_.enter();
-    DOHLE_CO_ASSIGN(const Link link, co_await open(node, range_of<Request>(options), Request::kName));
+    DOHLE_CO_ASSIGN(const Link link, co_await open(node, kApiOf<Request>, options));
     const auto sent = co_await link.connection->send_only(request, link.version);
     if (!sent) co_return std::unexpected(failure_of(sent.error(), node));
     co_return Answer<>{};
@@ -184,21 +166,12 @@ class Cluster {
     std::shared_ptr<transport::ClientConnection> connection;
     std::int16_t version = 0;
   };
-  struct Wanted {
-    std::int16_t api_key;
-    VersionRange versions;
-  };
 
-  template <typename Request>
-  [[nodiscard]] static Wanted range_of(const CallOptions& options) {
-    return {Request::kApiKey,
-            {std::max(Request::kMinVersion, options.min_version), std::min(Request::kMaxVersion, options.max_version)}};
-  }
   [[nodiscard]] runtime::Duration timeout_of(const CallOptions& options) const {
     return std::chrono::milliseconds(options.timeout_ms > 0 ? options.timeout_ms : config_.request_timeout_ms);
   }
   // Connects when needed and chooses the newest version that both sides know.
-  [[nodiscard]] runtime::Task<Answer<Link>> open(std::int32_t node, Wanted wanted, std::string_view name);
+  [[nodiscard]] runtime::Task<Answer<Link>> open(std::int32_t node, const ApiDescription& api, const CallOptions& options);
   [[nodiscard]] Answer<std::shared_ptr<NodeConnection>> connection(std::int32_t node);
   [[nodiscard]] runtime::Task<Answer<>> refresh_controllers();
   runtime::Task<void> connect_and_tell(std::shared_ptr<NodeConnection> connection, std::function<void()> done);

@@ -60,7 +60,8 @@ template <typename Request>
 runtime::Task<Answer<Reply<typename Request::Response>>> send_to_group(Cluster& cluster, std::string group,
                                                                        Request request, CallOptions options = {}) {
   DOHLE_CO_ASSIGN(const std::int32_t node, co_await cluster.coordinator(CoordinatorType::kGroup, std::move(group)));
-  co_return co_await cluster.send(node, std::move(request), std::move(options));
+  TypedCall<Request> call(request);
+  co_return call.take_reply(co_await cluster.execute(node, call, std::move(options)));
 }
 
 // The first error among the partitions of an OffsetCommit or TxnOffsetCommit response; 0 if there is none.

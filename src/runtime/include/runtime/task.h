@@ -24,13 +24,13 @@ class Task;
 // Starts `task` on the calling shard now, without waiting for it. Who needs to know its end holds a Gate.
 void spawn(Task<void> task);
 
-namespace detail {
-
-// A coroutine whose frame comes from the pool of its thread.
+// A base for coroutine promises and other short-lived objects, whose memory then comes from the pool of their thread.
 struct PooledFrame {
   static void* operator new(std::size_t bytes) { return FramePool::allocate(bytes); }
   static void operator delete(void* frame, std::size_t bytes) { FramePool::release(frame, bytes); }
 };
+
+namespace detail {
 
 struct FinalAwaiter {
   [[nodiscard]] bool await_ready() const noexcept { return false; }
@@ -67,6 +67,19 @@ struct Promise<void> : PromiseBase {
 
 }  // namespace detail
 
+// Awaiting it runs a Task of any type to its end: see Task::completion().
+struct Completion {
+  std::coroutine_handle<> task;
+  detail::PromiseBase* promise = nullptr;
+
+  [[nodiscard]] bool await_ready() const noexcept { return false; }
+  [[nodiscard]] std::coroutine_handle<> await_suspend(std::coroutine_handle<> awaiting) const noexcept {
+    promise->continuation = awaiting;
+    return task;
+  }
+  void await_resume() const noexcept {}
+};
+
 template <typename T>
 class [[nodiscard]] Task {
  public:
@@ -100,6 +113,18 @@ class [[nodiscard]] Task {
     DOHLE_CHECK(handle_);
     return Awaiter{handle_};
   }
+
+  // Replaces co_await for code that does not know T. The task must outlive the wait, and then holds the result().
+  [[nodiscard]] Completion completion() & {
+    DOHLE_CHECK(handle_);
+    return {handle_, &handle_.promise()};
+  }
+  [[nodiscard]] decltype(auto) result() {
+    DOHLE_CHECK(handle_.done());
+    return handle_.promise().value.take();
+  }
+  // Like a task that was moved from, it can only be assigned to or destroyed.
+  [[nodiscard]] static Task empty() { return Task(nullptr); }
 
  private:
   friend struct detail::Promise<T>;
