@@ -55,6 +55,15 @@ function(dohle_optimize_for_size)
   set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS "${DOHLE_SIZE_OPTIONS}")
 endfunction()
 
+# dohle_server_sources(<glob>...)
+#
+# For sources of the current folder that the client library must not contain. The linker takes whole objects into it, so they get batches of their own.
+function(dohle_server_sources)
+  file(GLOB sources CONFIGURE_DEPENDS ${ARGN})
+  list(FILTER sources EXCLUDE REGEX "_(test|fuzz)\\.cc$")
+  set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_DEFINITIONS DOHLE_SERVER_SOURCE)
+endfunction()
+
 # dohle_batch(<target> [TESTS | NO_EXCEPTIONS] [BY_FOLDER])
 #
 # Has the target's sources compiled in batches, with a precompiled header. TESTS: they are unit tests. BY_FOLDER: a batch holds sources of one folder.
@@ -63,12 +72,12 @@ endfunction()
 function(dohle_batch target)
   cmake_parse_arguments(B "TESTS;NO_EXCEPTIONS;BY_FOLDER" "" "" ${ARGN})
   if(B_TESTS)
-    set(arguments --size 24)
+    set(arguments --size 56)
     dohle_precompile(${target} tests)
   else()
     # Small batches keep a rebuild short; large ones repeat less work.
     if(CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE)
-      set(arguments --size 64)
+      set(arguments --size 80)
     else()
       set(arguments --size 12)
     endif()

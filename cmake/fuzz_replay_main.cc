@@ -1,5 +1,9 @@
-// Replays a corpus folder, and a fixed set of mutations of it, through LLVMFuzzerTestOneInput. Every run tries the same
-// inputs; `make fuzz` searches for new ones.
+// <module>_fuzz_replay TARGET FOLDER...
+//
+// Replays a corpus, and a fixed set of mutations of it, through one of the program's fuzz targets. Every run tries the
+// same inputs; `make fuzz` searches for new ones.
+#include <dlfcn.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -9,10 +13,9 @@
 #include <random>
 #include <vector>
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
-
 namespace {
 
+using FuzzTarget = int (*)(const std::uint8_t* data, std::size_t size);
 using Input = std::vector<std::uint8_t>;
 constexpr int kFixedRounds = 500;  // with each input
 
@@ -45,10 +48,15 @@ Input changed(Input input, std::mt19937& random) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::vector<Input> inputs = read_corpora(argc - 1, argv + 1);
+  const auto target = reinterpret_cast<FuzzTarget>(argc > 1 ? dlsym(RTLD_DEFAULT, argv[1]) : nullptr);
+  if (target == nullptr) {
+    std::fprintf(stderr, "Usage: %s TARGET FOLDER...\nTARGET is the name of a fuzz source without .cc.\n", argv[0]);
+    return 2;
+  }
+  const std::vector<Input> inputs = read_corpora(argc - 2, argv + 2);
   std::size_t runs = 0;
-  const auto run = [&runs](const Input& input) {
-    LLVMFuzzerTestOneInput(input.data(), input.size());
+  const auto run = [&](const Input& input) {
+    target(input.data(), input.size());
     ++runs;
   };
   std::mt19937 fixed(4711);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <charconv>
 #include <chrono>
 #include <coroutine>
@@ -24,8 +25,14 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
+
+// fmt 9 would instantiate all its formatters in each translation unit that calls format_to(). base has the definition.
+#if FMT_VERSION < 100000
+extern template void fmt::detail::vformat_to<char>(buffer<char>&, string_view, format_args, locale_ref);
+#endif
 
 // Nothing calls these functions, so they produce no code.
 namespace dohle_precompiled {

@@ -6,5 +6,7 @@ target_include_directories(dohle_base SYSTEM PRIVATE ${UTFCPP_HEADERS})
 set_source_files_properties(check.cc log.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The linker takes whole objects into the client library, which must not need PCRE2.
 set_source_files_properties(regex/java_regex.cc regex/translation.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# Only callers of fmt::format_to() link it.
+set_source_files_properties(fmt_instantiation.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # Only servers use these, so the client library leaves them out.
 set_source_files_properties(metric_page.cc recent_values.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -21,5 +21,5 @@ dohle_optimize_for_size(audit/*.cc authentication/*.cc dispatch/controller_dispa
                         handlers/*_list_[cgpt]*.cc handlers/*_token.cc handlers/*_telemetry*.cc
                         handlers/alter_configs.cc handlers/config_resources.cc handlers/controller_forwarding.cc
                         node/*_part.cc node/change_log.cc node/controller_calls.cc node/d*.cc node/known_directories.cc node/metrics_endpoint.cc node/node*.cc node/watchdog.cc
-                        remote/segment_removal.cc remote/shard_tiering.cc remote/shared_snapshots.cc remote/store_checks.cc remote/tier*.cc
+                        remote/shard_tiering.cc remote/shared_snapshots.cc remote/store_checks.cc remote/tier*.cc
                         scrape/*.cc telemetry/*.cc)

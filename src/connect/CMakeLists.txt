@@ -18,10 +18,10 @@ target_include_directories(dohle_connect SYSTEM PRIVATE ${LIBPQ_HEADERS} ${LIBMA
 target_compile_definitions(dohle_connect PRIVATE DOHLE_LIBRARY_SOURCE)
 if(TARGET connect_test)
   target_link_libraries(connect_test PRIVATE dohle_objects_testing)
-  foreach(target connect_test connector_config_fuzz request_bodies_fuzz)
-    target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/include)
-    target_compile_definitions(${target} PRIVATE DOHLE_LIBRARY_SOURCE)
-  endforeach()
+  target_include_directories(connect_test PRIVATE ${PROJECT_SOURCE_DIR}/include)
+  target_compile_definitions(connect_test PRIVATE DOHLE_LIBRARY_SOURCE)
+  target_include_directories(connect_fuzzing INTERFACE ${PROJECT_SOURCE_DIR}/include)
+  target_compile_definitions(connect_fuzzing INTERFACE DOHLE_LIBRARY_SOURCE)
 endif()
 target_link_libraries(dohle_connect PRIVATE ZLIB::ZLIB PkgConfig::ZSTD)  # compressed binlogs
 dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validation.cc rest/*.cc

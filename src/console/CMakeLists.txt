@@ -24,6 +24,6 @@ add_custom_command(
 dohle_module(NAME console NO_EXCEPTIONS DEPS base runtime http records protocol placement security client rebalance formats serde registry LIBS fmt::fmt PkgConfig::RE2
              SOURCES ${work}/web_assets.cc)
 if(DOHLE_TESTS)
-  target_link_libraries(api_requests_fuzz PRIVATE dohle_client_testing)
+  target_link_libraries(console_fuzzing INTERFACE dohle_client_testing)
 endif()
 dohle_optimize_for_size(*.cc api/*.cc core/*.cc monitor/*.cc reassignment/*.cc)

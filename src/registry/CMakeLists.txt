@@ -7,7 +7,7 @@ set_source_files_properties(library/json_forms.cc PROPERTIES SKIP_UNITY_BUILD_IN
 if(DOHLE_TESTS)
   target_link_libraries(registry_test PRIVATE dohle_client_testing)
 endif()
-# The client library takes these without the server.
+# The client library takes these without the server. A definition of their own gives them their own batch.
 set_source_files_properties(registry_client.cc registry_connection.cc registry_response.cc schema_cache.cc subject.cc
-                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+                            PROPERTIES COMPILE_DEFINITIONS DOHLE_REGISTRY_CLIENT)
 dohle_optimize_for_size(*.cc)

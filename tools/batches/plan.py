@@ -4,7 +4,7 @@
     plan.py --root CHECKOUT --folder FOLDER --out OUT --size FILES [--by-folder] SOURCE... [--planted SOURCE...]
 
 Writes OUT/<n>/batch.cc and prints one line for each translation unit: its path, with `planted ` before it if it holds planted bugs.
-A source that shares a batch with no other is printed itself.
+A source that shares a batch with no other is printed itself. The entry point of a fuzz target is renamed after its file, so it is always in a batch.
 """
 
 import argparse
@@ -18,6 +18,7 @@ from private_names import Names, scan
 INCLUDE = re.compile(r'^#include ([<"])([^>"]+)[>"]', re.MULTILINE)
 # A private name that so many sources of a target declare is a convention, such as `parser` in each tool.
 CONVENTION = 4
+NAMED_NAMESPACE = re.compile(r'^namespace [\w:]+ \{', re.MULTILINE)
 TEST_SUITE = re.compile(r'^\w*TEST\w*\((\w+)', re.MULTILINE)
 
 
@@ -31,6 +32,19 @@ class Source:
     has_mutants: bool
     # Private names that get a suffix while the source is compiled.
     aliases: set[str] = dataclasses.field(default_factory=set)
+
+    @property
+    def is_fuzz_target(self) -> bool:
+        return self.path.stem.endswith('_fuzz')
+
+    @property
+    def is_enclosed(self) -> bool:
+        """Whether the batch puts it into a namespace of its own, which also confines its using-directives."""
+        return self.is_fuzz_target and not NAMED_NAMESPACE.search(self.text)
+
+    def __post_init__(self) -> None:
+        if self.is_enclosed:
+            self.names = Names(used=self.names.used, called=self.names.called, qualified=self.names.qualified)
 
 
 class Headers:
@@ -136,17 +150,24 @@ def plan(sources: list[Source], size: int, by_folder: bool) -> list[list[Source]
 def inclusion(source: Source, root: pathlib.Path) -> list[str]:
     """The lines of a batch for one source. Its headers are read before the aliases exist."""
     lines = []
-    for bracket, header in INCLUDE.findall(source.text) if source.aliases else ():
+    for bracket, header in INCLUDE.findall(source.text) if source.aliases or source.is_enclosed else ():
         beside = source.path.parent / header
         if bracket == '<':
             lines.append(f'#include <{header}>')
         else:
             lines.append(f'#include "{beside.relative_to(root) if beside.exists() else header}"')
-    lines += [
-        f'#define {name} {name}_in_{source.path.parent.name}_{source.path.stem}' for name in sorted(source.aliases)
+    macros = {name: f'{name}_in_{source.path.parent.name}_{source.path.stem}' for name in sorted(source.aliases)}
+    if source.is_fuzz_target:
+        macros['LLVMFuzzerTestOneInput'] = source.path.stem
+    body = [f'#include "{source.path.relative_to(root)}"']
+    if source.is_enclosed:
+        body = [f'namespace in_{source.path.stem} {{', *body, '}']
+    return [
+        *lines,
+        *(f'#define {name} {alias}' for name, alias in macros.items()),
+        *body,
+        *(f'#undef {name}' for name in macros),
     ]
-    lines.append(f'#include "{source.path.relative_to(root)}"')
-    return lines + [f'#undef {name}' for name in sorted(source.aliases)]
 
 
 def write_if_changed(path: pathlib.Path, text: str) -> None:
@@ -176,7 +197,7 @@ def main() -> None:
     alias_collisions(sources)
     for number, batch in enumerate(plan(sources, options.size, options.by_folder)):
         unit = batch[0].path
-        if len(batch) > 1:
+        if len(batch) > 1 or batch[0].is_fuzz_target:
             # The profile knows a function with internal linkage by the name of its translation unit, so all batches have one name.
             unit = options.out / str(number) / 'batch.cc'
             write_if_changed(unit, ''.join(f'{line}\n' for source in batch for line in inclusion(source, options.root)))

@@ -20,12 +20,12 @@ def without_aliases(declarations):
 
 
 class Plan(unittest.TestCase):
-    def units(self, *sources, header='', planted=()):
+    def units(self, *sources, header='', planted=(), suffix=''):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.root = pathlib.Path(folder.name)
         (self.root / 'shared.h').write_text('#pragma once\n' + header)
-        paths = [self.root / f's{number}.cc' for number in range(len(sources))]
+        paths = [self.root / f's{number}{suffix}.cc' for number in range(len(sources))]
         for path, text in zip(paths, sources):
             path.write_text(text)
         root = str(self.root)
@@ -76,11 +76,13 @@ class Plan(unittest.TestCase):
         for declaration, later in (
             ('int f(long);', 'int g() { return f(1L); }'),
             ('template <class T> std::vector<T> f(T) {}', 'auto x = f<int>(1);'),
+            ('template <class T> requires requires(T t) { t.x; } int f(T) {}', 'auto x = f(1);'),
             ('constexpr int kMax{1};', 'void g(int kMax);'),
             ('struct [[nodiscard]] Job final : Base {};', 'struct Job;'),
             ('enum { kOne, kTwo };', 'int kTwo;'),
             ('using Key = int;', 'Key key;'),
             ('using a::Code;', 'using b::Code;'),
+            ('namespace pb = a::b;', 'namespace pb = a::c;'),
             ('using namespace std;', 'int x;'),
             ('#define LIMIT 1', 'int x;'),
             ('bool operator<(E, E);', 'int x;'),
@@ -94,6 +96,7 @@ class Plan(unittest.TestCase):
             ('struct Job {};', 'struct Job;'),
             ('enum { kOne, kTwo };', 'int kTwo;'),
             ('using a::Code;', 'using b::Code;'),
+            ('namespace pb = a::b;', 'namespace pb = a::c;'),
             ('using namespace std;', 'int x;'),
             ('#define LIMIT 1', 'int x;'),
             ('bool operator<(E, E);', 'int x;'),
@@ -134,6 +137,28 @@ class Plan(unittest.TestCase):
             ),
             1,
         )
+
+    def test_standard_literals_and_equal_namespace_aliases_share_a_batch(self):
+        for declaration in (
+            'using namespace std::chrono_literals;',
+            'using std::string_view_literals::operator""sv;',
+            'namespace pb = google::protobuf;',
+        ):
+            self.assertTrue(self.precedes(without_aliases(declaration), without_aliases(declaration)), declaration)
+
+    def test_fuzz_targets_share_a_batch_with_an_entry_point_each(self):
+        entry = 'extern "C" int LLVMFuzzerTestOneInput() { static_assert(f() == N); return N; }\n'
+        sources = [
+            '#include "shared.h"\nusing namespace a;\n' + entry,
+            '#include "shared.h"\nusing namespace b;\n' + entry,
+            private('constexpr int f() { return N; }', entry),
+            private('constexpr int f() { return N; }', entry),
+        ]
+        header = 'namespace a { constexpr int f() { return 0; } }\nnamespace b { constexpr int f() { return 1; } }'
+        [batch] = self.units(*(s.replace('N', str(n)) for n, s in enumerate(sources)), header=header, suffix='_fuzz')
+        assembly = subprocess.check_output(['clang++-19', '-S', '-o-', f'-iquote{self.root}', batch], text=True)
+        for number in range(len(sources)):
+            self.assertIn(f'\ns{number}_fuzz:', assembly)
 
     def test_planted_bugs_stay_among_themselves(self):
         units = self.units('int a;', 'int b;', 'int c;', planted=(0, 2))

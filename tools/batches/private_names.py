@@ -62,8 +62,15 @@ def _without_angle_brackets(tokens: list[str]) -> list[str]:
     return kept
 
 
+def _is_standard_literals(statement: list[str]) -> bool:
+    """Importing such suffixes cannot change the meaning of code that compiles without them."""
+    return re.match(r'using (namespace )?std :: \w*literals\b', ' '.join(statement)) is not None
+
+
 def _declare(names: Names, statement: list[str], always: bool) -> None:
     """Records the name that the beginning of a statement at namespace scope declares."""
+    if _is_standard_literals(statement):
+        return
     head = [token for token in _without_angle_brackets(statement) if token not in ('template', 'final')]
     # An operator on types that are not private could be chosen for the same expression in a later file.
     if 'operator' in statement and (always or 'static' in statement) and not names.others.intersection(statement):
@@ -75,6 +82,11 @@ def _declare(names: Names, statement: list[str], always: bool) -> None:
         return
     if head[0] == 'using' and '=' not in head:
         names.imported[head[-1]] = ''.join(head[1:])
+        return
+    if head[0] == 'namespace':  # an alias, which may be repeated with the same target
+        names.imported[head[1]] = ''.join(statement[3:])
+        return
+    if head[:2] == ['requires', 'requires']:  # the declaration continues after the braces of this expression
         return
     end = next((at for at, token in enumerate(head) if token in ('(', '=', ':', '[')), len(head))
     name = head[end - 1]

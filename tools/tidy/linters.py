@@ -225,14 +225,10 @@ def clang_tidy(repository: Repository, paths: list[str], build: pathlib.Path) ->
     chosen, unreached = _sources_to_compile(repository, paths, set(unit_of))
     groups: dict[tuple[tuple[str, ...], str], list[str]] = {}
     for source in sorted(chosen):
-        # Each fuzz target, like each program, defines the same entry point.
-        groups.setdefault(
-            (
-                _parser_flags(unit_of[source]),
-                source if source.endswith('_fuzz.cc') or not unit_of[source].target else '',
-            ),
-            [],
-        ).append(source)
+        # Each program that a tier builds defines main().
+        unit = unit_of[source]
+        program = unit.target if source.endswith('_fuzz.cc') else '' if unit.target else source
+        groups.setdefault((_parser_flags(unit), program), []).append(source)
     batches = {
         batch: [f'-iquote{repository.root.resolve()}', *flags]
         for number, ((flags, _), sources) in enumerate(groups.items())

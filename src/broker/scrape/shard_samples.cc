@@ -23,7 +23,7 @@
 namespace dohle::broker {
 namespace {
 
-constexpr std::size_t kItemsPerTurn = 256;
+constexpr std::size_t kSamplesPerTurn = 256;
 
 void add_requests(const ShardMetrics& metrics, Samples& out) {
   const auto handlers = handler_table();
@@ -166,7 +166,7 @@ runtime::Task<void> add_topics(const ShardMetrics& metrics, metadata::ImageRef i
   std::size_t count = 0;
   for (const auto& [name, topic] : image->topics().by_name()) {
     if (const auto* traffic = metrics.find(topic->id)) add_traffic(*traffic, label_text({{"topic", name}}), out);
-    if (++count % kItemsPerTurn == 0) co_await runtime::yield();
+    if (++count % kSamplesPerTurn == 0) co_await runtime::yield();
   }
 }
 
@@ -199,7 +199,7 @@ runtime::Task<Samples> shard_samples(BrokerShard& shard, ServiceTable& services)
   for (;;) {
     // Partitions may come and go while others have their turn.
     auto at = last ? shard.replicas().upper_bound(*last) : shard.replicas().begin();
-    for (std::size_t i = 0; i < kItemsPerTurn && at != shard.replicas().end(); ++i, ++at) {
+    for (std::size_t i = 0; i < kSamplesPerTurn && at != shard.replicas().end(); ++i, ++at) {
       add_partition(*at->second, *image, out);
       last = at->first;
     }

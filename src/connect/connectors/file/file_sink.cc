@@ -5,7 +5,7 @@
 namespace dohle::connect {
 namespace {
 
-const ConfigKeys& keys() {
+const ConfigKeys& file_sink_keys() {
   static const ConfigKeys kKeys{
       {.name = "file", .otherwise = "", .about =
           "The file that gets a line for each record; otherwise standard output."},
@@ -39,7 +39,7 @@ class FileSinkTask final : public SinkTask {
 
 Plugin file_sink() {
   return {.class_name = "org.apache.kafka.connect.file.FileStreamSinkConnector",
-          .keys = keys,
+          .keys = file_sink_keys,
           // Several would write over each other.
           .tasks = [](const Config& /*config*/, std::size_t /*most*/) { return std::size_t{1}; },
           .make_sink = [](TaskContext context) -> Result<std::unique_ptr<SinkTask>> {

@@ -19,7 +19,7 @@ namespace {
 
 using enum KeyType;
 
-const ConfigKeys& keys() {
+const ConfigKeys& file_source_keys() {
   static const ConfigKeys kKeys{
       {.name = "file", .otherwise = "", .about = "The file to read; otherwise standard input."},
       {.name = "topic", .about = "The topic that gets its lines."},
@@ -161,7 +161,7 @@ class FileSourceTask final : public SourceTask {
 Plugin file_source() {
   return {.class_name = "org.apache.kafka.connect.file.FileStreamSourceConnector",
           .is_source = true,
-          .keys = keys,
+          .keys = file_source_keys,
           .check_offline = [](const Config& /*config*/) { return ConfigErrors(); },
           .tasks = [](const Config& /*config*/, std::size_t /*most*/) { return std::size_t{1}; },
           .make_source = [](TaskContext context) -> Result<std::unique_ptr<SourceTask>> {

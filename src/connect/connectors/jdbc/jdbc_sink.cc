@@ -89,7 +89,7 @@ ConfigKeys table_writing_keys() {
   };
 }
 
-const ConfigKeys& keys() {
+const ConfigKeys& jdbc_sink_keys() {
   static const ConfigKey kHoldLock{.name = "mssql.use.merge.holdlock",
                                    .type = kBoolean,
                                    .otherwise = "true",
@@ -411,7 +411,7 @@ std::unique_ptr<SinkTask> make_jdbc_sink_task(const TaskContext& context, Config
 
 Plugin jdbc_sink() {
   return {.class_name = "io.confluent.connect.jdbc.JdbcSinkConnector",
-          .keys = keys,
+          .keys = jdbc_sink_keys,
           .check = check_sink,
           .check_offline = check_connection_url,
           .make_sink = [](TaskContext context) -> Result<std::unique_ptr<SinkTask>> {

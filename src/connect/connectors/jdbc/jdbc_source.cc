@@ -45,7 +45,7 @@ ConfigKeys type_mapping_keys() {
   };
 }
 
-const ConfigKeys& keys() {
+const ConfigKeys& jdbc_source_keys() {
   static const ConfigKeys kOwn{
       {.name = "mode",
        .about = "How new rows are found: in bulk, by an incrementing column, by a timestamp column, or by both.",
@@ -108,7 +108,7 @@ const ConfigKeys& keys() {
 // For a setting whose allowed words are in the order of the enumerators. Any other value gives the first.
 template <typename Enum>
 Enum enum_setting(const Config& config, std::string_view name) {
-  const ConfigKey& key = *find_by(keys(), &ConfigKey::name, name);
+  const ConfigKey& key = *find_by(jdbc_source_keys(), &ConfigKey::name, name);
   const std::string_view* word = find_allowed(key, config.text(name));
   return static_cast<Enum>(word == nullptr ? 0 : word - key.allowed.data());
 }
@@ -615,7 +615,7 @@ ConfigErrors check_source(const Config& config) {
 Plugin jdbc_source() {
   return {.class_name = "io.confluent.connect.jdbc.JdbcSourceConnector",
           .is_source = true,
-          .keys = keys,
+          .keys = jdbc_source_keys,
           .check = check_source,
           .check_offline = check_connection_url,
           .tasks =

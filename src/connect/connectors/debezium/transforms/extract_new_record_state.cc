@@ -12,7 +12,7 @@ namespace {
 
 using enum KeyType;
 
-const ConfigKeys& keys() {
+const ConfigKeys& extract_state_keys() {
   static const ConfigKeys kKeys{
       {.name = "delete.tombstone.handling.mode",
        .otherwise = "tombstone",
@@ -207,11 +207,11 @@ Result<std::unique_ptr<Transform>> make(const Config& config) {
 }  // namespace
 
 TransformPlugin extract_new_record_state() {
-  return {.class_name = "io.debezium.transforms.ExtractNewRecordState", .keys = keys, .make = make};
+  return {.class_name = "io.debezium.transforms.ExtractNewRecordState", .keys = extract_state_keys, .make = make};
 }
 
 TransformPlugin unwrap_from_envelope() {
-  return {.class_name = "io.debezium.transforms.UnwrapFromEnvelope", .keys = keys, .make = make};
+  return {.class_name = "io.debezium.transforms.UnwrapFromEnvelope", .keys = extract_state_keys, .make = make};
 }
 
 }  // namespace dohle::connect
