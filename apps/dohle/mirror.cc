@@ -394,12 +394,12 @@ runtime::Task<runtime::Unit> verify_until_stopped(runtime::Shard& shard, runtime
     log::error("mirror", "The clusters cannot be compared: {}", verifier.error().message);
     co_return runtime::Unit{};
   }
-  const std::uint64_t on_stop = stopped.on_stop([&verifier] { (*verifier)->cancel(); });
+  auto on_stop = stopped.on_stop([&verifier] { (*verifier)->cancel(); });
   while (co_await runtime::sleep_for(std::chrono::seconds(1), &stopped)) {
     progress.begin_verification();
     progress.end_verification(co_await (*verifier)->verify());
   }
-  stopped.remove(on_stop);
+  on_stop.reset();
   co_await (*verifier)->close();
   co_return runtime::Unit{};
 }

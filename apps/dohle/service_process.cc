@@ -78,9 +78,7 @@ runtime::Task<int> serve_until_stopped(Server& server, security::AuditLog* audit
   if (started && !stopped.stopped()) {
     if (options.on_ready) options.on_ready(server.port());
     report_ready();
-    runtime::Event end;
-    stopped.on_stop([&end] { end.set(); });
-    co_await end.wait();
+    co_await stopped.wait();
   }
   co_await server.stop();
   if (audit_log != nullptr) co_await audit_log->stop();

@@ -131,11 +131,9 @@ runtime::Task<Result<>> serve(runtime::Shards& shards, ConsoleConfig config, run
       started ? server.listen(config.listener.endpoint(), config.listener.is_https) : fail(started.error());
   if (port) {
     on_ready(*port);
-    runtime::Event stopped;
-    stop.on_stop([&stopped] { stopped.set(); });
     security::GrantReloader reloader(shards, std::move(poll_settings),
                                      [&config](const PropertyMap& changed) { return reload_grants(config, changed); });
-    co_await stopped.wait();
+    co_await stop.wait();
     co_await reloader.stop();
   }
   // Together: closing the connections to the clusters ends the requests that the server waits for.

@@ -116,7 +116,7 @@ class DirectoryStore final : public ObjectStore {
         home->start_timer(options_.timeouts.for_bytes(bytes), [promise, shared = shared_]() mutable {
           if (promise.try_set()) ++shared->overdue_calls;
         });
-    const std::uint64_t on_stop = stop_.on_stop([promise]() mutable { promise.try_set(); });
+    const auto on_stop = stop_.on_stop([promise]() mutable { promise.try_set(); });
     thread_.post([work = std::move(work), promise, shared = shared_, home]() mutable {
       Result<T> result = shared->is_cancelled ? Result<T>(cancelled_call()) : work(shared->directory);
       home->post([result = std::move(result), promise = std::move(promise), shared]() mutable {
@@ -125,7 +125,6 @@ class DirectoryStore final : public ObjectStore {
     });
     std::optional<Result<T>> result = co_await future;
     home->cancel_timer(timer);
-    stop_.remove(on_stop);
     if (result) co_return std::move(*result);
     co_return stop_.stopped() ? cancelled_call() : timed_out;
   }

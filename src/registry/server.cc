@@ -72,7 +72,7 @@ Task<Result<>> Server::start(runtime::StopSource& stopped, security::AuditLog* a
     (*probe)->close();
   }
   if (on_bound) on_bound();
-  const std::uint64_t cutting = stopped.on_stop([this] {
+  auto cutting = stopped.on_stop([this] {
     impl_->cluster.cut();
     impl_->service->cut();
   });
@@ -97,7 +97,7 @@ Task<Result<>> Server::start(runtime::StopSource& stopped, security::AuditLog* a
     if (!retained) log::warn("registry", "cannot record the ids of deleted schemas: {}", retained.error().message);
   }
   if (stopped.stopped()) co_return Result<>{};
-  stopped.remove(cutting);  // from here on, who has asked gets an answer first
+  cutting.reset();  // from here on, who has asked gets an answer first
   for (http::Url& url : impl_->config.listeners) {
     const runtime::Endpoint endpoint = url.endpoint();
     auto listener =

@@ -51,7 +51,7 @@ Result<> ReplicaRepair::check_wanted() const {
 }
 
 Task<Result<>> ReplicaRepair::run(std::vector<storage::DamagedRange> ranges) {
-  const auto on_stop = stop_.on_stop([this] {
+  auto on_stop = stop_.on_stop([this] {
     for (const auto& [broker, peer] : peers_) runtime::spawn(close_repair_peer(peer));
   });
   std::set<Offset> segments;
@@ -61,7 +61,7 @@ Task<Result<>> ReplicaRepair::run(std::vector<storage::DamagedRange> ranges) {
     auto done = co_await repair_segment(base, ranges);
     if (result) result = std::move(done);
   }
-  stop_.remove(on_stop);
+  on_stop.reset();
   for (const auto& [broker, peer] : peers_) co_await peer->close();
   co_return result;
 }

@@ -4,21 +4,73 @@
 
 namespace dohle::runtime {
 
+namespace detail {
+
+StopLink::StopLink(StopLink&& other) noexcept { *this = std::move(other); }
+
+StopLink& StopLink::operator=(StopLink&& other) noexcept {
+  if (this == &other) return *this;
+  unlink();
+  link_before(other);
+  other.unlink();
+  return *this;
+}
+
+StopLink::~StopLink() { unlink(); }
+
+void StopLink::link_before(StopLink& position) {
+  previous = std::exchange(position.previous, this);
+  next = &position;
+  previous->next = this;
+}
+
+void StopLink::unlink() {
+  previous->next = next;
+  next->previous = previous;
+  previous = next = this;
+}
+
+}  // namespace detail
+
+StopRegistration::StopRegistration() = default;
+StopRegistration::StopRegistration(StopRegistration&& other) noexcept = default;
+StopRegistration& StopRegistration::operator=(StopRegistration&& other) noexcept = default;
+
+// Before the callback is destroyed, because the destructor of a capture may stop the source.
+StopRegistration::~StopRegistration() { unlink(); }
+
+void StopRegistration::reset() { *this = StopRegistration(); }
+
+StopSource::~StopSource() {
+  while (has_callbacks()) registrations_.next->unlink();
+}
+
 void StopSource::stop() {
-  if (std::exchange(stopped_, true)) return;
-  while (!callbacks_.empty()) {
-    auto node = callbacks_.extract(callbacks_.begin());
-    node.mapped()();
+  stopped_ = true;
+  // The list and the running callback are moved to the stack, because a callback may destroy their owners.
+  detail::StopLink pending = std::move(registrations_);
+  while (pending.is_linked()) {
+    auto& registration = static_cast<StopRegistration&>(*pending.next);
+    registration.unlink();
+    std::exchange(registration.callback_, nullptr)();
   }
 }
 
-std::uint64_t StopSource::on_stop(Work callback) {
+StopRegistration StopSource::on_stop(Work callback) {
+  StopRegistration registration;
   if (stopped_) {
     callback();
-    return 0;
+  } else {
+    registration.callback_ = std::move(callback);
+    registration.link_before(registrations_);
   }
-  callbacks_.emplace(next_, std::move(callback));
-  return next_++;
+  return registration;
+}
+
+Task<void> StopSource::wait() {
+  Promise<> promise;
+  const auto registration = on_stop([&promise] { promise.set(); });
+  co_await promise.future();
 }
 
 Task<bool> sleep_for(Duration duration, StopSource* stop) {
@@ -27,10 +79,9 @@ Task<bool> sleep_for(Duration duration, StopSource* stop) {
   auto future = promise.future();
   Executor* executor = Executor::current();
   const TimerId timer = executor->start_timer(duration, [promise]() mutable { promise.try_set(true); });
-  const std::uint64_t handle = stop == nullptr ? 0 : stop->on_stop([promise]() mutable { promise.try_set(false); });
+  const auto wakeup = stop == nullptr ? StopRegistration() : stop->on_stop([&promise] { promise.try_set(false); });
   const bool passed = co_await future;
   if (!passed) executor->cancel_timer(timer);
-  if (passed && stop != nullptr) stop->remove(handle);
   co_return passed;
 }
 

@@ -248,10 +248,11 @@ Task<Result<>> ClientConnection::Core::start_secured(tls::TlsConnection* encrypt
   const auto timer = shard_->executor().start_timer(options_.authentication_timeout, [self] {
     self->end({Errc::kTimedOut, self->connection_->peer().to_string() + " did not complete authentication in time"});
   });
-  const auto handle = cancel != nullptr ? cancel->on_stop([self] { self->end({Errc::kCancelled, "cancelled"}); }) : 0;
+  runtime::StopRegistration cancellation;
+  if (cancel != nullptr) cancellation = cancel->on_stop([self] { self->end({Errc::kCancelled, "cancelled"}); });
   auto secured = co_await secure(encrypted);
   shard_->executor().cancel_timer(timer);
-  if (cancel != nullptr) cancel->remove(handle);
+  cancellation.reset();
   if (secured && traffic_) ++traffic_->authentications;
   if (secured) co_return secured;
   Error error = std::move(secured).error();

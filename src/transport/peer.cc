@@ -62,10 +62,7 @@ Task<Result<>> Peer::connect(runtime::Duration timeout) {
 Task<void> Peer::lost() {
   const auto connection = connection_;
   if (connection == nullptr || connection->is_closed()) co_return;
-  runtime::Promise<> ended;
-  auto future = ended.future();
-  connection->closed().on_stop([ended]() mutable { ended.set(); });
-  co_await future;
+  co_await connection->closed().wait();
 }
 
 Task<void> Peer::close() {

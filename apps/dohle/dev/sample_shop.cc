@@ -133,7 +133,7 @@ runtime::Task<runtime::Unit> run_sample(const DevPlatform& platform, runtime::St
   client::Cluster cluster(shard, client::ClientConfig::from(settings).value());
   client::Consumer consumer(cluster, client::ConsumerConfig::from(settings).value());
   consumer.subscribe({kOrdersTopic});
-  const auto wakeup = stopped.on_stop([&consumer] { consumer.wakeup(); });
+  auto wakeup = stopped.on_stop([&consumer] { consumer.wakeup(); });
   while (!stopped.stopped()) {
     if (const auto limited = truncate_if_full(shard.files(), sample_file(platform.plan)); !limited) {
       log::warn("sample", "Cannot truncate the sink's file: {}", limited.error().message);
@@ -143,7 +143,7 @@ runtime::Task<runtime::Unit> run_sample(const DevPlatform& platform, runtime::St
     }
     co_await runtime::sleep_for(kShippingInterval, &stopped);
   }
-  stopped.remove(wakeup);
+  wakeup.reset();
   co_await consumer.close();
   co_await cluster.close();
   co_return runtime::Unit{};

@@ -75,9 +75,7 @@ class ServiceGroup {
     auto registry_end = runtime::start_all(std::move(registry));
     auto others_end = runtime::start_all(std::move(others));
 
-    runtime::Event stopping;
-    stopped_.on_stop([&stopping] { stopping.set(); });
-    co_await stopping.wait();
+    co_await stopped_.wait();
     may_start_tasks_.set();
     int exit_code = 0;
     for (const int code : co_await others_end) exit_code = std::max(exit_code, code);

@@ -35,7 +35,6 @@ runtime::Task<runtime::Duration> CredentialRefresher::refresh() {
   for (const auto& server : servers_()) {
     const auto cancellation = stop_.on_stop([&server] { server->cancel(); });
     const runtime::Duration time_left = co_await server->refresh(expiries);
-    stop_.remove(cancellation);
     pause = std::min(pause, time_left);
   }
   expiries_ = watch_expiries([expiries = std::move(expiries)] { return expiries; });

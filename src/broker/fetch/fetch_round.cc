@@ -180,7 +180,7 @@ runtime::Task<bool> wait_for_news(BrokerShard& here, const runtime::PerShard<Fet
   runtime::Executor& home = here.shard().executor();
   Waiting waiting{news, &home};
   const auto timer = home.start_timer(timeout, [news]() mutable { news.try_set(false); });
-  const auto end = gone.on_stop([news]() mutable { news.try_set(false); });
+  const auto end = gone.on_stop([&news] { news.try_set(false); });
   if (plan.resting > 0 || plan.from_follower) {
     const SessionHome session(here, sessions, plan.session_id);
     run_or_post(session.shard.executor(), [session, state = SeenSession(plan), waiting] {
@@ -212,7 +212,6 @@ runtime::Task<bool> wait_for_news(BrokerShard& here, const runtime::PerShard<Fet
   }
   const bool came = co_await arrived;
   home.cancel_timer(timer);
-  gone.remove(end);
   for (auto& [executor, set] : foreign) {
     executor->post([done = std::move(set)] { done->watches.reset(); });
   }

@@ -485,9 +485,8 @@ Result<> NodeOfRoles::still_wanted() const {
 
 runtime::Task<Result<>> NodeOfRoles::start() {
   if (options_.unwanted == nullptr) co_return co_await start_all_parts();
-  const auto handle = options_.unwanted->on_stop([this] { give_up(); });
+  const auto cancellation = options_.unwanted->on_stop([this] { give_up(); });
   auto started = co_await start_all_parts();
-  options_.unwanted->remove(handle);
   if (given_up_) co_return still_wanted();
   co_return started;
 }

@@ -62,11 +62,12 @@ Task<void> ShardShares::retire_if_unused(const ShareMember& member) {
 }
 
 void ShardShares::watch_connection(transport::ConnectionContext& connection) {
-  if (!watched_connections_.insert(connection.id()).second) return;
-  connection.closed().on_stop([this, id = connection.id()] {
+  if (watched_connections_.contains(connection.id())) return;
+  auto watch = connection.closed().on_stop([this, id = connection.id()] {
     watched_connections_.erase(id);
     if (!is_stopped_) runtime::spawn(on_disconnect(id));
   });
+  if (!connection.closed().stopped()) watched_connections_.emplace(connection.id(), std::move(watch));
 }
 
 Task<void> ShardShares::on_disconnect(std::string connection) {

@@ -105,7 +105,7 @@ class ShardShares final : public replication::LeadershipListener {
   std::map<std::string, std::map<TopicIdPartition, std::shared_ptr<SharePartition>>> by_group_;
   ShareSessions sessions_;        // only on shard 0
   runtime::Mutex open_or_close_;  // so that a release cannot overtake the member's next session
-  std::set<std::string> watched_connections_;
+  std::map<std::string, runtime::StopRegistration> watched_connections_;
   struct LockDuration {
     std::string group;
     Offset metadata_version;

@@ -157,7 +157,6 @@ class SharePoll {
     const auto on_disconnect = disconnected->on_stop(interrupt);
     co_await woken;
     executor.cancel_timer(timer);
-    disconnected->remove(on_disconnect);
     signal_->sleeper.reset();
   }
 

@@ -41,7 +41,7 @@ bool is_controller_listener(const transport::ApiVersions& versions) {
 Cluster::Cluster(runtime::Shard& shard, ClientConfig config) : shard_(&shard), config_(std::move(config)) {
   if (config_.security == nullptr) return;
   security_ = config_.security->on(shard);
-  stop_.on_stop([this] {
+  cancel_logins_ = stop_.on_stop([this] {
     const auto current = security_->get();
     for (const auto& [id, sasl] : current->sasl) sasl->cancel();
   });

@@ -259,9 +259,7 @@ runtime::Task<Result<>> run_started(runtime::Shard& shard, const Worker& worker,
     }
     options.on_progress(worker.herder().look(task_reports));
   }
-  runtime::Event end;
-  stopped.on_stop([&end] { end.set(); });
-  co_await end.wait();
+  co_await stopped.wait();
   static_cast<void>(co_await std::move(background_end));
   co_return outcome;
 }

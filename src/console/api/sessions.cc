@@ -223,9 +223,9 @@ Task<Answer<>> Sessions::check_kafka_login(const Login& login) {
   config.request_timeout_ms = std::min<std::int64_t>(config.request_timeout_ms, scaled_timeout_ms(config, kTimeoutMs));
   for (const auto& [id, node] : connected.metadata().nodes) config.bootstrap_servers.push_back(node.endpoint);
   client::Cluster probe(*shard_, std::move(config));
-  const auto cancellation = stop_.on_stop([&probe] { probe.cut(); });
+  auto cancellation = stop_.on_stop([&probe] { probe.cut(); });
   auto reached = co_await probe.refresh_metadata(std::vector<std::string>{});
-  stop_.remove(cancellation);
+  cancellation.reset();
   co_await probe.close();
   co_return reached;
 }

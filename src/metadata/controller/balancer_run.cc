@@ -70,7 +70,7 @@ runtime::Task<void> Controller::BalancerRun::run([[maybe_unused]] runtime::Gate:
   if (term->stop.stopped()) co_return;
   const auto& topics = term->image->topics().by_name();
   if (current_settings().is_acting() && topics.begin() != topics.end()) took_over_at_ms_ = looked_at_.ms();
-  term->stop.on_stop([this] {
+  const auto wakeup = term->stop.on_stop([this] {
     pause_->stop();
     looked_->stop();
   });

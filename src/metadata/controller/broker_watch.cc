@@ -50,7 +50,7 @@ void BrokerWatch::consider(std::int32_t id, const BrokerRegistration* broker) {
 
 runtime::Task<void> BrokerWatch::watch([[maybe_unused]] runtime::Gate::Pass pass, std::shared_ptr<Watched> broker) {
   const auto peer = broker->peer;
-  broker->over.on_stop([this, peer, &broker] {
+  const auto cancellation = broker->over.on_stop([this, peer, &broker] {
     end_loss(*broker);
     runtime::spawn(close_peer(gate_.enter(), peer));
   });

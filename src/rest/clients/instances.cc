@@ -51,7 +51,7 @@ Task<void> Instances::run(InstanceKey key, std::shared_ptr<Instance> instance, s
   const auto pass = running_.enter();
   runtime::Executor& executor = instance->cluster_.shard().executor();
   runtime::TimerId cut_timer = runtime::kNoTimer;
-  instance->closing_.on_stop([&] {
+  const auto on_close = instance->closing_.on_stop([&] {
     instances_.erase(key);
     cut_timer = executor.start_timer(kMaxLeaveTime, [&instance] { instance->cluster_.cut(); });
   });

@@ -62,7 +62,7 @@ Task<void> EchoSink::handle(std::unique_ptr<Request> request) {
   if (body == "close") co_return request->close_connection("as asked");
   if (body == "silent") co_return request->no_response();
   if (body == "authenticate") request->connection().set_authenticated();
-  if (body == "watch") request->connection().closed().on_stop([] {});
+  if (body == "watch") watches_.push_back(request->connection().closed().on_stop([] {}));
   if (body.starts_with("prefer ")) prefer(request->connection(), std::stoul(body.substr(7)));
   runtime::Duration throttle{0};
   if (body.starts_with("throttle ")) throttle = argument(body, "throttle ");

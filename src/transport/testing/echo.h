@@ -35,6 +35,7 @@ class EchoSink final : public RequestSink {
 
  private:
   runtime::Shard* shard_;
+  std::vector<runtime::StopRegistration> watches_;
 };
 
 // A client over the memory network.

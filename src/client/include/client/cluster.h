@@ -194,6 +194,7 @@ class Cluster {
   std::map<std::pair<CoordinatorType, std::string>, std::int32_t> coordinators_;
   std::map<std::int32_t, runtime::Endpoint> coordinator_nodes_;  // by way
   runtime::StopSource stop_;
+  runtime::StopRegistration cancel_logins_;
   runtime::Gate gate_;
 };
 

@@ -106,9 +106,9 @@ runtime::Task<Result<Blob>> BrokerCalls::call_directly(BrokerRef broker, DirectC
     const auto& chosen = usable[attempt % usable.size()];
     const auto peer = std::make_shared<transport::Peer>(
         parts_.shard, chosen.first, transport::ClientOptions{.client_id = parts_.client_id, .security = chosen.second});
-    const auto handle = closed_.on_stop([this, peer] { runtime::spawn(close_peer(parts_.gate.enter(), peer)); });
+    auto cancellation = closed_.on_stop([this, peer] { runtime::spawn(close_peer(parts_.gate.enter(), peer)); });
     result = co_await direct(peer);
-    closed_.remove(handle);
+    cancellation.reset();
     co_await peer->close();
     if (result) break;
     link.endpoint = attempt + 1;

@@ -14,23 +14,60 @@
 
 namespace dohle::runtime {
 
+namespace detail {
+
+// A node of a circular list. It points to itself while it is in no list, and a move takes over its position.
+struct StopLink {
+  StopLink() = default;
+  StopLink(StopLink&& other) noexcept;
+  StopLink& operator=(StopLink&& other) noexcept;
+  ~StopLink();
+  [[nodiscard]] bool is_linked() const { return next != this; }
+  void link_before(StopLink& position);
+  void unlink();
+
+  StopLink* previous = this;
+  StopLink* next = this;
+};
+
+}  // namespace detail
+
+// Owns a callback of a StopSource, which does not run once this is destroyed, reset or assigned to. Declare it after
+// everything that the callback uses. It may outlive the source. While the callback is pending, use it only on the
+// source's shard.
+class [[nodiscard]] StopRegistration : private detail::StopLink {
+ public:
+  StopRegistration();
+  StopRegistration(StopRegistration&& other) noexcept;
+  StopRegistration& operator=(StopRegistration&& other) noexcept;
+  ~StopRegistration();
+  void reset();
+
+ private:
+  friend class StopSource;
+  Work callback_;
+};
+
 // Cancellation: a source is stopped once; callbacks registered on it run then, in order of registration.
 class StopSource {
  public:
   StopSource() = default;
   StopSource(const StopSource&) = delete;
   StopSource& operator=(const StopSource&) = delete;
+  ~StopSource();  // runs no callback
   [[nodiscard]] bool stopped() const { return stopped_; }
+  // A callback may destroy any registration, including its own, or the source. Those still registered run regardless.
   void stop();
-  // Runs `callback` at stop(), or at once when already stopped. Returns a handle for remove().
-  std::uint64_t on_stop(Work callback);
-  void remove(std::uint64_t handle) { callbacks_.erase(handle); }
-  [[nodiscard]] bool has_callbacks() const { return !callbacks_.empty(); }
+  // Runs `callback` at stop(), or at once when already stopped.
+  StopRegistration on_stop(Work callback);
+  // Completes when the source is stopped.
+  [[nodiscard]] Task<void> wait();
+  // Whether stop() would run a callback.
+  [[nodiscard]] bool has_callbacks() const { return registrations_.is_linked(); }
 
  private:
   bool stopped_ = false;
-  std::uint64_t next_ = 1;
-  std::map<std::uint64_t, Work> callbacks_;
+  detail::StopLink registrations_;
 };
 
 // Sleeps on the calling shard. True when the time passed, false when `stop` (may be null) came first.

@@ -193,7 +193,7 @@ Task<Result<std::string>> LdapDirectory::ask(const LdapServer& server, std::stri
     is_late = true;
     connection.close();
   });
-  const auto stop_handle = stop_.on_stop([&connection] { connection.close(); });
+  const auto cancellation = stop_.on_stop([&connection] { connection.close(); });
   Result<std::string> principal;
   if (auto secured = co_await secure_ldap(connection, server, loaded_.tls, shard_.clock().wall_ms()); !secured) {
     principal = fail(Errc::kIo, std::move(secured).error().message);
@@ -202,7 +202,6 @@ Task<Result<std::string>> LdapDirectory::ask(const LdapServer& server, std::stri
   } else {
     principal = co_await bind_directly(connection, settings_, user, password);
   }
-  stop_.remove(stop_handle);
   shard_.executor().cancel_timer(timer);
   if (!principal && is_late) co_return fail(Errc::kTimedOut, "it did not respond in time");
   co_return principal;
