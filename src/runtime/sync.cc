@@ -34,7 +34,13 @@ void StopLink::unlink() {
 
 StopRegistration::StopRegistration() = default;
 StopRegistration::StopRegistration(StopRegistration&& other) noexcept = default;
-StopRegistration& StopRegistration::operator=(StopRegistration&& other) noexcept = default;
+
+// The replaced callback is destroyed last, when both registrations are consistent.
+StopRegistration& StopRegistration::operator=(StopRegistration&& other) noexcept {
+  const Work replaced = std::exchange(callback_, std::exchange(other.callback_, nullptr));
+  StopLink::operator=(std::move(other));
+  return *this;
+}
 
 // Before the callback is destroyed, because the destructor of a capture may stop the source.
 StopRegistration::~StopRegistration() { unlink(); }

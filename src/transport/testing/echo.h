@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <runtime/memory/memory_shards.h>
+#include <runtime/sync.h>
 #include <transport/request.h>
 
 namespace dohle::transport::testing_echo {
