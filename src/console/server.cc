@@ -123,6 +123,7 @@ runtime::Task<Result<>> serve(runtime::Shards& shards, ConsoleConfig config, run
   }
   http::ServerOptions options = config.server;
   options.guard.reset();  // each route applies it
+  options.stop_timeout = {};  // the sessions close at the same time, so requests in progress would only fail
   options.security.observer = security::rest_audit(audit_log);
   http::Server server(shard, std::move(routes), std::move(options));
 

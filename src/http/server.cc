@@ -247,7 +247,7 @@ Task<bool> Server::answer_one(Peer& peer) {
   peer.memory.resize(0);
   if (stream.has_begun()) co_return co_await stream.finish() && request.keep_alive;
   const bool has_unread_body = refused || peer.parser.in_streamed_body();
-  request.keep_alive = request.keep_alive && !has_unread_body;
+  request.keep_alive = request.keep_alive && !has_unread_body && !stopping_;
   const std::string head = response_head(response, request.keep_alive, shard_.clock().wall_ms());
   if (request.method == "HEAD") response.body.clear();
   peer.within(options_.answer_timeout);
@@ -264,10 +264,18 @@ Task<bool> Server::answer_one(Peer& peer) {
 
 Task<void> Server::stop() {
   stopping_ = true;
-  verifier_.cancel();
   if (listener_) listener_->close();
-  for (Peer* const peer : connections_) peer->close();
+  const auto close_all = [this] {
+    verifier_.cancel();
+    for (Peer* const peer : connections_) peer->close();
+  };
+  if (options_.stop_timeout == runtime::Duration{0}) close_all();
+  for (Peer* const peer : connections_) {
+    if (peer->waiting_since) peer->close();
+  }
+  const runtime::TimerId timer = shard_.executor().start_timer(options_.stop_timeout, close_all);
   co_await gate_.wait_empty();
+  shard_.executor().cancel_timer(timer);
 }
 
 }  // namespace dohle::http

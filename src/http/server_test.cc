@@ -196,8 +196,25 @@ TEST_F(HttpServerTest, HasRoomForSoManyConnections) {
 
 TEST_F(HttpServerTest, AStopWaitsForWhatIsBeingAnswered) {
   auto client = connect();
-  client->send("GET /slow HTTP/1.1\r\nHost: h\r\n\r\n");
+  auto idle = connect();
+  client->send(std::string("GET /slow HTTP/1.1\r\nHost: h\r\n\r\n") + kGet);
   shards.run_until_idle();
+  const auto deadline = shards.at(0).clock().now() + ServerOptions().stop_timeout;
+  shards.run(0, [this] { return server->stop(); });
+  EXPECT_TRUE(shards.at(0).clock().now() < deadline);
+  EXPECT_THAT(client->response(), AllOf(StartsWith("HTTP/1.1 200 OK\r\n"), HasSubstr("\r\nConnection: close\r\n"),
+                                        EndsWith("\r\n\r\ndone\n")));
+  EXPECT_EQ(client->response(), "");
+  EXPECT_TRUE(idle->is_at_end());
+}
+
+TEST_F(HttpServerTest, StopClosesAClientThatDoesNotReadAfterTheTimeout) {
+  auto client = connect();
+  client->send("GET /large HTTP/1.1\r\nHost: h\r\n\r\n");
+  shards.run_until_idle();
+  const auto deadline = shards.at(0).clock().now() + ServerOptions().stop_timeout;
+  shards.run(0, [this] { return server->stop(); });
+  EXPECT_EQ(shards.at(0).clock().now().ms(), deadline.ms());
 }
 
 TEST(ResponseHead, TellsTheTime) {

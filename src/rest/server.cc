@@ -44,6 +44,7 @@ Task<Result<>> Server::start(runtime::StopSource& /*stopped*/, security::AuditLo
   DOHLE_CO_TRY(proxy_->peers.open());
   http::ServerOptions options = config.http;
   options.streams = is_produce_stream;
+  options.stop_timeout = {};  // stop() has already waited for the calls in progress
   options.memory = &proxy_->memory.requests;
   const bool has_https = std::ranges::any_of(urls_, &http::Url::is_https);
   DOHLE_CO_ASSIGN(options.security,

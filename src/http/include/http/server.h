@@ -78,6 +78,7 @@ struct ServerOptions {
   StreamFilter streams = {};  // only for routes with a StreamHandler
   // Outlives the server. A large request that does not fit gets 429. Null: the server has its own limit, and sends 503.
   MemoryBudget* memory = nullptr;
+  runtime::Duration stop_timeout = std::chrono::seconds(2);  // for the responses in progress at stop(); may be 0
 };
 
 class Server {
@@ -90,7 +91,8 @@ class Server {
 
   // Returns the port. Once. HTTPS needs the keys in the options.
   [[nodiscard]] Result<std::uint16_t> listen(const runtime::Endpoint& endpoint, bool is_https = false);
-  // Closes everything, and waits until handlers have ended.
+  // Closes each connection after its response in progress, at the latest after ServerOptions::stop_timeout. Waits until
+  // all handlers have ended.
   [[nodiscard]] runtime::Task<void> stop();
   [[nodiscard]] std::size_t connections() const { return connections_.size(); }
 

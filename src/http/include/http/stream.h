@@ -29,7 +29,7 @@ class Stream {
   // Sends a part of the response's body; the first call sends its head, with status 200. False if the connection has
   // ended, also after ServerOptions::answer_timeout.
   [[nodiscard]] runtime::Task<bool> write(std::string_view content_type, std::string part);
-  // Whether the client has closed its side of the connection, or the server is stopping. Does not wait.
+  // Whether the client has closed its side of the connection, or the server has closed it. Does not wait.
   [[nodiscard]] bool is_closed();
   // Counts `bytes` against `budget` until the response has been sent, or until the next call.
   void charge_response(MemoryBudget& budget, std::size_t bytes) { response_memory_.emplace(budget).resize(bytes); }
