@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -75,6 +76,8 @@ class Worker {
     java_.attach(herder_);
   }
 
+  // Any thread. open() then fails with kCancelled instead of trying again.
+  void cancel_open() { is_open_cancelled_ = true; }
   // Both block until the brokers have answered.
   Result<> open() {
     DOHLE_ASSIGN(configs_, open_log("config", herder_.config_listener()));
@@ -133,11 +136,12 @@ class Worker {
         .partitions = what == "config" ? 1 : static_cast<std::int32_t>(config.number(what + ".storage.partitions")),
         .replication_factor = static_cast<std::int16_t>(config.number(what + ".storage.replication.factor")),
         .configs = {configs.begin(), configs.end()}};
-    for (;;) {
+    while (!is_open_cancelled_) {
       auto out = TopicLog::open(options_.settings, topic, herder_.options().make_thread("connect-" + what), listener);
       if (out || !is_worth_another_try(out.error())) return out;
       log::warn("connect", "The worker is waiting for Kafka: {}", out.error().message);
     }
+    return fail(Errc::kCancelled, "the worker was stopped during startup");
   }
 
   // Of the command line. Its database may be away; its task waits for that.
@@ -175,6 +179,7 @@ class Worker {
   std::unique_ptr<StateLog> statuses_;
   std::unique_ptr<StateLog> offsets_;
   std::shared_ptr<kafka::GroupMember> group_;
+  std::atomic<bool> is_open_cancelled_ = false;
 };
 
 int complain(const Error& error) {
@@ -305,6 +310,7 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
   security::GrantReloader reloader(shards, options.poll_settings, [&worker](const PropertyMap& changed) {
     return worker.rest().reload_grants(changed, kGrantTypes);
   });
+  const auto cancellation = stopped.on_stop([&worker] { worker.cancel_open(); });
   Servers servers;
   const auto ports = listen_on_all(shard, worker, *listeners, settings, servers);
   Result<> started = ports ? Result<>() : fail(ports.error());
@@ -318,7 +324,8 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
     if (options.on_ready) options.on_ready(*ports);
     started = co_await run_started(shard, worker, stopped);
   }
-  if (!started) complain(started.error());
+  const bool is_cancelled = !started && stopped.stopped() && started.error().code == Errc::kCancelled;
+  const int exit_code = started || is_cancelled ? 0 : complain(started.error());
   worker.rest().stop_validations();
   co_await reloader.stop();
   for (const auto& server : servers) co_await server->stop();
@@ -327,7 +334,7 @@ runtime::Task<int> serve_worker(runtime::Shards& shards, WorkerOptions options, 
     worker.stop();
     return 0;
   });
-  co_return started ? 0 : 1;
+  co_return exit_code;
 }
 
 int run_workers(std::vector<WorkerOptions> workers, const std::function<void()>& on_bound,
