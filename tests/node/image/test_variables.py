@@ -134,8 +134,15 @@ def test_bitnami_jaas_file_replaces_the_users(container):
         'bitnami/kafka/config/kafka_jaas.conf',
         'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b"; };',
     )
-    container.start(container.kraft('KAFKA_CFG_', 'SASL_PLAINTEXT') | {'KAFKA_CFG_SASL_ENABLED_MECHANISMS': 'PLAIN'})
+    container.start(
+        container.kraft('KAFKA_CFG_', 'SASL_PLAINTEXT')
+        | {'KAFKA_CFG_SASL_ENABLED_MECHANISMS': 'PLAIN'}
+        | {'KAFKA_CLIENT_USERS': 'shop,a', 'KAFKA_CLIENT_PASSWORDS': 'replaced,replaced'}
+    )
     container.tool('topics', '--list', settings=login('PLAIN', 'a', 'b'))
+    for user in 'shop', 'a':
+        with pytest.raises(dohle.CommandError, match='Invalid username or password'):
+            container.tool('topics', '--list', settings=login('PLAIN', user, 'replaced'))
 
 
 @pytest.mark.parametrize(
