@@ -14,6 +14,8 @@ import pytest
 from fixtures import ROOT, built
 from fixtures.programs import missing_programs
 
+from . import tiers
+
 # Below the ports that the kernel gives to clients, so that a node can return to its port after a restart.
 PORT_RANGES = range(10_000, 32_000, 500)
 # ASan's stack frames are about eight times as large, and tests recurse to the product's limits on depth.
@@ -97,10 +99,6 @@ def pytest_collection_finish(session):
     runnable = [item for item, programs in missing.items() if not programs]
     if options.no_build or not runnable:
         return
-    targets = {
-        'tier_programs',
-        *(target for item in runnable for mark in item.iter_markers('builds') for target in mark.args),
-    }
     command = [
         'setpriv',
         '--pdeathsig',
@@ -108,7 +106,7 @@ def pytest_collection_finish(session):
         ROOT / 'tools/dev/build.py',
         '--preset',
         options.preset,
-        *sorted(targets),
+        *sorted(tiers.build_targets(runnable)),
     ]
     if subprocess.run(command, stdout=sys.stderr, check=False).returncode != 0:
         pytest.exit('the build failed')

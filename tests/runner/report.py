@@ -4,6 +4,7 @@ import collections
 import os
 import posixpath
 import re
+from pathlib import Path
 
 import pytest
 
@@ -61,6 +62,7 @@ class Summary:
         self.running = set()
         self.skips_in_scripts = []
         self.cpu_seconds = collections.Counter()
+        self.wall_seconds = collections.Counter()
 
     def pytest_runtest_logstart(self, nodeid):
         self.running.add(nodeid)
@@ -71,6 +73,8 @@ class Summary:
 
     def pytest_runtest_logreport(self, report):
         properties = dict(report.user_properties)
+        tier = posixpath.dirname(report.fspath).removeprefix('tests/')
+        self.wall_seconds[tier] += report.duration
         if report.failed:
             self.failed.add(report.nodeid)
         if report.when == 'call' and report.passed:
@@ -80,11 +84,16 @@ class Summary:
             ]
         if report.when == 'teardown':
             self.running.discard(report.nodeid)
-            self.cpu_seconds[posixpath.dirname(report.fspath).removeprefix('tests/')] += properties.get(
-                'cpu_seconds', 0
-            )
+            self.cpu_seconds[tier] += properties.get('cpu_seconds', 0)
+
+    def write_times(self, path):
+        rows = [f'{tier}\t{self.wall_seconds[tier]:.1f}\t{cpu:.1f}\n' for tier, cpu in self.cpu_seconds.most_common()]
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(''.join(['tier\twall_seconds\tcpu_seconds\n', *rows]))
 
     def pytest_sessionfinish(self, session):
+        if junit := session.config.option.xmlpath:
+            self.write_times(Path(junit).with_suffix('.tsv'))
         if session.exitstatus == pytest.ExitCode.OK and self.cpu_seconds and not self.passed:
             session.exitstatus = pytest.ExitCode.NO_TESTS_COLLECTED
 

@@ -1,13 +1,20 @@
 """Gives each test its suite and shards, orders the tiers, and keeps each tier on one xdist worker, so that its tests can share servers."""
 
+import json
+from pathlib import Path
+
 import pytest
 from fixtures import ROOT
 from xdist.scheduler import LoadScopeScheduling
 
 from . import tiers
 
-SUITES = ('short', 'interop', 'long')
+SUITES = ('smoke', 'short', 'interop', 'long')
 FILE_SUITE = pytest.StashKey[str]()
+
+
+def pytest_addoption(parser):
+    parser.getgroup('dohle').addoption('--list-tiers', type=Path, help='write the selected tiers to this JSON file')
 
 
 def pytest_generate_tests(metafunc):
@@ -37,9 +44,27 @@ def pytest_itemcollected(item):
 @pytest.hookimpl(wrapper=True, tryfirst=True)
 def pytest_collection_modifyitems(config, items):
     yield
-    if hasattr(config, 'workerinput'):
+    if hasattr(config, 'workerinput') or config.option.list_tiers:
         rank = {tier: at for at, tier in enumerate(tiers.LONGEST)}
         items.sort(key=lambda item: rank.get(tiers.tier_of(item.path), len(rank)))
+
+
+def pytest_collection_finish(session):
+    if not (path := session.config.option.list_tiers):
+        return
+    groups = {}
+    for item in session.items:
+        groups.setdefault((tiers.tier_of(item.path), bool(item.get_closest_marker('alone'))), []).append(item)
+    listed = [
+        {
+            'name': name,
+            'is_alone': is_alone,
+            'is_short': any(item.get_closest_marker('short') for item in items),
+            'targets': tiers.build_targets(items),
+        }
+        for (name, is_alone), items in groups.items()
+    ]
+    path.write_text(json.dumps(listed, indent=2))
 
 
 class TierScheduling(LoadScopeScheduling):

@@ -62,6 +62,12 @@ WORKER_OF = {
 }
 
 
+def build_targets(items):
+    """The CMake targets that these tests need."""
+    marked = [target for item in items for mark in item.iter_markers('builds') for target in mark.args]
+    return list(dict.fromkeys(['tier_programs', *marked]))
+
+
 def tier_of(file):
     """Empty for a file in no tier."""
     return '/'.join(file.relative_to(ROOT / 'tests').parts[:-1][:2]) if file.is_relative_to(ROOT / 'tests') else ''

@@ -1,71 +1,73 @@
-"""Prints the end of the output of .ci/run, and exits with 1 unless every phase has passed: ci_summary.py LOGS SECONDS
+"""The verdict of .ci/run, the end of its output, and its table of times. There is no I/O here."""
 
-LOGS has NAME.log for each phase, and the file `phases` with a line `NAME STATUS SECONDS` for each.
-The file `omitted` names the tiers for which there was no time.
-"""
-
-import pathlib
+import dataclasses
 import re
-import sys
+from collections.abc import Sequence
 
-PHASES = ['packages', 'build', 'test', 'lint', 'interop']
+from ci_plan import Job, State
+
 COUNTS = re.compile(r'^(\d+) passed, (\d+) failed, (\d+) skipped$', re.MULTILINE)
-PYTEST_TOTALS = re.compile(r'^(Seconds of CPU: .*)\n(.*)', re.MULTILINE)
+SKIPS = re.compile(r'^SKIPPED\b.*', re.MULTILINE)
 PYTEST_FAILURES = re.compile(r'^=+ (?:ERRORS|FAILURES) =+$.*?^=+ [^\n]* in [\d.]+s', re.MULTILINE | re.DOTALL)
 LAST_LINES = 60
+COSTLIEST_JOBS = 25
 
 
-def explanation(name: str, output: str) -> list[str]:
+@dataclasses.dataclass
+class Result:
+    job: Job
+    state: State = State.WAITING
+    output: str = ''
+    start_s: float = 0
+    wall_s: float = 0
+    cpu_s: float = 0
+
+    @property
+    def fails_the_run(self) -> bool:
+        return self.state is State.FAILED or (self.job.is_required and self.state is not State.PASSED)
+
+    def counts(self) -> tuple[int, int, int]:
+        """The cases that passed, failed and were skipped. Those of a stopped job do not count."""
+        found = COUNTS.findall(self.output) if self.state is not State.STOPPED else []
+        passed, failed, skipped = map(int, found[-1]) if found else (0, 0, 0)
+        return passed, max(failed, int(self.fails_the_run)), skipped
+
+
+def explanation(result: Result) -> list[str]:
     """pytest's reports of its failures, or else the end of the output."""
-    lines = '\n'.join(PYTEST_FAILURES.findall(output)).splitlines() or output.splitlines()[-LAST_LINES:]
-    return [f'FAILED: {name}', *(line[:300] for line in lines if not COUNTS.match(line))]
+    lines = '\n'.join(PYTEST_FAILURES.findall(result.output)).splitlines() or result.output.splitlines()[-LAST_LINES:]
+    return [f'FAILED: {result.job.name}', *(line[:300] for line in lines if not COUNTS.match(line))]
 
 
-def summary(logs: pathlib.Path, total_s: int) -> tuple[list[str], bool]:
+def summary(results: Sequence[Result], total_s: float) -> tuple[list[str], bool]:
     """The lines to print, and whether the run has passed."""
-    ran = {
-        name: (int(status), int(seconds))
-        for name, status, seconds in map(str.split, (logs / 'phases').read_text().splitlines())
-    }
-    passed = failed = skipped = 0
-    costs, times, explanations = [], [], []
-    for name in PHASES:
-        if name not in ran:
-            times.append(f'{name:<10} did not run')
-            continue
-        status, seconds = ran[name]
-        output = (logs / f'{name}.log').read_text(errors='replace')
-        totals = PYTEST_TOTALS.findall(output)
-        counts = COUNTS.findall('\n'.join(line for _, line in totals)) or COUNTS.findall(output)[-1:]
-        passed += sum(int(each[0]) for each in counts)
-        failed += max(sum(int(each[1]) for each in counts), int(status != 0))
-        skipped += sum(int(each[2]) for each in counts)
-        costs += [cost for cost, _ in totals]
-        times.append(
-            f'{name:<10} {seconds / 60:5.1f} minutes'
-            + (', beside the tests' if name == 'lint' else '')
-            + (', FAILED' if status else '')
-        )
-        if status != 0:
-            explanations += explanation(name, output)
-    omitted = (logs / 'omitted').read_text().strip() if 'interop' in ran else ''
-    if omitted:
-        times.insert(0, f'NOT RUN, because the build was slow; run .ci/run again to include them: {omitted}')
-    lines = [
-        *costs,
-        f'{passed} passed, {failed} failed, {skipped} skipped',
-        *times,
-        f'{"total":<10} {total_s / 60:5.1f} minutes',
-        *explanations,
-    ]
-    return lines, failed == 0 and len(ran) == len(PHASES)
+    lines = [line for result in results if not result.fails_the_run for line in SKIPS.findall(result.output)]
+    costliest = sorted(results, key=lambda result: -result.cpu_s)[:COSTLIEST_JOBS]
+    costs = '; '.join(f'{result.job.name} {result.cpu_s:.0f}' for result in costliest)
+    lines.append(f'Seconds of CPU: {sum(result.cpu_s for result in results):.0f} ({costs})')
+    for title, state, is_required in [
+        ('NOT RUN, optional', State.WAITING, False),
+        ('STOPPED, optional', State.STOPPED, False),
+        ('NOT POSSIBLE on this machine, optional', State.SKIPPED, False),
+        ('NOT RUN, but required', State.WAITING, True),
+        ('STOPPED, but required', State.STOPPED, True),
+    ]:
+        if names := [each.job.name for each in results if (each.state, each.job.is_required) == (state, is_required)]:
+            lines.append(f'{title}: {" ".join(names)}')
+    passed, failed, skipped = (sum(column) for column in zip(*(result.counts() for result in results)))
+    required_s = max(result.start_s + result.wall_s for result in results if result.job.is_required)
+    lines.append(f'The required jobs ended after {required_s / 60:.1f} minutes, and the run after {total_s / 60:.1f}.')
+    lines.append(f'{passed} passed, {failed} failed, {skipped} skipped')
+    for result in results:
+        if result.fails_the_run and result.state is not State.WAITING:
+            lines += explanation(result)
+    return lines, failed == 0
 
 
-def main() -> int:
-    lines, has_passed = summary(pathlib.Path(sys.argv[1]), int(sys.argv[2]))
-    print('', *lines, sep='\n')
-    return 0 if has_passed else 1
-
-
-if __name__ == '__main__':
-    sys.exit(main())
+def times(results: Sequence[Result]) -> str:
+    """Tab-separated values."""
+    return 'job\trequired\tresult\tstart_seconds\twall_seconds\tcpu_seconds\n' + ''.join(
+        f'{each.job.name}\t{"yes" if each.job.is_required else "no"}\t{each.state.value}\t'
+        f'{each.start_s:.1f}\t{each.wall_s:.1f}\t{each.cpu_s:.1f}\n'
+        for each in results
+    )

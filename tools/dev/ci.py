@@ -1,0 +1,171 @@
+"""Runs the jobs of ci_plan.py for .ci/run, in the root of the checkout: ci.py SECONDS_ALREADY_USED"""
+
+import contextlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+
+import ci_plan
+import ci_summary
+from ci_plan import State
+from ci_summary import Result
+
+DEFAULT_MINUTES = 75
+# Required jobs may overrun by this much. They then report what was running, before the CI service stops them.
+OVERRUN_MINUTES = 10
+# Before the end of the run, the last optional job starts, and those that still run are stopped.
+LAST_START_S = 60
+STOP_S = 40
+KILL_AFTER_S = 30
+POLL_S = 0.2
+PROGRESS_EVERY_S = 120
+LOGS = pathlib.Path('build/ci')
+REPORTS = pathlib.Path(ci_plan.REPORTS)
+# Linux shares the CPU among sessions (autogroups), so nice alone would have no effect.
+LOW_PRIORITY = ['sh', '-c', 'echo 10 >/proc/self/autogroup; exec nice "$@"', 'sh']
+# In the output of pytest --verbose, or of a `run` script.
+FAILED_CASE = re.compile(r'^(?:tests/\S+::.* (?:FAILED|ERROR) +\[ *\d+%\]|FAILED .*)$', re.MULTILINE)
+NO_TEST_PASSED = 5
+
+
+class Process:
+    """A running job. It has its own session, and so its own share of the CPU."""
+
+    def __init__(self, result: Result, now_s: float) -> None:
+        self.result = result
+        self.log = LOGS / f'{result.job.name.replace("/", "-")}.log'
+        self.stopped_s: float | None = None
+        self.failures_before_stop: list[str] = []
+        for stale in self.script_logs():
+            stale.unlink()
+        # A file and not a pipe: a process that survives the command would keep a pipe open.
+        with self.log.open('wb') as output:
+            self.child = subprocess.Popen(
+                [*(LOW_PRIORITY if result.job.is_low_priority else ['env']), *result.job.command],
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                start_new_session=True,
+            )
+        result.state, result.start_s = State.RUNNING, now_s
+
+    def script_logs(self) -> list[pathlib.Path]:
+        return list(REPORTS.glob(f'{self.log.stem.removesuffix("-alone")}-[0-9].log'))
+
+    def send(self, number: int) -> None:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.child.pid, number)
+
+    def stop(self, now_s: float) -> None:
+        """Call it until the job has ended. Failures that the stop itself causes do not count."""
+        if self.stopped_s is None:
+            self.stopped_s = now_s
+            for log in (self.log, *self.script_logs()):
+                self.failures_before_stop += FAILED_CASE.findall(log.read_text(errors='replace'))
+            self.send(signal.SIGTERM)
+        elif now_s > self.stopped_s + KILL_AFTER_S:
+            self.send(signal.SIGKILL)
+
+    def reap(self, now_s: float) -> bool:
+        """If the job has ended, completes its result and returns true."""
+        pid, status, usage = os.wait4(self.child.pid, os.WNOHANG)
+        if not pid:
+            return False
+        self.child.returncode = code = os.waitstatus_to_exitcode(status)
+        result = self.result
+        result.wall_s, result.cpu_s = now_s - result.start_s, usage.ru_utime + usage.ru_stime
+        result.output = self.log.read_text(errors='replace') + '\n'.join(self.failures_before_stop)
+        if self.stopped_s is not None:
+            result.state = State.FAILED if self.failures_before_stop else State.STOPPED
+        elif code == NO_TEST_PASSED and ci_summary.SKIPS.search(result.output):
+            result.state = State.SKIPPED
+        else:
+            result.state = State.FAILED if code else State.PASSED
+        return True
+
+
+class Run:
+    def __init__(self, limit_minutes: int, used_s: float) -> None:
+        self.started = time.monotonic() - used_s
+        self.limit_s = 60 * limit_minutes
+        self.required_limit_s = 60 * (max(limit_minutes, DEFAULT_MINUTES) + OVERRUN_MINUTES)
+        self.results = {job.name: Result(job) for job in ci_plan.FIRST_JOBS}
+        self.running: list[Process] = []
+        self.is_cancelled = False
+        self.printed_s = used_s
+
+    def now_s(self) -> float:
+        return time.monotonic() - self.started
+
+    def cancel(self, *_: object) -> None:
+        self.is_cancelled = True
+
+    def must_end(self) -> bool:
+        return self.is_cancelled or self.now_s() > self.required_limit_s
+
+    def report(self, text: str) -> None:
+        self.printed_s = self.now_s()
+        print(f'[{self.printed_s / 60:4.1f} min] {text}', flush=True)
+
+    def start_jobs(self) -> None:
+        jobs = [result.job for result in self.results.values()]
+        while not self.must_end():
+            states = {name: result.state for name, result in self.results.items()}
+            job = ci_plan.next_job(jobs, states, has_time=self.now_s() < self.limit_s - LAST_START_S)
+            if job is None:
+                return
+            self.running.append(Process(self.results[job.name], self.now_s()))
+
+    def finish(self, result: Result) -> None:
+        self.report(f'{result.job.name}: {result.state.value} after {result.wall_s:.0f} s, CPU {result.cpu_s:.0f} s')
+        if result.job.name == 'collect' and result.state is State.PASSED:
+            tiers = [ci_plan.Tier(**tier) for tier in json.loads(pathlib.Path(ci_plan.TIER_LIST).read_text())]
+            self.results |= {job.name: Result(job) for job in ci_plan.later_jobs(tiers)}
+        (REPORTS / 'ci.tsv').write_text(ci_summary.times(list(self.results.values())))
+
+    def execute(self) -> None:
+        self.start_jobs()
+        while self.running:
+            time.sleep(POLL_S)
+            for process in list(self.running):
+                if process.reap(self.now_s()):
+                    self.running.remove(process)
+                    self.finish(process.result)
+                    self.start_jobs()
+                elif self.must_end() or (not process.result.job.is_required and self.now_s() > self.limit_s - STOP_S):
+                    process.stop(self.now_s())
+            if self.now_s() > self.printed_s + PROGRESS_EVERY_S:
+                self.report(f'running: {" ".join(process.result.job.name for process in self.running)}')
+
+
+def main() -> int:
+    minutes = os.environ.get('DOHLE_CI_MINUTES') or str(DEFAULT_MINUTES)
+    if not minutes.isdecimal():
+        sys.exit(f'DOHLE_CI_MINUTES is "{minutes}": set it to a whole number, such as {DEFAULT_MINUTES}.')
+    for folder in (LOGS, REPORTS / 'ci'):
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.mkdir(parents=True)
+    run = Run(int(minutes), float(sys.argv[1]))
+    signal.signal(signal.SIGINT, run.cancel)
+    signal.signal(signal.SIGTERM, run.cancel)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, run.cancel)
+    run.report(f'The output of each job is in {LOGS}, and the times are in {REPORTS}/ci.tsv.')
+    try:
+        run.execute()
+    finally:
+        for process in run.running:
+            process.send(signal.SIGTERM)
+    lines, has_passed = ci_summary.summary(list(run.results.values()), run.now_s())
+    print('', *lines, *(['FAILED: the run was cancelled'] if run.is_cancelled else []), sep='\n')
+    return 0 if has_passed and not run.is_cancelled else 1
+
+
+if __name__ == '__main__':
+    sys.exit(main())
