@@ -28,9 +28,10 @@ help:
 	@echo 'make mirror-demo    two clusters and a mirror; the first is killed, and a consumer group continues on the second'
 	@echo 'make streams-demo   two instances of a word count; one is killed, and the counts stay exact'
 	@echo 'make tiered-demo    a topic that outgrows its disk into an object store, and a new broker that copies only its tail'
-	@echo 'make test       build, then unit tests, simulation and a short end-to-end run of every component'
+	@echo 'make test       each component end to end, a cluster that loses its leader, and the unit tests of storage, replication and the quorum'
+	@echo 'make test-all   the same, then all other unit tests, the simulation and more end-to-end tests'
 	@echo 'make test MODULE=storage   build and run the unit tests of one folder of src/, or of apps'
-	@echo "make test-interop   the long tiers: third-party clients, Apache Kafka, databases, faults on real nodes"
+	@echo "make test-interop   the long tiers: third-party clients, Apache Kafka, databases, faults on real nodes, planted bugs"
 	@echo 'make build      build the release binary; bin/ works with it'
 	@echo 'make bench      the full benchmarks, about four hours: SUITE=x for one, RESUME=1 to continue'
 	@echo 'make bench-report   put their results into docs/PERFORMANCE.md, the guides and docs/speed.svg'
@@ -41,6 +42,8 @@ help:
 	@echo 'make sanitize   unit tests, scenarios and real nodes under the address and undefined-behaviour, then the thread sanitizer'
 	@echo 'make fuzz       search with libFuzzer for SECONDS=60 in total, over all targets or TARGET=x'
 	@echo 'make test-long  TIER=extra, shards, sanitizers, mutants, seeds, fuzz, crash, kafka, librdkafka, releases, connectors, upgrade, arm64, distributions or soak; hours'
+	@echo 'make release-check    all of CI and every long tier, except those that have passed on this commit; days. TIER=x runs one'
+	@echo 'make release-status   print the commit on which each of those last passed'
 	@echo 'make format     clang-format and ruff over the sources that the lint checks; writes docs/CONFIGURATION.md and the version of the chart'
 	@echo 'make install    install below PREFIX ($(PREFIX))'
 	@echo 'make package    Debian packages of the node and of the client library, in build/packages'
@@ -93,8 +96,8 @@ tiered-demo: build
 streams-demo: all
 	@tools/dev/streams_demo.sh
 
-# These tiers have programs of their own, which are compiled while the other tiers run.
-compiled_tiers := tests/unit tests/scenarios
+# Each worker would take seconds to collect all files.
+smoke_files = $(sort $(shell grep -rlE --include run --include 'test_*.py' '(mark\.|pytest:.*)smoke' tests))
 module_folders := apps $(patsubst %/CMakeLists.txt,%,$(wildcard src/*/CMakeLists.txt))
 module_folder = $(filter $(MODULE:/=) src/$(MODULE:/=),$(module_folders))
 
@@ -105,19 +108,29 @@ ifdef MODULE
 	@tools/dev/build.py --configure unit_tests_of_$(notdir $(module_folder))
 	@ctest --test-dir $(BUILD)/$(module_folder) --parallel $$(nproc) --output-on-failure --no-tests=error --label-exclude bench
 else
-	@$(build_for_tests)
+	@$(configure_for_tests)
+	@$(call pytest,test,smoke and not other_shards) $(smoke_files)
+	@$(if $(filter test-all,$(MAKECMDGOALS)),,echo 'Passed. For all unit tests, the simulation and more end-to-end tests, run: make test-all')
+endif
+
+# These tiers have programs of their own, which are compiled while the other tiers run.
+compiled_tiers := tests/unit tests/scenarios
+
+.PHONY: test-all
+test-all: test
+ifndef MODULE
 	@nice tools/dev/build.py unit_tests dohle_simulator & builder=$$!; \
-	$(call pytest,test,short and not other_shards) --no-build $(compiled_tiers:%=--ignore %); status=$$?; \
+	$(call pytest,test-all,short and not other_shards) --no-build $(compiled_tiers:%=--ignore %); status=$$?; \
 	[ $$status -le 1 ] || { kill $$builder; exit $$status; }; \
 	wait $$builder && $(call pytest,test-compiled,short and not other_shards) --numprocesses 3 $(compiled_tiers) || exit; \
-	[ $$status = 0 ] || { echo 'Tests of the first part failed: see above, or $(BUILD)/reports/test.xml.'; exit 1; }
+	[ $$status = 0 ] || { echo 'Tests of the first part failed: see above, or $(BUILD)/reports/test-all.xml.'; exit 1; }
 endif
 
 .PHONY: test-interop
 test-interop: interop-packages
 	@tools/dev/fetch_jars.sh
 	@$(configure_for_tests)
-	@$(call pytest_then_alone,interop,interop and not other_shards,$(WITHOUT:%=--ignore %))
+	@$(call pytest_then_alone,interop,interop and not other_shards)
 
 SEEDS ?= 400
 .PHONY: sim
@@ -184,12 +197,19 @@ long_soak          = $(call for_hours,soak)
 long_arm64         = $(call for_hours,arm64) --no-build
 long_distributions = $(call for_hours,distributions) --no-build
 for_hours = tests/run $(unlimited) -k 'not shards1' tests/$(1)
+all_long_tiers := $(sort $(patsubst long_%,%,$(filter long_%,$(.VARIABLES))))
 
 .PHONY: test-long
 test-long: $(if $(filter extra shards connectors crash kafka librdkafka releases upgrade soak,$(TIER)),interop-packages,test-packages)
-	$(if $(long_$(TIER)),,$(error TIER must be one of: $(sort $(patsubst long_%,%,$(filter long_%,$(.VARIABLES))))))
+	$(if $(long_$(TIER)),,$(error TIER must be one of: $(all_long_tiers)))
 	@$(if $(DOHLE)$(filter sanitizers mutants seeds fuzz arm64 distributions,$(TIER)),,$(configure_for_tests))
 	@$(long_$(TIER))
+
+.PHONY: release-check release-status
+release-check: packages
+	@python3 tools/dev/release_check.py $(TIER:%=--only %) ci $(all_long_tiers)
+release-status:
+	@python3 tools/dev/release_check.py --status ci $(all_long_tiers)
 
 .PHONY: format
 format:

@@ -21,7 +21,7 @@ jobs:
       image: debian:12
       # The tests kill processes, whose orphans an init process has to reap.
       options: --init
-    # Above the limit in .ci/run, so that the script can report what was still running.
+    # Above the limit of .ci/run, so that the script can report what was still running.
     timeout-minutes: 100
     steps:
       # Without Git, the checkout is an archive without history. .ci/run installs the other packages.
@@ -40,12 +40,14 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           .ci/run
-      - name: Keep the logs
-        if: failure()
+      - name: Keep the logs and the times
+        if: always()
         uses: actions/upload-artifact@v4
         with:
           name: ci-logs
-          path: build/ci
+          path: |
+            build/ci
+            build/release/reports
           if-no-files-found: ignore
 
   # Ubuntu is untested until this job has run.
@@ -69,4 +71,4 @@ jobs:
       - name: Build and test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          make test
+          make test-all

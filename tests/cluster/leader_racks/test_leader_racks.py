@@ -4,7 +4,10 @@ import json
 import re
 
 import dohle
+import pytest
 from fixtures import eventually, eventually_equal
+
+pytestmark = pytest.mark.smoke
 
 
 def test_placement_the_balancer_and_generated_plans_follow_the_setting(shards, tmp_path):

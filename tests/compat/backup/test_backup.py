@@ -31,6 +31,7 @@ def copied_mib(output):
     return float(re.search(r'([\d.]+) MiB new', output)[1])
 
 
+@pytest.mark.smoke
 def test_a_restore_has_the_offsets_settings_and_groups_and_is_writable(source, target, backup):
     source.create('orders', 2, message_timestamp_type='LogAppendTime', max_message_bytes=2_000_000)
     source.create('emptied', 1)

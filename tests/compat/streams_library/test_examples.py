@@ -20,6 +20,7 @@ def test_only_streams_needs_rocksdb(library, sandbox):
         assert (library.directory / 'usr/lib' / archive).read_bytes().count(b'_ZN7rocksdb') == 0
 
 
+@pytest.mark.smoke
 def test_counts_stay_exact_while_instances_and_the_broker_are_killed(apps):
     words = Words(apps)
     first = apps.start('first', 'word_count')

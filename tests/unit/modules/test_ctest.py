@@ -10,11 +10,23 @@ from fixtures import built
 
 pytestmark = [pytest.mark.short, pytest.mark.asan, pytest.mark.tsan]
 
+# `make test` runs the unit tests of these modules.
+CORE_MODULES = ('storage', 'replication', 'raft')
+CORE_TESTS = f'^({"|".join(CORE_MODULES)})$'
+
 
 @pytest.mark.parametrize(
-    ('name', 'labels'),
+    ('name', 'selection'),
     [
-        pytest.param('unit', ['-LE', 'lint|bench'], id='unit_tests', marks=pytest.mark.builds('unit_tests')),
+        pytest.param(
+            'core',
+            ['-R', CORE_TESTS],
+            id='core_modules',
+            marks=[pytest.mark.builds(*(f'{module}_test' for module in CORE_MODULES)), pytest.mark.smoke],
+        ),
+        pytest.param(
+            'unit', ['-LE', 'lint|bench', '-E', CORE_TESTS], id='unit_tests', marks=pytest.mark.builds('unit_tests')
+        ),
         pytest.param(
             'micro',
             ['-L', 'bench'],
@@ -23,7 +35,7 @@ pytestmark = [pytest.mark.short, pytest.mark.asan, pytest.mark.tsan]
         ),
     ],
 )
-def test_ctest(request, reports, name, labels):
+def test_ctest(request, reports, name, selection):
     by_program, by_case = reports / f'{name}.xml', reports / name
     shutil.rmtree(by_case, ignore_errors=True)
     environment = {key: value for key, value in os.environ.items() if key not in ('DOHLE', 'DOHLE_BINARY')} | {
@@ -39,7 +51,7 @@ def test_ctest(request, reports, name, labels):
         '--no-tests=error',
         '--output-junit',
         by_program,
-        *labels,
+        *selection,
     ]
     result = subprocess.run(
         command,
@@ -61,7 +73,7 @@ def test_ctest(request, reports, name, labels):
     skipped = [case for case in cases if case.get('status') != 'run' or case.get('result') == 'skipped']
     request.node.user_properties += [
         ('cases', len(cases) - len(skipped)),
-        *(('skipped', case.get('name')) for case in skipped),
+        *(('skipped', ' '.join([case.get('name'), *case.findtext('skipped', '').split()])) for case in skipped),
     ]
 
 

@@ -189,15 +189,16 @@ def suite_of(tier):
     for path in [] if files else folder.glob('test_*.py'):
         declaration = re.search(r'^pytestmark = (\[[^]]*|.*)', path.read_text(), re.MULTILINE)
         files.append(re.findall(r'mark\.(\w+)', declaration[1]) if declaration else [])
-    if any('short' in markers for markers in files):
-        return 'short'
+    for suite in ('short', 'smoke'):
+        if any(suite in markers for markers in files):
+            return suite
     return 'long' if all('long' in markers for markers in files) else 'interop'
 
 
 def test_manual_has_a_line_for_each_tier():
     manual = (ROOT / 'docs/TESTING.md').read_text()
     found = {tiers.tier_of(path) for file in ('run', 'test_*.py') for path in ROOT.glob(f'tests/*/*/{file}')}
-    column = {'short': ' yes ', 'interop': ' ', 'long': ' extra '}
+    column = {'smoke': ' test ', 'short': ' test-all ', 'interop': ' ', 'long': ' extra '}
     assert [
         tier
         for tier in found
