@@ -8,6 +8,7 @@
 
 #include <records/batch.h>
 #include <runtime/contiguous.h>
+#include <storage/invariant.h>
 
 namespace dohle::raft {
 
@@ -111,6 +112,7 @@ std::optional<SnapshotId> RaftLog::latest_snapshot() const {
 Result<> RaftLog::append_as_leader(Slice batch, LeaderEpoch epoch) {
   auto appended = log_->append_as_leader(std::move(batch), epoch, {.origin = storage::AppendOrigin::kRaftLeader});
   if (!appended) return after_failed_append(std::move(appended.error().error));
+  DOHLE_INVARIANT(appended->bytes == 0 || log_->latest_epoch() == epoch);
   return {};
 }
 

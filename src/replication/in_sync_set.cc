@@ -5,6 +5,7 @@
 
 #include <base/collections.h>
 #include <base/mark.h>
+#include <storage/invariant.h>
 
 namespace dohle::replication {
 namespace {
@@ -132,6 +133,7 @@ std::optional<Offset> InSyncSet::replicated_end(Offset own_end, std::int32_t min
     // Who is about to join would never reach a watermark that runs before it.
     if (counts(follower.id) || (has_caught_up(follower, at) && may_join(follower, at))) lowest = follower.end;
   }
+  for (const Follower& follower : followers_) DOHLE_INVARIANT(follower.end >= lowest || !counts(follower.id));
   return lowest;
 }
 
@@ -151,6 +153,8 @@ std::optional<IsrProposal> InSyncSet::propose(Offset high_watermark, bool drop_l
     if (is_there && may_join(follower, at)) wanted.push_back(follower.id);
   }
   if (std::ranges::equal(wanted, isr_)) return std::nullopt;
+  DOHLE_INVARIANT(contains(wanted, self_) == is_in_sync(self_));
+  for (const BrokerId replica : wanted) DOHLE_INVARIANT(is_in_sync(replica) || end_of(replica) >= high_watermark);
   proposed_ = std::move(wanted);
   ++proposals_;
   return open_proposal();

@@ -8,6 +8,7 @@
 #include <base/mark.h>
 #include <records/batch.h>
 #include <replication/remote_tier.h>
+#include <storage/invariant.h>
 
 namespace dohle::replication {
 namespace {
@@ -39,6 +40,7 @@ Result<> Partition::lead(const Leadership& leadership) {
   if (!is_leader() || leadership.epoch != epoch_) {
     DOHLE_TRY(log_->assign_epoch_start(leadership.epoch, log_->log_end()));
     enter_epoch(leadership.epoch);
+    DOHLE_INVARIANT(log_->latest_epoch() == epoch_);
   }
   role_ = Role::kLeader;
   hear_commits();
@@ -214,6 +216,7 @@ Result<PartitionRead> Partition::describe_read(const ReadRequest& request) {
 // What a follower holds counts only for the epoch it names: under another one it may still have to cut its log.
 Result<> Partition::note_follower(const ReadRequest& request) {
   if (request.current_leader_epoch == kNoLeaderEpoch) return {};
+  DOHLE_INVARIANT(request.current_leader_epoch == epoch_ && request.from <= log_->log_end());
   if (!in_sync_.on_fetch(*request.follower, request.from, circumstances())) return fail(Errc::kNotLeader);
   if (deletions_ != nullptr) deletions_->reached(in_sync_.low_watermark(log_->log_start(), *host_));
   review_isr(false);
@@ -360,6 +363,11 @@ void Partition::advance_high_watermark() {
 void Partition::move_high_watermark(Offset target) {
   if (target <= log_->high_watermark()) return;
   const Offset after = log_->set_high_watermark(target);
+  DOHLE_INVARIANT(after == target);
+  if (is_leader()) {
+    DOHLE_INVARIANT(after <= (log_->config().flush_before_ack() ? log_->flushed_end() : log_->log_end()));
+    DOHLE_INVARIANT(!in_sync_.has_followers() || has_enough_in_sync());
+  }
   waiters_.reached(after);
   wake(watches_);
   for (Watch* at = end_watches_.first; at != nullptr;) {

@@ -215,6 +215,7 @@ Task<Result<>> Partition::fit_into(FetchPosition asked, Offset leader_start, Off
   const auto pass = gate_.enter();
   // The leader's offsets took two requests, during which this replica may have been closed and its log deleted.
   if (!stands_at(asked)) co_return fail(Errc::kNotLeader, "the offsets were requested for another epoch");
+  if (leader_end < Offset(0)) co_return fail(Errc::kInvalidRequest, "the leader did not return its log end offset");
   if (log_->latest_epoch() > epoch_) {
     // The metadata has gone back in time, or a batch has a corrupt epoch. No leader can compare such a log with its own.
     log::warn("replication", "{}-{}: truncating the records of leader epochs above the current one, {}", topic_,

@@ -1,8 +1,12 @@
 // A leader and its follower, both here: what one of them reads the other appends.
 #include <gtest/gtest.h>
 
+#include <array>
+#include <limits>
 #include <memory>
 #include <optional>
+#include <random>
+#include <string>
 #include <vector>
 
 #include <records/batch.h>
@@ -119,6 +123,94 @@ class World {
   storage::LogConfig config_;
   std::unique_ptr<storage::LogManager> logs_;
 };
+
+// A peer whose offsets and epochs are near the true ones, or at the limits of their types.
+class LyingPeer {
+ public:
+  LyingPeer(std::uint64_t seed, Partition& target) : random_(seed), target_(target) {}
+
+  Task<void> act_as_leader() {
+    const FetchPosition asked = target_.position();
+    const LeaderMarks marks{offset(), offset()};
+    const auto choice = random_() % 6;
+    if (choice == 0) {
+      static_cast<void>(co_await target_.cut_diverging(asked, {epoch(), offset()}));
+    } else if (choice == 1) {
+      const Offset end = offset();
+      const auto fitted = co_await target_.fit_into(asked, marks.log_start, end);
+      EXPECT_TRUE(end >= Offset(0) || (!fitted && target_.position() == asked));
+    } else {
+      static_cast<void>(co_await target_.take_fetched(asked, batches(), marks));
+    }
+    if (random_() % 2 == 0) EXPECT_TRUE(co_await target_.secure());
+  }
+
+  Task<void> act_as_follower() {
+    const Offset before = target_.high_watermark();
+    static_cast<void>(target_.append(batch(2), true));
+    if (random_() % 2 == 0) EXPECT_TRUE(co_await target_.secure());
+    static_cast<void>(co_await target_.read({.from = offset(),
+                                             .max_bytes = 1000,
+                                             .isolation = Isolation::kLogEnd,
+                                             .current_leader_epoch = epoch(),
+                                             .last_fetched_epoch = epoch(),
+                                             .follower = FollowerFetch{kFollower, 1, offset()}}));
+    static_cast<void>(target_.delete_records_before(offset()));
+    EXPECT_GE(target_.high_watermark(), before);
+  }
+
+ private:
+  Offset offset() {
+    const Offset end = target_.log().log_end();
+    const std::array anchors{end, end, end, end, Offset(0), end + (std::int64_t{1} << 31), Offset(storage::kMaxLong)};
+    const Offset anchor = anchors[random_() % anchors.size()];
+    return random_() % 2 == 0 ? anchor : anchor + (static_cast<std::int64_t>(random_() % 7) - 3);
+  }
+  LeaderEpoch epoch() {
+    const std::int32_t own = target_.leader_epoch().value();
+    const std::array values{own, own, own, own, own - 1, own + 1, -1, std::numeric_limits<std::int32_t>::min()};
+    return LeaderEpoch(values[random_() % values.size()]);
+  }
+  Slice batches() {
+    std::string bytes;
+    Offset base = offset();
+    for (auto left = random_() % 4; left > 0; --left) {
+      Slice next = batch(3);
+      records::set_base_offset(next.mutable_bytes(), base);
+      records::set_leader_epoch(next.mutable_bytes(), epoch());
+      bytes += as_text(next.bytes());
+      base = random_() % 3 == 0 ? offset() : base + 3;
+    }
+    return Slice::copy_of(as_bytes(bytes));
+  }
+
+  std::mt19937_64 random_;
+  Partition& target_;
+};
+
+Task<void> alternate_roles_against_a_lying_peer(World* world, std::uint64_t seed) {
+  Partition& partition = *world->leader;
+  storage::LogConfig config = partition.log().config();
+  config.index_interval_bytes = 1;
+  config.cleanup_compact = seed % 3 == 0;
+  partition.log().update_config(config);
+  LyingPeer peer(seed, partition);
+  for (std::int32_t epoch = 1; epoch < 8; epoch += 2) {
+    partition.follow(LeaderEpoch(epoch));
+    for (int step = 0; step < 12; ++step) co_await peer.act_as_leader();
+    EXPECT_TRUE(partition.lead(led_by(epoch + 1)));
+    for (int step = 0; step < 6; ++step) co_await peer.act_as_follower();
+  }
+}
+
+// A violated invariant ends the process.
+TEST(LyingPeers, ViolateNoInvariant) {
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    SCOPED_TRACE(seed);
+    World world(seed % 2 == 0 ? 1 : storage::kMaxLong);
+    world.shards.run(0, [&] { return alternate_roles_against_a_lying_peer(&world, seed); });
+  }
+}
 
 Task<void> the_watermark_waits_for_the_follower(World* world) {
   Partition& leader = *world->leader;

@@ -114,6 +114,8 @@ def command_of(program, path, seed, brief, without=()):
 def execute(program, scenario, seed, without=(), mutant=None):
     scenario = drawn(scenario, seed, without)
     command = command_of(program, '/dev/stdin', seed, False) if scenario.text else command_of(program, scenario.path, seed, scenario.brief, without)
+    if mutant:  # An assertion would end the history before the checkers can see the damage.
+        command.append('--no-invariants')
     environment = dict(os.environ, DOHLE_MUTANT=mutant) if mutant else None
     # The limit is on CPU time, because seeds run at a low priority beside other tests.
     done = subprocess.run(['prlimit', f'--cpu={scenario.time_limit_s}:{scenario.time_limit_s + 1}', *command], input=scenario.text,

@@ -91,8 +91,9 @@ void Core::become_prospective(TimeMs now) {
 
 void Core::become_candidate(TimeMs now) {
   DOHLE_CHECK(can_lead() && std::holds_alternative<Prospective>(role_));
+  // A peer or the quorum-state file can name the last epoch, after which no election is possible.
+  if (epoch_.value() == std::numeric_limits<std::int32_t>::max()) return;
   Candidate next{.tally = VoteTally(history_.voters(), config_.node_id), .deadline = now + random_election_timeout()};
-  DOHLE_CHECK(epoch_.value() < std::numeric_limits<std::int32_t>::max());
   enter(LeaderEpoch(epoch_.value() + 1), std::move(next));
   connections_.reset_all();
   advance_election(now);

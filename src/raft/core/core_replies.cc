@@ -99,7 +99,7 @@ FollowerStep Core::on_reply(NodeId from, std::uint64_t correlation, const FetchR
   state->fetched = true;
   if (reply.diverging) {
     // A leader that wants committed records away is not one to follow.
-    if (follower_high_watermark_ && truncation_point(log_, *reply.diverging) < *follower_high_watermark_) {
+    if (truncation_point(log_, *reply.diverging) < follower_high_watermark_.value_or(Offset(0))) {
       DOHLE_BREACH("raft.leader_without_committed_records");
       connections_.pause(from, now);
       return {};

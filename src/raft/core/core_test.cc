@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <limits>
+
 #include "core_cluster.h"
 
 namespace dohle::raft {
@@ -29,6 +31,18 @@ TEST(Core, OneVoterLeadsANewEpochAfterEveryStart) {
     cluster.crash(only);
     cluster.start(only);
   }
+}
+
+TEST(Core, StartsNoElectionAfterTheLastEpoch) {
+  const LeaderEpoch last(std::numeric_limits<std::int32_t>::max());
+  Cluster cluster(1, 1);
+  Node& only = *cluster.nodes()[0];
+  cluster.crash(only);
+  only.saved->epoch = last;
+  cluster.start(only);
+  cluster.run(10'000);
+  EXPECT_EQ(only.core->epoch(), last);
+  EXPECT_FALSE(only.core->is_leader());
 }
 
 TEST(Core, OneVoterResignsAndComesBackInALaterEpoch) {

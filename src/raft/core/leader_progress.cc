@@ -4,6 +4,7 @@
 
 #include <base/check.h>
 #include <base/collections.h>
+#include <storage/invariant.h>
 
 namespace dohle::raft {
 
@@ -120,6 +121,8 @@ bool LeaderProgress::advance() {
   const Offset held = ends[majority];
   if (held <= epoch_start_) return false;
   if (high_watermark_ && held <= *high_watermark_) return false;
+  const auto holders = std::ranges::count_if(voters_, [held](const auto& each) { return each.second.end >= held; });
+  DOHLE_INVARIANT(2 * holders > std::ssize(voters_));
   high_watermark_ = held;
   return true;
 }

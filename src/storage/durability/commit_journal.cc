@@ -9,6 +9,7 @@
 #include <base/reader.h>
 #include <fmt/format.h>
 #include <runtime/live/direct_io.h>
+#include <storage/invariant.h>
 
 #include "files/ignoring.h"
 
@@ -186,6 +187,7 @@ Result<bool> CommitJournal::write_group(std::span<CommitRun* const> runs) {
     if (generation_ == full) return false;
   }
   position_ = std::max(position_, kBlockBytes);
+  DOHLE_INVARIANT(position_ % kBlockBytes == 0 && position_ + group_.size() <= file_bytes_);
   store_be(group_.data() + header::kGeneration, generation_);
   store_be(group_.data() + header::kCrc, crc32c(Bytes(group_).subspan(header::kGeneration)));
   runtime::File& file = *file_of(generation_);

@@ -11,6 +11,7 @@
 #include <base/mark.h>
 #include <fmt/format.h>
 #include <runtime/io_pause.h>
+#include <storage/invariant.h>
 
 #include "durability/sync_set.h"
 
@@ -47,6 +48,13 @@ auto split_off(std::vector<std::unique_ptr<Commit>>& commits, bool (*is_kept)(co
   }
   std::erase(commits, nullptr);
   return others;
+}
+
+// True for the last message that is on its way to a stage. With a wrong count, a round would never start.
+bool count_arrival(std::atomic<std::size_t>& posted) {
+  const std::size_t before = posted.fetch_sub(1);
+  DOHLE_INVARIANT(before > 0);
+  return before == 1;
 }
 
 }  // namespace
@@ -103,8 +111,7 @@ void CommitLog::take(Commits commits) {
                  return earlier->home == commits.front()->home;
                }));
   std::ranges::move(commits, std::back_inserter(batch_));
-  const bool last = posted_.fetch_sub(1) == 1;
-  if (last || batch_.size() >= kMaxBatch) start_round();
+  if (count_arrival(posted_) || batch_.size() >= kMaxBatch) start_round();
 }
 
 void CommitLog::start_round() {
@@ -142,6 +149,7 @@ Result<> CommitLog::flush_journal(const Commits& round, std::optional<std::size_
 
 void CommitLog::finish_round(Commits round, const Result<>& result) {
   if (result) post_to_files(split_off(round, is_done));
+  for (const auto& commit : round) DOHLE_INVARIANT(!result || is_done(*commit));
   release(std::move(round), result);
 }
 
@@ -150,8 +158,7 @@ void CommitLog::post_to_files(Commits commits) {
   posted_to_files_.fetch_add(1);
   files_->post([this, commits = std::move(commits)]() mutable {
     std::ranges::move(commits, std::back_inserter(file_batch_));
-    const bool is_last = posted_to_files_.fetch_sub(1) == 1;
-    if (is_last || file_batch_.size() >= kMaxBatch) sync_files(std::exchange(file_batch_, {}));
+    if (count_arrival(posted_to_files_) || file_batch_.size() >= kMaxBatch) sync_files(std::exchange(file_batch_, {}));
   });
 }
 
@@ -164,6 +171,8 @@ Result<> CommitLog::settled(Result<> done) {
 }
 
 void CommitLog::release(Commits done, const Result<>& result) {
+  // A log's later commits must not succeed after one that failed, because their records would follow a hole.
+  DOHLE_INVARIANT(result || offline());
   if (done.empty()) return;
   sync_turns_.fetch_add(1, std::memory_order_relaxed);
   if (result) commits_.fetch_add(done.size(), std::memory_order_relaxed);
@@ -183,6 +192,7 @@ void CommitLog::release(Commits done, const Result<>& result) {
 }
 
 Result<> CommitLog::journal_runs(const Commits& round) {
+  for (const auto& commit : round) DOHLE_INVARIANT(needs_journal(*commit) && commit->run->generation == 0);
   DOHLE_TRY(settled({}));
   return settled(journal_.append(to_vector(round, [](const auto& commit) { return &*commit->run; })));
 }

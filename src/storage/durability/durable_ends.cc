@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <storage/invariant.h>
+
 namespace dohle::storage {
 
 Offset DurableEnds::synced(JournalGeneration cleared) {
@@ -54,6 +56,7 @@ void DurableEnds::note_durable(const Extent& extent, JournalGeneration in, Journ
     static_cast<void>(synced(cleared));
     journaled_.push_back({in, extent.end});
   }
+  DOHLE_INVARIANT(synced_ <= flushed_);
 }
 
 }  // namespace dohle::storage

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <base/mark.h>
+#include <storage/invariant.h>
 
 namespace dohle::storage {
 
@@ -29,6 +30,7 @@ std::optional<std::size_t> FlushLanes::acquire() {
 }
 
 void FlushLanes::release(std::size_t lane, runtime::Duration took) {
+  DOHLE_INVARIANT(lanes_[lane].is_busy.load() && !lanes_[lane].took);  // one round for each acquire()
   lanes_[lane].took = took;
   lanes_[lane].is_busy.store(false);
 }

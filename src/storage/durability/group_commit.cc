@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <storage/invariant.h>
+
 namespace dohle::storage {
 
 runtime::Future<Result<>> GroupCommit::wait(Offset up_to, From from) {
@@ -21,6 +23,7 @@ runtime::Future<Result<>> GroupCommit::wait_until_oldest(std::uint64_t round) {
 }
 
 void GroupCommit::finish_round(const Result<>& result, Offset log_end, Offset flushed_end) {
+  DOHLE_INVARIANT(finished_ < round_ && round_ - finished_ <= runners_);
   ++finished_;
   for (auto& waiter : waiters_) {
     const bool is_covered = waiter.round <= finished_ && std::min(waiter.up_to, log_end) <= flushed_end;
@@ -31,6 +34,7 @@ void GroupCommit::finish_round(const Result<>& result, Offset log_end, Offset fl
 }
 
 void GroupCommit::stop() {
+  DOHLE_INVARIANT(round_ - finished_ < runners_);  // every unfinished round keeps its runner
   if (--runners_ == 0 && idle_) std::exchange(idle_, std::nullopt)->set();
 }
 

@@ -1,6 +1,7 @@
 #include "log/append.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <utility>
 
@@ -81,6 +82,11 @@ Result<Append> append_of_given(const Slice& records, LeaderEpoch epoch, AppendOr
                   fmt::format("offset {} comes after {}", batch->base_offset().value(), info.last_offset.value()));
     }
     if (batch->last_offset() < batch->base_offset()) return fail(Errc::kCorrupt, "a batch ends before it begins");
+    // One append goes to one segment, whose indexes have 32-bit relative offsets.
+    if (first < Offset(0) || batch->last_offset() - first > std::numeric_limits<std::int32_t>::max()) {
+      return fail(Errc::kCorrupt, fmt::format("offsets {} to {} cannot be in one segment", first.value(),
+                                              batch->last_offset().value()));
+    }
     if (!batch->crc_ok())
       return fail(Errc::kCorrupt, fmt::format("the batch at offset {} is damaged", batch->base_offset().value()));
     info.first_offset = first;

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include <storage/invariant.h>
+
 #include "files/log_files.h"
 
 namespace dohle::storage {
@@ -75,8 +77,14 @@ bool LeaderEpochCache::clear() {
 
 std::vector<EpochEntry> LeaderEpochCache::entries() const { return {starts_.begin(), starts_.end()}; }
 
+bool LeaderEpochCache::is_ascending() const {
+  const auto is_out_of_order = [](const auto& a, const auto& b) { return a.epoch >= b.epoch || a.start >= b.start; };
+  return std::ranges::adjacent_find(starts_, is_out_of_order) == starts_.end();
+}
+
 std::optional<WholeFile> LeaderEpochCache::prepare_write(const std::string& directory) {
   if (!std::exchange(is_unwritten_, false)) return std::nullopt;
+  DOHLE_INVARIANT(is_ascending());
   return WholeFile{.path = runtime::join_path(directory, kLeaderEpochFile),
                    .content = format_epoch_checkpoint(entries()),
                    .replaces = true};

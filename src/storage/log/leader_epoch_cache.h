@@ -35,6 +35,8 @@ class LeaderEpochCache {
   bool clear();
   [[nodiscard]] std::vector<EpochEntry> entries() const;
   [[nodiscard]] bool empty() const { return starts_.empty(); }
+  // The invariant: epochs and their start offsets both ascend strictly.
+  [[nodiscard]] bool is_ascending() const;
 
   // The checkpoint says something else.
   [[nodiscard]] bool is_unwritten() const { return is_unwritten_; }

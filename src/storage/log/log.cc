@@ -108,13 +108,14 @@ void Log::State::update_config(const LogConfig& next) {
   config = next;
   if (!ends_tiering) return;
   tiered_end = Offset(0);
-  advance_log_start(segments.first().base());
+  advance_log_start(std::min(segments.first().base(), high_watermark));
   commit_in_background();
 }
 
 void Log::State::set_high_watermark(Offset offset) {
   high_watermark = std::clamp(offset, log_start, log_end);
   producers.on_high_watermark(high_watermark);
+  check_invariants();
 }
 
 Offset Log::State::last_stable_offset() const {

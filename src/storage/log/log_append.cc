@@ -7,6 +7,7 @@
 #include <records/validator.h>
 #include <runtime/io_thread.h>
 #include <runtime/sync.h>
+#include <storage/invariant.h>
 
 #include "durability/look_until_warm.h"
 #include "log/log_state.h"
@@ -134,6 +135,9 @@ Result<> Log::State::check_append(Append& append) const {
   AppendInfo& info = append.info;
   info.log_start = log_start;
   info.bytes = static_cast<std::uint32_t>(append.bytes.size());
+  if (!append.bytes.empty() && info.last_offset.next() < info.first_offset) {
+    return fail(Errc::kInvalidRecord, fmt::format("the offsets from {} on overflow", info.first_offset.value()));
+  }
   // A leader may have taken a batch when segments were larger.
   const bool is_bound = append.origin != AppendOrigin::kReplication;
   if (is_bound && append.bytes.size() > static_cast<std::size_t>(config.segment_bytes)) {
@@ -270,6 +274,7 @@ void Log::State::note_epochs() {
 }
 
 Result<> Log::State::finish_append(const Append& append) {
+  DOHLE_INVARIANT(append.info.first_offset >= log_end);
   size_bytes += append.bytes.size();
   const std::int64_t unflushed_before = log_end - durable.flushed();
   log_end = append.info.last_offset.next();
@@ -294,6 +299,7 @@ Result<> Log::State::finish_append(const Append& append) {
     producers.complete(txn);
   }
   producers.set_end(log_end);
+  check_invariants();
   const std::int64_t every = config.flush_messages;
   if (every > 1 && every != kMaxLong && unflushed_before + (log_end - append.info.first_offset) >= every)
     commit_in_background();

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <storage/invariant.h>
+
 #include "log/log_state.h"
 
 namespace dohle::storage {
@@ -60,6 +62,8 @@ runtime::Task<void> Log::State::run_syncs(std::shared_ptr<State> self) {
     // If an earlier commit has failed, the directory is offline, and this one's records follow a hole.
     result = done ? self->check_online() : Result<>(std::unexpected(done.error()));
     if (result && self->journaled_log->cuts == cuts) self->note_durable(commit->extent, *done);
+    self->check_invariants();
+    DOHLE_INVARIANT(group.is_oldest(round));
     if (self->abandoned) result = fail(Errc::kClosed, "the log was removed");
     group.finish_round(result, self->log_end, self->durable.flushed());
     if (!result) break;

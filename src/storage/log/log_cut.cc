@@ -4,7 +4,9 @@
 
 #include <base/log.h>
 #include <base/mark.h>
+#include <fmt/format.h>
 #include <runtime/io_thread.h>
+#include <storage/invariant.h>
 
 #include "log/log_state.h"
 #include "producers/producer_replay.h"
@@ -96,6 +98,7 @@ Result<bool> Log::State::cut_to(Offset offset, std::optional<ProducerState> repl
   durable.cut_to(offset, active_end(), services.commit_log.journal_cleared());
   epochs.truncate_from_end(offset);
   set_high_watermark(high_watermark);
+  DOHLE_INVARIANT(epochs.empty() || epochs.latest()->start < log_end);
   commit_in_background();
   return true;
 }
@@ -115,6 +118,11 @@ runtime::Task<Result<>> Log::truncate_fully_and_start_at_waiting(Offset offset, 
 }
 
 Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_start) {
+  const Offset start = new_start.value_or(offset);
+  if (start < Offset(0) || start > offset) {
+    return fail(Errc::kOffsetOutOfRange,
+                fmt::format("a log cannot start at offset {} and end at {}", start.value(), offset.value()));
+  }
   DOHLE_TRY(guard(write_partition_metadata()));  // a later topic of this name must not inherit the offset
   ++journaled_log->cuts;
   commits_may_overlap = false;
@@ -131,13 +139,13 @@ Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_star
   producers.set_end(offset);
   DOHLE_TRY(guard(snapshots.remove_outside(Offset(kMaxLong), Offset(kMaxLong))));
   log_end = offset;
-  log_start = new_start.value_or(offset);
+  log_start = start;
   cleaned_end = Offset(0);
   tiered_end = Offset(0);
   unverified_gap.reset();
   durable.start_anew_at(offset);
   size_bytes = 0;
-  high_watermark = log_end;
+  set_high_watermark(log_end);
   commit_in_background();
   return {};
 }

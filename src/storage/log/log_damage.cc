@@ -146,7 +146,8 @@ Result<Offset> LogLoader::read_log_end() {
   } else {
     auto scanned = last.read_next_offset();
     if (!scanned && scanned.error().code != Errc::kCorrupt) return scanned;
-    if (scanned && (!setup_.had_clean_shutdown || *scanned == stored_.recovery_point)) return scanned;
+    const bool is_plausible = scanned && *scanned >= last.base();  // no checksum covers a base offset
+    if (is_plausible && (!setup_.had_clean_shutdown || *scanned == stored_.recovery_point)) return scanned;
     DOHLE_ASSIGN(const SoundEnd sound, sound_end(last));
     end = end_by_witnesses(sound, last.base());
     if (end == sound.next) return end;

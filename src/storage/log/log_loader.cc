@@ -6,6 +6,7 @@
 #include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
+#include <storage/invariant.h>
 
 #include "files/ignoring.h"
 #include "files/log_files.h"
@@ -67,6 +68,8 @@ Result<> LogLoader::load() {
   find_lost_end();
   DOHLE_TRY(settle_producers());
   DOHLE_TRY(settle_recovered());
+  log_.check_invariants();
+  DOHLE_INVARIANT(log_.epochs.empty() || log_.epochs.latest()->start <= log_.log_end);
   log_.collect_damage();
   setup_.journal.reset();
   setup_.summary.reset();
@@ -411,9 +414,13 @@ Result<> LogLoader::recover_from_recovery_point() {
 }
 
 Result<> LogLoader::settle_offsets() {
-  log_.log_start = stored_.log_start;
+  log_.log_start = std::max(stored_.log_start, Offset(0));
   if (!log_.segments.empty()) {
     DOHLE_ASSIGN(log_.log_end, find_log_end());
+    if (log_.log_end < log_.segments.first().base()) {
+      return fail(Errc::kCorrupt,
+                  fmt::format("{} ends at offset {}, before its first segment", log_.path, log_.log_end.value()));
+    }
     // No clean stop leaves that, nor does a log whose records are durable before they can be deleted.
     const bool impossible =
         setup_.had_clean_shutdown || (log_.config.flush_before_ack() && log_.log_start > durable_before());

@@ -28,6 +28,7 @@ void Log::State::advance_log_start(Offset offset) {
   log_start = offset;
   epochs.truncate_from_start(log_start);
   producers.on_log_start(log_start);
+  check_invariants();
 }
 
 // Takes the segment and its producer snapshot out of the log: renamed now, removed later.

@@ -61,6 +61,9 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   // As the snapshots and the log tell. `clean`: the log was stopped cleanly at `upto`.
   [[nodiscard]] Result<ProducerState> rebuild_producers(Offset upto, bool clean);
 
+  // log_invariants.cc
+  void check_invariants() const;
+
   // log_append.cc
   [[nodiscard]] AppendResult append_as_leader(Slice records, LeaderEpoch epoch, AppendOptions options);
   [[nodiscard]] runtime::Task<AppendResult> append_as_leader_waiting(

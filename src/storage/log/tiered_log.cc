@@ -128,6 +128,7 @@ Result<std::vector<EpochEntry>> LogState::parse_leader_epochs() const {
 // The two files are durable before the segments change. A start ignores what they say beyond the end of the log.
 Task<Result<>> TieredLog::restart_with(LogState state, Offset log_start, std::function<bool()> still_wanted) {
   const auto log = state_;
+  if (state.offset < Offset(0)) co_return fail(Errc::kCorrupt, "the tiered state has a negative offset");
   DOHLE_CO_ASSIGN(const auto entries, state.parse_leader_epochs());
   DOHLE_CO_ASSIGN(const auto producers, parse_producer_snapshot(as_bytes(state.producer_snapshot)));
   LeaderEpochCache epochs(entries);
@@ -143,7 +144,7 @@ Task<Result<>> TieredLog::restart_with(LogState state, Offset log_start, std::fu
   })));
   DOHLE_CO_TRY(co_await log->save_local_start(state.offset));
   DOHLE_MARK("storage.restarted_after_tiered_offsets");
-  log_start = std::min(log_start, state.offset);
+  log_start = std::clamp(log_start, Offset(0), state.offset);
   log->snapshots.forget(state.offset);  // so that it is not removed with the others
   DOHLE_CO_TRY(log->start_anew_at(state.offset, log_start));
   log->snapshots.add_existing(state.offset);
@@ -151,6 +152,7 @@ Task<Result<>> TieredLog::restart_with(LogState state, Offset log_start, std::fu
   log->epochs = std::move(epochs);
   log->epochs.truncate_from_start(log_start);
   log->epochs.set_unwritten(true);
+  log->check_invariants();
   DOHLE_CO_TRY(co_await log->lower_checkpoints());
   // The replica may join the ISR without another append, so the new segment has to be durable first.
   auto synced = log->wait_for_sync(state.offset, GroupCommit::From::kNextSync);

@@ -2,7 +2,6 @@
 
 #include <limits>
 
-#include <base/check.h>
 #include <fmt/format.h>
 
 namespace dohle::storage {
@@ -42,7 +41,8 @@ Result<> TimeIndex::maybe_append(std::int64_t timestamp, Offset offset) {
   DOHLE_ASSIGN(const auto tail, last());
   if (timestamp <= tail.timestamp) return {};
   const std::int64_t relative = offset - base_;
-  DOHLE_CHECK(relative >= 0 && relative <= std::numeric_limits<std::int32_t>::max());
+  // The offset may come from a corrupt batch header. A search from the start of the segment misses nothing.
+  if (relative < 0 || relative > std::numeric_limits<std::int32_t>::max()) offset = base_;
   last_ = TimeIndexEntry{timestamp, offset};
   file_.append(last_->encode(base_));
   return {};

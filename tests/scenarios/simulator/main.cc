@@ -1,5 +1,6 @@
-// dohle_sim SCENARIO --seed N [--brief] [--without LABEL]...: runs one seed of a scenario; its history goes to standard
-// output. The verdict is for the checkers to give: the exit code only says whether the simulation was carried through.
+// dohle_sim SCENARIO --seed N [--brief] [--no-invariants] [--without LABEL]...: runs one seed of a scenario; its history
+// goes to standard output. The verdict is for the checkers to give: the exit code only says whether the simulation was
+// carried through.
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include <base/log.h>
+#include <storage/invariant.h>
 
 #include "scenario.h"
 #include "simulation.h"
@@ -41,6 +43,7 @@ int run(const std::vector<std::string>& arguments) {
   std::string path;
   bool loud = false;
   bool brief = false;
+  storage::invariant_checks = storage::InvariantChecks::kAll;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     const std::string& word = arguments[i];
     const bool has_value = i + 1 < arguments.size();
@@ -50,6 +53,8 @@ int run(const std::vector<std::string>& arguments) {
       without.insert(arguments[++i]);
     } else if (word == "--brief") {
       brief = true;
+    } else if (word == "--no-invariants") {
+      storage::invariant_checks = storage::InvariantChecks::kNone;
     } else if (word == "--loud") {
       loud = true;
     } else {
