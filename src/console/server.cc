@@ -122,7 +122,7 @@ runtime::Task<Result<>> serve(runtime::Shards& shards, ConsoleConfig config, run
     routes.add("GET", path, [&config](const http::Request& request) { return serve_page(config, request); });
   }
   http::ServerOptions options = config.server;
-  options.guard.reset();  // each route applies it
+  options.guard.reset();      // each route applies it
   options.stop_timeout = {};  // the sessions close at the same time, so requests in progress would only fail
   options.security.observer = security::rest_audit(audit_log);
   http::Server server(shard, std::move(routes), std::move(options));
