@@ -21,13 +21,15 @@ namespace {
 constexpr std::size_t kMostDecodedBytes = 8U << 20U;
 
 void send_answer(RequestContext& ctx, protocol::Writer writer) {
-  if (security::AuditLog* log = ctx.broker.audit_log(); log != nullptr && is_audited_api(ctx.request.header().api_key)) {
-    audit_request(*log, {.caller = {ctx.request.connection().principal, ctx.peer().host, ctx.listener()},
-                         .header = ctx.request.header(),
-                         .body = ctx.request.body(),
-                         .response = writer.bytes(),
-                         .image = *ctx.here.image(),
-                         .is_from_broker_listener = ctx.listener() == ctx.broker.config().from_file().inter_broker_listener()});
+  if (security::AuditLog* log = ctx.broker.audit_log();
+      log != nullptr && is_audited_api(ctx.request.header().api_key)) {
+    audit_request(
+        *log, {.caller = {ctx.request.connection().principal, ctx.peer().host, ctx.listener()},
+               .header = ctx.request.header(),
+               .body = ctx.request.body(),
+               .response = writer.bytes(),
+               .image = *ctx.here.image(),
+               .is_from_broker_listener = ctx.listener() == ctx.broker.config().from_file().inter_broker_listener()});
   }
   ctx.request.respond(writer.finish_frame(), ctx.throttle);
 }
@@ -40,8 +42,8 @@ void count_served(const RequestContext& ctx) {
 }
 
 // Decodes and authorizes a request whose API key and version match `row`, runs its handler, and sends the response.
-runtime::Task<void> serve_request(BrokerShard& here, ServiceTable& services, std::unique_ptr<transport::Request> request,
-                                  const HandlerRow& row) {
+runtime::Task<void> serve_request(BrokerShard& here, ServiceTable& services,
+                                  std::unique_ptr<transport::Request> request, const HandlerRow& row) {
   RequestContext ctx{here,
                      here.broker(),
                      services.get<security::Authorizer>(here.index()),

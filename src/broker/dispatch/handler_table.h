@@ -33,8 +33,8 @@ struct HandlerRow {
 // `Rule` is one of dispatch/authorization.h.
 template <typename Request, auto kHandle, typename Rule>
 constexpr HandlerRow row(std::int16_t announced_min_version = Request::kMinVersion) {
-  return {Request::kApiKey, Request::kMinVersion, Request::kMaxVersion, announced_min_version,
-          Request::kName,   &TypedHandlerCall<Request, kHandle, Rule>::decode};
+  return {Request::kApiKey,      Request::kMinVersion, Request::kMaxVersion,
+          announced_min_version, Request::kName,       &TypedHandlerCall<Request, kHandle, Rule>::decode};
 }
 
 }  // namespace dohle::broker

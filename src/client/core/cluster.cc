@@ -128,8 +128,9 @@ Task<Answer<Cluster::Link>> Cluster::open(std::int32_t node, const ApiDescriptio
                       ErrorDetail::kControllerListener);
   }
   if (!version) {
-    co_return failure(ErrorCode::kUnsupportedVersion,
-                      fmt::format("Node {} does not support {} in any version this client knows", node_of(node), api.name));
+    co_return failure(
+        ErrorCode::kUnsupportedVersion,
+        fmt::format("Node {} does not support {} in any version this client knows", node_of(node), api.name));
   }
   co_return Link{std::move(ready), *version};
 }

@@ -171,7 +171,8 @@ class Cluster {
     return std::chrono::milliseconds(options.timeout_ms > 0 ? options.timeout_ms : config_.request_timeout_ms);
   }
   // Connects when needed and chooses the newest version that both sides know.
-  [[nodiscard]] runtime::Task<Answer<Link>> open(std::int32_t node, const ApiDescription& api, const CallOptions& options);
+  [[nodiscard]] runtime::Task<Answer<Link>> open(std::int32_t node, const ApiDescription& api,
+                                                 const CallOptions& options);
   [[nodiscard]] Answer<std::shared_ptr<NodeConnection>> connection(std::int32_t node);
   [[nodiscard]] runtime::Task<Answer<>> refresh_controllers();
   runtime::Task<void> connect_and_tell(std::shared_ptr<NodeConnection> connection, std::function<void()> done);
