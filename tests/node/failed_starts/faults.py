@@ -79,7 +79,7 @@ FAULTS = [
     invalid(PROXIES, 'consumer.instance.timeout.ms'),
     invalid(PROXIES, 'api.endpoints.allowlist'),
     invalid(CONSOLES, 'login.timeout.ms'),
-    invalid(WORKERS, 'offset.flush.interval.ms'),
+    invalid(WORKERS, 'key.converter', ''),
     invalid(['mirror-maker'], 'clusters'),
     invalid(['mirror'], 'security.protocol'),
     invalid(SERVICES, 'listeners', 'ftp://{free1}'),
