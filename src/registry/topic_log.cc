@@ -110,7 +110,9 @@ Task<Answer<>> TopicLog::find_or_create_topic(bool waits_for_default_factor) {
   for (const auto& topic : described.body.topics) {
     const ErrorCode code = protocol::error_code_from(topic.error_code);
     if (code == ErrorCode::kUnknownTopicOrPartition) co_return co_await create_topic(waits_for_default_factor);
-    if (code != ErrorCode::kNone) co_return failure(code);
+    if (code != ErrorCode::kNone) {
+      co_return failure(code, fmt::format("the topic {} cannot be read: {}", config_.topic, protocol::message(code)));
+    }
     if (topic.partitions.size() != 1) {
       co_return failure(
           ErrorCode::kInvalidConfig,
