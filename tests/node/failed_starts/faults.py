@@ -1,6 +1,7 @@
 """Settings that fail a step of a start, in the order of the steps.
 
 A row has the fault's name, the servers, their changed settings, and a part of the message that names the cause.
+None removes a setting, and | separates alternative messages.
 """
 
 from fixtures.certificates import prefixed
@@ -19,6 +20,7 @@ SERVICES = APIS + CONSOLES
 DEV = ['dev', 'dev-cluster']
 
 AUTHORIZER = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'}
+DENIED = 'authoriz|no permission'
 SHORT_TIMEOUTS = {'default.api.timeout.ms': '500', 'request.timeout.ms': '500'}
 # The servers that need a broker to start, and the prefix of their client settings.
 CLIENTS = [(REGISTRIES, 'kafkastore.'), (DISTRIBUTED, ''), (['mirror-maker'], 'b.')]
@@ -67,7 +69,7 @@ def tls_faults(file):
 def client_faults():
     for servers, prefix in CLIENTS:
         yield 'wrong-login', servers, prefixed(prefix, login('wrong')), 'authentication'
-        yield 'denied', servers, prefixed(prefix, login('secret')), 'authoriz'
+        yield 'denied', servers, prefixed(prefix, login('secret')), DENIED
     for store in STORES:
         yield unusable(DISTRIBUTED[:1], f'{store}.storage.topic', 'uncompacted')
     yield unusable(REGISTRIES[:1], 'kafkastore.topic', 'uncompacted')
@@ -102,7 +104,7 @@ FAULTS = [
     unusable(NODES, 'metadata.log.dir', '{missing}'),
     invalid(['broker'], 'node.id', '8'),
     unusable([*NODES, 'dev', *SERVICES], 'audit.log.file', '{garbage}/audit'),
-    ('audit-topic', NODES + DEV + SERVICES, {'audit.log.file': '', 'audit.log.topic': 'audit'}, 'audit.log.producer'),
+    ('audit-topic', NODES + DEV + SERVICES, {'audit.log.file': None, 'audit.log.topic': 'audit'}, 'audit.log.producer'),
     (
         'no-voters',
         NODES[:2],
@@ -126,7 +128,7 @@ FAULTS = [
     ('port-beside-waiting-flow', ['mirror-maker'], WAITING_FLOW | {'a->b.listeners': 'http://{taken}'}, '{taken}'),
     unusable(STANDALONE, 'offset.storage.file.filename', '{garbage}'),
     *client_faults(),
-    ('authorizer', ['dev'], AUTHORIZER, 'authoriz'),
+    ('authorizer', ['dev'], AUTHORIZER, '_schemas cannot be read: no permission'),
     (
         'no-controller',
         ['broker'],

@@ -113,7 +113,8 @@ class Launcher:
         return text.format_map(self)
 
     def configure(self, name, changes):
-        settings = {key: self.fill(value) for key, value in (SERVERS[name].settings | changes).items()}
+        merged = SERVERS[name].settings | changes
+        settings = {key: self.fill(value) for key, value in merged.items() if value is not None}
         self['config'].write_text(''.join(f'{key}={value}\n' for key, value in settings.items()))
         return settings
 

@@ -8,14 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from .faults import FAULTS, NODES, SHORT_TIMEOUTS, WAITS, login
+from .faults import DENIED, FAULTS, NODES, SHORT_TIMEOUTS, WAITS, login
 from .servers import SERVERS
 
 pytestmark = [pytest.mark.short, pytest.mark.asan]
 
 # The other `dev-*` servers differ from `dev` only in where their settings go.
 DISTINCT = [name for name, server in SERVERS.items() if not server.variable_prefix] + ['dev-distributed']
-LOG_LINE = re.compile(r'\b(INFO|WARN)\b')
+LOG_LINE = re.compile(r'^\[[^]]+\] (info|warn)')
 
 
 def cases(table):
@@ -27,7 +27,7 @@ def assert_fails(launcher, process, cause):
     assert process.wait() == 1
     # A node logs its settings, which must not count as naming the cause.
     errors = '\n'.join(line for line in process.log.splitlines() if not LOG_LINE.search(line))
-    assert launcher.fill(cause).lower() in errors.lower()
+    assert any(launcher.fill(text).lower() in errors.lower() for text in cause.split('|')), errors
     assert not list(launcher['directory'].glob('dohle-dev-*'))
 
 
@@ -48,7 +48,7 @@ def test_missing_settings_file(launcher, server):
         ('', 'name is missing'),
         ('name=a', 'connector.class is missing'),
         ('name=a\nconnector.class=Nonsense', 'no connector Nonsense'),
-        ('name=a\nconnector.class=MirrorSourceConnector', 'alias'),
+        ('name=a\nconnector.class=MirrorHeartbeatConnector\ntasks.max=nonsense', 'tasks.max'),
     ],
 )
 def test_invalid_connector(launcher, text, cause):
@@ -63,7 +63,7 @@ def test_invalid_connector(launcher, text, cause):
         ('--from {source} --to {closed} --to-config', SHORT_TIMEOUTS, '--to {closed}'),
         ('--to {source} --from {sasl} --from-config', login('wrong'), 'authentication'),
         ('--from {source} --to {sasl} --to-config', login('wrong'), 'authentication'),
-        ('--from {source} --to {sasl} --to-config', login('secret'), 'authoriz'),
+        ('--from {source} --to {sasl} --to-config', login('secret'), DENIED),
         ('--from {source} --to {source} --to-config', {}, 'same cluster'),
     ],
 )
