@@ -47,6 +47,7 @@ class LyingDisk {
   // False if the log cannot be opened.
   bool restart_with_false_offsets() {
     one_in(2) ? world_.stop_cleanly() : world_.crash(runtime::CrashLoss::kRandom);
+    if (!world_.files().list("/data/t-0")) return false;  // the crash came before its first commit
     // Without a checksum, as Apache Kafka writes them.
     for (const char* name : {"recovery-point", "log-start", "replication", "cleaner"}) {
       if (one_in(3)) write(fmt::format("/data/{}-offset-checkpoint", name), fmt::format("0\n1\nt 0 {}\n", offset()));
