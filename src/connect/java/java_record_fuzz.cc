@@ -12,7 +12,7 @@ using namespace dohle;           // NOLINT
 using namespace dohle::connect;  // NOLINT
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  const auto message = parse_json(as_text({data, size}));
+  const auto message = connect::parse_json(as_text({data, size}));
   if (!message) return 0;
   static_cast<void>(settings_from_json(*message));
   RecordCodec first;
