@@ -130,8 +130,15 @@ Result<> Log::State::start_anew_at(Offset offset, std::optional<Offset> new_star
   tail.clear();
   follower_cache.reset();
   give_up_reuse();  // the offsets in the spares may come again
-  while (!segments.empty()) DOHLE_TRY(guard(retire_segment(segments.active().base())));
-  DOHLE_TRY(guard(add_empty_segment(offset)));
+  Result<> replaced;
+  while (replaced && !segments.empty()) replaced = retire_segment(segments.active().base());
+  if (replaced) replaced = add_empty_segment(offset);
+  if (segments.empty()) {
+    // A log always has an active segment. This one has no files, so even a full disk takes the directory offline.
+    segments.add(Segment::to_create(segment_setup(log_end)));
+    replaced = fail(Errc::kIo, replaced.error().message);
+  }
+  DOHLE_TRY(guard(std::move(replaced)));
   end_is_unread = false;
   epochs.clear();
   epochs.set_unwritten(true);  // without that file, the next start would take the earlier offsets for lost

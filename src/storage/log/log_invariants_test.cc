@@ -107,6 +107,32 @@ TEST(LogInvariants, HoldWithFalseOffsetsOnDisk) {
   invariant_checks = before;
 }
 
+TEST(LogInvariants, HoldIfAFullTruncationFailsAtAnyStep) {
+  using runtime::FileOperation;
+  for (const Errc error : {Errc::kNoSpace, Errc::kIo}) {
+    for (const FileOperation operation : {FileOperation::kRename, FileOperation::kOpen}) {
+      bool has_failed = true;
+      std::uint64_t successes = 0;
+      for (; has_failed; ++successes) {
+        StorageWorld world;
+        world.start();
+        Log& log = world.log("t", 0, {});
+        ASSERT_TRUE(world.append(log, {}, 0));
+        ASSERT_TRUE(world.commit(log));
+        world.files().inject({.operation = operation, .path_part = "t-0/0", .error = error, .skip = successes});
+        {
+          const auto scope = world.shards.enter(0);
+          has_failed = !log.truncate_fully_and_start_at(Offset(100));
+        }
+        ASSERT_EQ(log.segment_count(), 1);
+        if (has_failed) EXPECT_FALSE(world.append(log, {}, 0));
+        if (has_failed) EXPECT_FALSE(world.read(log, 0));
+      }
+      EXPECT_GT(successes, 1);
+    }
+  }
+}
+
 TEST(LogInvariantsDeathTest, AreCheckedByDefault) {
   EXPECT_DEATH(FlushLanes(FlushLanes::Threads{}).release(0, {}), "invariant broken: .*is_busy");
   EXPECT_DEATH(GroupCommit().finish_round({}, Offset(0), Offset(0)), "invariant broken: finished_ < round_");
