@@ -192,6 +192,7 @@ runtime::Task<bool> RaftNodeImpl::save_and_lead() {
     if (auto state = core_.take_unsaved()) {
       statistics_.vote = core_.is_leader() ? config_.node_id : state->voted ? state->voted->id : -1;
       log::info("raft", "epoch {}: {}, leader {}", state->epoch.value(), core_.role_name(), state->leader.value_or(-1));
+      if (state->epoch.value() == INT32_MAX) log::error("raft", "The epoch is at its maximum; no election is possible");
       if (auto saved = co_await save_state(std::move(*state)); !saved) {
         fail_stop(saved.error());
         co_return false;
