@@ -206,7 +206,8 @@ test-long: $(if $(filter extra shards connectors crash kafka librdkafka releases
 	@$(long_$(TIER))
 
 .PHONY: release-check release-status
-release-check: packages
+# The tiers have no terminal on which sudo could ask for a password.
+release-check: lint-packages interop-packages
 	@python3 tools/dev/release_check.py $(TIER:%=--only %) ci $(all_long_tiers)
 release-status:
 	@python3 tools/dev/release_check.py --status ci $(all_long_tiers)

@@ -1,11 +1,13 @@
 """Runs the checks of a release that have not passed on this commit, in the root of the checkout."""
 
 import argparse
+import contextlib
 import dataclasses
 import fcntl
 import json
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 
@@ -52,11 +54,16 @@ def execute(tier: str, log: pathlib.Path) -> int:
     # An inherited flag such as --ignore-errors would turn a failure into a pass.
     environment = {name: value for name, value in os.environ.items() if name not in ('MAKEFLAGS', 'GNUMAKEFLAGS')}
     with log.open('wb') as output:
-        child = subprocess.Popen(command, env=environment, stdout=output, stderr=output)
+        child = subprocess.Popen(
+            command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True
+        )
     try:
         return child.wait()
     except KeyboardInterrupt:
-        child.wait()  # The terminal has interrupted it too, and it stops its servers.
+        # The tier stops its servers. The lock is held until then, so that a resumed check does not run beside it.
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(child.pid, signal.SIGTERM)
+        child.wait()
         raise
 
 
@@ -90,6 +97,9 @@ def main() -> int:
     if not os.path.exists('.git'):
         sys.exit('The release checks record commits, so they need a Git checkout.')
     wanted = [] if options.status else options.only or options.tiers
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        if signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, signal.default_int_handler)
     try:
         if wanted:
             run_tiers(wanted, is_forced=bool(options.only))

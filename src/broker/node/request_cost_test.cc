@@ -16,10 +16,10 @@ struct Case {
 };
 
 TEST(RequestCost, SmallRequestsAllocateLittle) {
+  if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer counts otherwise";
 #ifndef DOHLE_BROKER_IS_OPTIMIZED
   GTEST_SKIP() << "coroutines take more from the heap without optimisation";
 #endif
-  if (!kCountsAllocations) GTEST_SKIP() << "a sanitizer counts otherwise";
   const std::vector<Case> cases{
       {"produce, acks=1", {.kind = Kind::kProduce, .acks = 1}, 11},
       {"produce, acks=all", {.kind = Kind::kProduce, .acks = -1}, 11},

@@ -23,7 +23,7 @@ def shell(checkout):
 
     def run(line):
         checkout.write('ran', '')
-        process = checkout.start('setsid', '--wait', 'env', '--default-signal=INT', 'sh', '-c', line)
+        process = checkout.start('setsid', '--wait', 'env', '--default-signal=INT,HUP', 'sh', '-c', line)
         output, _ = process.communicate()
         return process.returncode, output, (checkout.path / 'ran').read_text().split()
 
@@ -41,8 +41,11 @@ def test_make_test_names_test_all_which_includes_it(checkout, shell):
     assert (status, ran) == (0, ['node/a', 'node/b', 'scenarios/c'])
 
 
-def test_release_check_resumes_after_a_failure_and_an_interruption(shell):
-    status, _, ran = shell(f'exec make release-check ON_{TIERS[1]}=false ON_{TIERS[3]}="kill -INT 0"')
+@pytest.mark.parametrize('interruption', ['kill -INT -$$', 'kill -TERM $$', 'kill -HUP -$$'])
+def test_release_check_resumes_after_a_failure_and_an_interruption(shell, interruption):
+    interrupted = f'{interruption}; exec flock .cache/tier sleep 600'
+    status, _, ran = shell(f'exec make release-check ON_{TIERS[1]}=false ON_{TIERS[3]}="{interrupted}"')
+    assert shell('flock --timeout 30 .cache/tier true')[0] == 0, 'the tier is still running'
     assert status != 0 and ran == TIERS[:4]
     status, output, ran = shell('make release-check')
     assert (status, ran) == (0, [TIERS[1], *TIERS[3:]]) and 'All tiers have passed' in output
