@@ -78,7 +78,7 @@ def check_script(request, reports, shards):
     try:
         status = execute(
             [request.path, *options.script_argument],
-            {'DOHLE_BENCH': 'small', **inherited, 'DOHLE_SHARDS': str(shards)},
+            {'DOHLE_BENCH': 'small', 'PYTHONUNBUFFERED': '1', **inherited, 'DOHLE_SHARDS': str(shards)},
             log,
             is_shown=options.capture == 'no',
         )

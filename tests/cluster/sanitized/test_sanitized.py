@@ -38,9 +38,9 @@ def node_command(request, tmp_path, sanitizer_reports):
     program, options = dohle.binary(), request.config.option
     if options.preset == 'release':
         program = ROOT / 'build/tsan-node/dohle-node'
-        if not (options.no_build and program.exists()):
-            build = [ROOT / 'tools/dev/build.py', '--preset', 'tsan-node', 'dohle_node']
-            subprocess.run(['setpriv', '--pdeathsig', 'TERM', *build], check=True)
+        # Also with --no-build, which refers to the release build: an outdated node would prove nothing.
+        build = [ROOT / 'tools/dev/build.py', '--preset', 'tsan-node', 'dohle_node']
+        subprocess.run(['setpriv', '--pdeathsig', 'TERM', *build], check=True)
     source, library = pathlib.Path(__file__).with_name('slow_flushes.c'), tmp_path / 'slow_flushes.so'
     subprocess.run(['cc', '-O1', '-Wall', '-Werror', '-shared', '-fPIC', source, '-o', library], check=True)
     reports = f'log_path="{sanitizer_reports}/report"'

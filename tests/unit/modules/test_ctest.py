@@ -63,7 +63,7 @@ def test_ctest(request, reports, name, selection):
         check=False,
     )
     if result.returncode != 0:
-        pytest.fail('\n'.join(line for line in result.stdout.splitlines() if not is_routine(line)), pytrace=False)
+        pytest.fail(failure_report(result.stdout), pytrace=False)
     cases = [
         case
         for report in (by_program, *by_case.glob('*.xml'))
@@ -77,5 +77,14 @@ def test_ctest(request, reports, name, selection):
     ]
 
 
-def is_routine(line):
-    return not line or line.lstrip().startswith(('[ RUN ', '[       OK ', '[-----', 'Start ')) or '   Passed ' in line
+def failure_report(output):
+    """CTest's output without that of the cases that passed, which log many expected errors."""
+    lines, case_start = [], 0
+    for line in output.splitlines():
+        if line.startswith('[ RUN '):
+            case_start = len(lines)
+        if line.startswith('[       OK '):
+            del lines[case_start:]
+        elif line and not line.lstrip().startswith(('[-----', 'Start ')) and '   Passed ' not in line:
+            lines.append(line)
+    return '\n'.join(lines)
