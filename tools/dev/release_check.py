@@ -55,7 +55,12 @@ def execute(tier: str, log: pathlib.Path) -> int:
     environment = {name: value for name, value in os.environ.items() if name not in ('MAKEFLAGS', 'GNUMAKEFLAGS')}
     with log.open('wb') as output:
         child = subprocess.Popen(
-            command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True
+            ['setpriv', '--pdeathsig', 'TERM', *command],
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=output,
+            start_new_session=True,
         )
     try:
         return child.wait()

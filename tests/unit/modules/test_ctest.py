@@ -73,8 +73,14 @@ def test_ctest(request, reports, name, selection):
     skipped = [case for case in cases if case.get('status') != 'run' or case.get('result') == 'skipped']
     request.node.user_properties += [
         ('cases', len(cases) - len(skipped)),
-        *(('skipped', ' '.join([case.get('name'), *case.findtext('skipped', '').split()])) for case in skipped),
+        *(('skipped', f'{case.get("name")} {skip_reason(case)}') for case in skipped),
     ]
+
+
+def skip_reason(case):
+    if case.get('result') == 'suppressed':
+        return 'is disabled by default'
+    return ' '.join(case.findtext('skipped', '').split())
 
 
 def failure_report(output):
