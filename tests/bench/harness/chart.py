@@ -5,7 +5,7 @@ import html
 import re
 from collections.abc import Sequence
 
-from .page import SECONDS_IN, LayoutError
+from .page import LEVEL, NOT_WARM, LayoutError, magnitude
 
 WIDTH = 880
 MARGIN = 20
@@ -15,7 +15,11 @@ MAX_BAR_WIDTH = 125
 HEADER_HEIGHT = 70
 ROW_HEIGHT = 68
 COLOURS = {'Dohle': '#0b62c4', 'Kafka': '#a3abb5'}
-COLUMNS = {'Throughput': 'higher is better', 'Broker CPU': 'lower is better', 'p99 latency': 'lower is better'}
+COLUMNS = {
+    'Records per second': 'higher is better',
+    'Broker CPU per record': 'lower is better',
+    'p99 latency': 'lower is better',
+}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -27,22 +31,16 @@ class Load:
     # The name of the page's table, and the start of its rows' labels.
     block: str
     prefix: str
-    # For each column: the rest of the label, and what to append to its figures.
-    rows: Sequence[tuple[str, str]] = (('throughput', ''), ('CPU per GiB', '/GiB'), ('p99 latency', ''))
+    # For each column: the rest of the label, or None to leave the column empty.
+    rows: Sequence[str | None] = ('records per second', 'CPU per record', 'p99 latency')
 
 
 def published(page: str, block: str, label: str) -> list[str]:
-    """Dohle's figure, Kafka's and their ratio, as the page prints them."""
+    """Dohle's figure, Kafka's and their ratio, as the page prints them. The ratio is empty if Kafka was not warm."""
     table = page.partition(f'<!-- bench {block} -->')[2].partition('<!-- end -->')[0]
-    if not (row := re.search(rf'(?m)^\| {re.escape(label)} \| (.+) \| (.+) \| (.+) \|$', table)):
+    if not (row := re.search(rf'(?m)^\| {re.escape(label)} \| ([^|]+) \| ([^|]+) \| ([^|]*?) ?\|$', table)):
         raise LayoutError(f'the table {block} has no comparison "{label}" for the chart')
     return list(row.groups())
-
-
-def magnitude(figure: str) -> float:
-    """Times are converted to seconds, because the two figures of a row can have different units."""
-    number, _, unit = figure.partition(' ')
-    return float(number.replace(',', '')) * SECONDS_IN.get(unit, 1)
 
 
 def _text(x: float, y: float, text: str, attributes: str = '') -> str:
@@ -63,23 +61,14 @@ def _bars(x: float, y: float, widths: Sequence[float], labels: Sequence[str]) ->
     return parts
 
 
-def _comparison(x: float, y: float, cells: Sequence[str], suffix: str) -> list[str]:
+def _comparison(x: float, y: float, cells: Sequence[str]) -> list[str]:
     *figures, ratio = cells
-    values = [magnitude(figure) for figure in figures]
-    parts = _bars(
-        x, y, [MAX_BAR_WIDTH * value / max(values) for value in values], [figure + suffix for figure in figures]
-    )
+    values = [0 if figure == NOT_WARM else magnitude(figure) for figure in figures]
+    parts = _bars(x, y, [MAX_BAR_WIDTH * value / max(values) for value in values], figures)
     if ratio.startswith('**'):
-        # The bars are medians and the ratio is the median of the pairs, so in a close result they can disagree.
-        agrees = (values[0] > values[1]) == (magnitude(ratio.replace('*', '')) > 1)
-        parts.append(
-            _text(
-                x,
-                y + 50,
-                'Kafka is better' if agrees else 'Kafka is better in most runs',
-                ' fill="#b3400a" font-weight="bold"',
-            )
-        )
+        parts.append(_text(x, y + 50, 'Kafka is better', ' fill="#b3400a" font-weight="bold"'))
+    elif ratio.startswith(LEVEL):
+        parts.append(_text(x, y + 50, 'Level within the noise', ' fill="#57606a"'))
     return parts
 
 
@@ -101,6 +90,7 @@ def draw(page: str, loads: Sequence[Load]) -> str:
             f'<path d="M{MARGIN} {y}H{WIDTH - MARGIN}" stroke="#d0d7de"/>',
             *_heading(MARGIN, y + 23, load.title, load.subtitle),
         ]
-        for x, (label, suffix) in zip(lefts, load.rows, strict=True):
-            parts += _comparison(x, y + 11, published(page, load.block, f'{load.prefix}: {label}'), suffix)
+        for x, label in zip(lefts, load.rows, strict=True):
+            if label:
+                parts += _comparison(x, y + 11, published(page, load.block, f'{load.prefix}: {label}'))
     return '\n'.join([*parts, '</svg>\n'])

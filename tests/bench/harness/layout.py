@@ -151,7 +151,7 @@ def slow_disk(label: str, role: str) -> list[Row]:
 def validation(label: str, title: str) -> list[Row]:
     return [
         Row(label, 'schema_validation', f'{title}: ns CPU a record', 'ns'),
-        Row(f'{label}: relative', 'schema_validation', f'{title}: relative'),
+        Row(f'{label}: relative', 'schema_validation', f'{title}: ns CPU a record', 'ns', is_relative=True),
     ]
 
 
@@ -170,9 +170,8 @@ def controller(label: str, title: str, unit: str) -> Row:
 
 
 CHART = [
-    Load('Three zones', "16 KiB batches, Java's default", 'zones', '16 KiB batches'),
-    Load('Three zones', '128 KiB batches', 'zones', '128 KiB batches'),
-    Load('Three regions', '128 KiB batches', 'regions', '128 KiB batches'),
+    Load('Full speed', 'keyed records, three zones', 'keyed', 'Full speed'),
+    Load('Paced', '4,800 records a second', 'keyed', 'Paced', (None, 'CPU per record', 'p99 latency')),
 ]
 
 BLOCKS = [

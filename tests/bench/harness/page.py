@@ -13,6 +13,8 @@ from .results import DEFAULT_PAIRS, Results
 from .table import ratios_of
 from .warm_up import COMPILER_ROW, MAX_COMPILER_SHARE
 
+LEVEL = 'level'
+NOT_WARM = 'not warm'
 MACHINE = 'machine'
 NOISE = 'noise'
 NOISE_HEADER = '| Section | Disturbed runs in its suites |\n|---|---|'
@@ -34,6 +36,8 @@ class Row:
     is_higher_better: bool = False
     # The suite measures it only where the software for it is installed.
     is_optional: bool = False
+    # In a block with `columns`: show the ratio of each column to the first, instead of its figure.
+    is_relative: bool = False
 
     def find(self, results: Results) -> dict[str, Any] | None:
         found = [
@@ -58,7 +62,7 @@ class Block:
     notes: Sequence[Row] = ()
     # Alternative text by file name.
     images: Mapping[str, str] = dataclasses.field(default_factory=dict)
-    # For a table of Dohle in several configurations: the suite's columns, by heading. It has no ratios.
+    # For a table of Dohle in several configurations: the suite's columns, by heading. It has no column of ratios.
     columns: Mapping[str, str] = dataclasses.field(default_factory=dict)
 
     @property
@@ -90,6 +94,28 @@ def quantity(value: float, unit: str) -> str:
     return f'{number(value)} {unit}'.rstrip()
 
 
+def magnitude(figure: str) -> float:
+    """The value of a printed figure. Times are converted to seconds, because the two figures of a row can have different units."""
+    digits, _, unit = figure.partition(' ')
+    return float(digits.replace(',', '')) * SECONDS_IN.get(unit, 1)
+
+
+def comparison(ours: str, theirs: str, ratios: Sequence[float], is_higher_better: bool) -> tuple[str, bool]:
+    """The cell that compares two printed figures, and whether ours is worse. `ratios` are those of the pairs of runs.
+
+    The ratio is the quotient of the figures as printed, so that a reader can check it. Their rounding can put it just outside
+    the pairs' range, which is then widened. If the printed range includes 1, the products are level, and neither is worse.
+    """
+    ratio = magnitude(ours) / magnitude(theirs)
+    bounds = [ratio, *ratios] if len(ratios) > 1 else [ratio]
+    lowest, highest = number(min(bounds)), number(max(bounds))
+    spread = f' ({lowest} to {highest})' if len(ratios) > 1 else ''
+    if magnitude(lowest) <= 1 <= magnitude(highest):
+        return LEVEL + spread, False
+    is_worse = ratio < 1 if is_higher_better else ratio > 1
+    return (f'**{number(ratio)}**' if is_worse else number(ratio)) + spread, is_worse
+
+
 def _median(figures: Sequence[float] | None, unit: str, shows_range: bool = False) -> str:
     if not figures:
         return ''
@@ -105,14 +131,24 @@ def _cells(row: Row, measured: dict[str, Any], against: str | None) -> tuple[lis
     cells = [row.label, *(_median(side, row.unit, shows_range=not against) for side in sides)]
     is_worse = False
     if against and all(sides) and min(sides[1]) > 0:
-        ratios = ratios_of(*sides)
-        median = statistics.median(ratios)
-        is_worse = median < 1 if row.is_higher_better else median > 1
-        spread = f' ({number(ratios[0])} to {number(ratios[-1])})' if len(ratios) > 1 else ''
-        cells.append((f'**{number(median)}**' if is_worse else number(median)) + spread)
+        cell, is_worse = comparison(cells[1], cells[2], ratios_of(*sides), row.is_higher_better)
+        cells.append(cell)
     elif against:
         cells.append('')
     return cells, is_worse
+
+
+def _column_cells(row: Row, measured: dict[str, Any], columns: Iterable[str]) -> list[str]:
+    sides = [measured['figures'].get(name) for name in columns]
+    figures = [_median(side, row.unit) for side in sides]
+    if not row.is_relative:
+        return [row.label, *figures]
+    cells = [row.label, '']
+    for figure, side in zip(figures[1:], sides[1:], strict=True):
+        is_comparable = side and sides[0] and min(sides[0]) > 0
+        cell = comparison(figure, figures[0], ratios_of(side, sides[0]), row.is_higher_better)[0] if is_comparable else ''
+        cells.append(cell.replace('**', ''))  # bold would mean that Dohle is worse than another product
+    return cells
 
 
 def _was_compiling(peer: str, measured: dict[str, Any], results: Results) -> bool:
@@ -138,14 +174,12 @@ def _table(block: Block, results: Mapping[str, Results]) -> tuple[str, list[str]
         if not (measured := row.find(results[row.suite])):
             continue
         if block.columns:
-            lines.append(
-                [row.label, *(_median(measured['figures'].get(name), row.unit) for name in block.columns.values())]
-            )
+            lines.append(_column_cells(row, measured, block.columns.values()))
             continue
         cells, is_worse = _cells(row, measured, block.against)
         # A busy compiler favours Dohle, so only a result in the peer's favour still stands.
         if block.against and not is_worse and _was_compiling(block.against, measured, results[row.suite]):
-            cells[2:] = ['not warm', '']
+            cells[2:] = [NOT_WARM, '']
         lines.append(cells)
         worse += [row.label] * is_worse
     text = [_line(cells) for cells in lines]

@@ -137,7 +137,7 @@ class Disk(unittest.TestCase):
 def measured(name='one', **changes):
     table = Table('Loads', ['Dohle', 'Kafka'], True, lambda line: None)
     table.row('8 connections: CPU, us', {'Dohle': [1000, 1500, 3000], 'Kafka': [4000] * 3}, marks=[Mark(0.3), Mark(2000, '')])
-    table.row('8 connections: MiB/s', {'Dohle': OURS, 'Kafka': THEIRS})
+    table.row('8 connections: MiB/s', {'Dohle': [3.0, 1.0, 2.0], 'Kafka': THEIRS})
     return dataclasses.replace(results.Results(name, 'a machine', '2026-01-02', 'abc', True, 5, 0.01, 3, 60, [], table.rows), **changes)
 
 
@@ -153,9 +153,46 @@ class Pages(unittest.TestCase):
             '| | Dohle | Kafka | Ratio (range) |',
             '|---|---|---|---|',
             '| CPU | 1.5 ms | 4.0 ms | 0.38 (0.25 to 0.75) |',
-            '| Throughput | 2.0 MiB/s | 4.0 MiB/s | **0.50** (0.25 to 1.0) |',
+            '| Throughput | 2.0 MiB/s | 4.0 MiB/s | **0.50** (0.25 to 0.75) |',
             '',
             '**Kafka is better in:** Throughput.'])
+
+    def compare(self, ours: list[float], theirs: list[float], is_higher_better: bool = False) -> list[str]:
+        """The table's row for these times in ms, and the lines below it."""
+        table = Table('Loads', ['Dohle', 'Kafka'], True, lambda line: None)
+        table.row('p99', {'Dohle': ours, 'Kafka': theirs})
+        block = Block('first', [Row('p99', 'one', 'p99', 'ms', is_higher_better=is_higher_better)])
+        return page.render(block, {'one': measured(rows=table.rows)}).splitlines()[2:]
+
+    def test_ratio_is_the_quotient_of_the_printed_figures(self) -> None:
+        # The median of these pairs' ratios is 0.71.
+        self.assertEqual(self.compare([124, 320, 100], [366, 368, 141]), ['| p99 | 124 ms | 366 ms | 0.34 (0.34 to 0.87) |'])
+        self.assertEqual(self.compare([244], [2140]), ['| p99 | 244 ms | 2.1 s | 0.12 |'])
+
+    def test_range_includes_a_ratio_that_rounding_has_moved(self) -> None:
+        self.assertEqual(self.compare([10.4, 10.4], [20, 20]), ['| p99 | 10 ms | 20 ms | 0.50 (0.50 to 0.52) |'])
+
+    def test_products_are_level_if_the_range_includes_one(self) -> None:
+        for is_higher_better in (False, True):
+            self.assertEqual(self.compare([9, 20, 30], [10, 10, 10], is_higher_better), ['| p99 | 20 ms | 10 ms | level (0.90 to 3.0) |'])
+            self.assertEqual(self.compare([5, 6, 9.99], [10, 10, 10], is_higher_better), ['| p99 | 6.0 ms | 10 ms | level (0.50 to 1.0) |'])
+            self.assertEqual(self.compare([101], [100], is_higher_better), ['| p99 | 101 ms | 100 ms | level |'])
+
+    def test_relative_row_follows_the_same_rules(self) -> None:
+        table = Table('Loads', ['Dohle'], True, lambda line: None)
+        table.row('8: CPU, us', {'plain': [10, 10, 10], 'ids': [9, 12, 13], 'all': [20, 30, 40]})
+        block = Block('first', [dataclasses.replace(self.CPU, is_relative=True)], columns={name: name for name in ('plain', 'ids', 'all', 'absent')})
+        self.assertIn('| CPU | | level (0.90 to 1.3) | 3.0 (2.0 to 4.0) | |', page.render(block, {'one': measured(rows=table.rows)}))
+
+    def test_published_ratios_follow_these_rules(self) -> None:
+        rows = {row.label: row for block in layout.BLOCKS if not block.columns for row in block.rows}
+        pattern = r'(?m)^\| ([^|]+) \| ([^|]+) \| ([^|]+) \| ((?:level|[\d.,*]+)(?: \((\S+) to (\S+)\))?) \|$'
+        for path in layout.PAGES:
+            for label, ours, theirs, cell, *bounds in re.findall(pattern, (ROOT / path).read_text()):
+                if row := rows.get(label):
+                    ratios = [page.magnitude(bound) for bound in bounds if bound]
+                    expected, _ = page.comparison(ours, theirs, ratios, row.is_higher_better)
+                    self.assertEqual(cell.split()[0], expected.split()[0], f'{path}: {label}')
 
     def test_table_without_another_product_shows_the_range(self):
         self.assertIn('| CPU | 1.5 ms (1.0 ms to 3.0 ms) |', page.render(Block('first', [self.CPU], against=None), {'one': measured()}))
@@ -251,15 +288,21 @@ class Pages(unittest.TestCase):
 
 class Chart(unittest.TestCase):
     PAGE = ('<!-- bench one -->\n'
-            '| Load: throughput | 200 MiB/s | 1,000 MiB/s | **0.20** (0.10 to 0.30) |\n'
-            '| Load: CPU per GiB | 800 ms | 2.0 s | 0.40 |\n'
-            '| Load: p99 latency | 20 ms | 25 ms | **1.2** (0.62 to 2.0) |\n'
+            '| Load: records per second | 200 | 1,000 | **0.20** (0.10 to 0.30) |\n'
+            '| Load: CPU per record | 800 ms | 2.0 s | 0.40 |\n'
+            '| Load: p99 latency | 20 ms | 25 ms | level (0.62 to 2.0) |\n'
+            '| Cold: p99 latency | 20 ms | not warm | |\n'
             '<!-- end -->\n')
 
     def test_scales_bars_across_units_and_marks_where_kafka_is_better(self):
         image = chart.draw(self.PAGE, [chart.Load('', '', 'one', 'Load')])
         self.assertEqual(re.findall(r'width="(\d+)" height="15"', image)[2:], ['25', '125', '50', '125', '100', '125'])
-        self.assertEqual(re.findall(r'Kafka is[^<]*', image), ['Kafka is better', 'Kafka is better in most runs'])
+        self.assertEqual(re.findall(r'(?:Kafka is|Level)[^<]*', image), ['Kafka is better', 'Level within the noise'])
+
+    def test_has_no_bar_for_a_kafka_that_was_not_warm(self) -> None:
+        image = chart.draw(self.PAGE, [chart.Load('', '', 'one', 'Cold', (None, None, 'p99 latency'))])
+        self.assertEqual(re.findall(r'width="(\d+)" height="15"', image)[2:], ['125', '0'])
+        self.assertIn('>not warm<', image)
 
     def test_rejects_a_missing_row(self):
         with self.assertRaisesRegex(LayoutError, 'no comparison'):
