@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Puts the results of `make bench` into docs/PERFORMANCE.md, the guides and docs/speed.svg. A table whose suites have not all run keeps its content."""
+"""Puts the results of `make bench` into docs/PERFORMANCE.md, the guides and docs/speed.svg, and their noise into README.md. A table whose suites have not all run keeps its content."""
 
 import argparse
 import pathlib
@@ -23,9 +23,14 @@ def publishable(measured: dict[str, results.Results]) -> dict[str, results.Resul
 def write_pages(measured: dict[str, results.Results], source: pathlib.Path, target: pathlib.Path) -> None:
     """Everything that can fail for lack of a row or an image comes before the first page is written."""
     texts = {path: page.update((ROOT / path).read_text(), blocks, measured) for path, blocks in layout.PAGES.items()}
-    texts['docs/speed.svg'] = chart.draw(texts['docs/PERFORMANCE.md'], layout.CHART)
-    for path, blocks in layout.PAGES.items():
+    manual = texts['docs/PERFORMANCE.md']
+    texts['docs/speed.svg'] = chart.draw(manual, layout.CHART)
+    texts[layout.NOISE_PAGE] = page.update_noise(
+        (ROOT / layout.NOISE_PAGE).read_text(), manual, layout.PERFORMANCE, measured
+    )
+    for path in texts:
         (target / path).parent.mkdir(parents=True, exist_ok=True)
+    for path, blocks in layout.PAGES.items():
         for block in blocks:
             missing = [suite for suite in block.suites if suite not in measured]
             print(f'{path}, {block.name}: ' + (f'kept; it needs {", ".join(missing)}' if missing else 'generated'))

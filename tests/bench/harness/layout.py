@@ -618,5 +618,7 @@ GUIDES = {
     'balancer': 'docs/BALANCER.md',
 }
 PERFORMANCE = [block for block in BLOCKS if block.name not in GUIDES]
+# It counts the disturbed runs of PERFORMANCE.
+NOISE_PAGE = 'tests/bench/README.md'
 # By path from the repository's root.
 PAGES = {'docs/PERFORMANCE.md': PERFORMANCE} | {GUIDES[block.name]: [block] for block in BLOCKS if block.name in GUIDES}

@@ -226,18 +226,18 @@ def _disturbed_runs(block: Block, results: Mapping[str, Results]) -> str:
     return '; '.join(f'{name}: {count}' for name, count in sorted(counts.items()))
 
 
-def describe_noise(text: str, blocks: Sequence[Block], results: Mapping[str, Results]) -> str:
-    """A row for each table with disturbed runs. A table without new results keeps its row from the page `text`."""
+def update_noise(text: str, manual: str, blocks: Sequence[Block], results: Mapping[str, Results]) -> str:
+    """The page `text` with a row for each table of the page `manual` that has disturbed runs. A table without new results keeps its row."""
     previous = text.partition(f'<!-- bench {NOISE} -->')[2].partition('<!-- end -->')[0].splitlines()
     measured = measured_blocks(blocks, results)
     lines = [NOISE_HEADER]
     for block in blocks:
-        section = section_of(text, block)
+        section = section_of(manual, block)
         if block not in measured:
             lines += [line for line in previous if line.startswith(_line([section]))]
         elif disturbed := _disturbed_runs(block, results):
             lines.append(_line([section, disturbed]))
-    return '\n'.join(lines)
+    return replace(text, NOISE, '\n'.join(lines))
 
 
 def replace(text: str, name: str, content: str) -> str:
@@ -255,24 +255,22 @@ def measured_blocks(blocks: Iterable[Block], results: Mapping[str, Results]) -> 
 
 
 def update(text: str, blocks: Sequence[Block], results: Mapping[str, Results]) -> str:
-    """The page with every block replaced whose suites have results, and with the descriptions of the machine and the noise if it has markers for them.
+    """The page with every block replaced whose suites have results, and with the description of the machine if it has markers for that.
 
     After a partial run the page's machine is still that of the other tables, so each new table describes its own.
-    On a page without those markers, each table describes its own machine and noise.
+    On a page without those markers, each table describes its own machine and noise; `update_noise` reports the noise of the other page.
     """
     measured = measured_blocks(blocks, results)
-    has_one_machine = len(measured) == len(blocks) and f'<!-- bench {MACHINE} -->' in text
-    has_noise_table = f'<!-- bench {NOISE} -->' in text
+    describes_machine = f'<!-- bench {MACHINE} -->' in text
+    has_one_machine = describes_machine and len(measured) == len(blocks)
     for block in measured:
         parts = [render(block, results)]
         if not has_one_machine:
             parts.append(describe_machine((results[suite] for suite in block.suites), 'These figures'))
-        if not has_noise_table and (disturbed := _disturbed_runs(block, results)):
+        if not describes_machine and (disturbed := _disturbed_runs(block, results)):
             parts.append(f'Disturbed runs: {disturbed}.')
         text = replace(text, block.name, '\n\n'.join(parts))
     if has_one_machine:
         used = {suite: results[suite] for block in measured for suite in block.suites}
         text = replace(text, MACHINE, describe_machine(used.values(), 'Unless a section says otherwise, the figures'))
-    if has_noise_table:
-        text = replace(text, NOISE, describe_noise(text, blocks, results))
     return text

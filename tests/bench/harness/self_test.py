@@ -146,7 +146,8 @@ class Pages(unittest.TestCase):
     BLOCKS = [Block('first', [CPU, Row('Throughput', 'one', '*: MiB/s', 'MiB/s', is_higher_better=True)]),
               Block('second', [CPU, dataclasses.replace(CPU, suite='two')])]
     PAGE = ''.join(f'Before {name}.\n<!-- bench {name} -->\nold {name}\n<!-- end -->\n' for name in ('machine', 'first', 'second'))
-    PAGE_WITH_NOISE = ''.join(f'## {name.title()}\n<!-- bench {name} -->\n<!-- end -->\n' for name in ('first', 'second', 'noise'))
+    PAGE_WITH_SECTIONS = ''.join(f'## {name.title()}\n<!-- bench {name} -->\n<!-- end -->\n' for name in ('first', 'second', 'machine'))
+    NOISE_PAGE = '<!-- bench noise -->\n<!-- end -->\n'
 
     def test_table_shows_where_dohle_is_worse_and_no_targets(self):
         self.assertEqual(page.render(self.BLOCKS[0], {'one': measured()}).splitlines(), [
@@ -217,18 +218,19 @@ class Pages(unittest.TestCase):
 
     def test_counts_disturbed_runs(self):
         both = {'one': measured(disturbed_runs={'Kafka': 2}), 'two': measured('two', disturbed_runs={'Kafka': 1, 'Dohle': 4})}
-        self.assertEqual(page.describe_noise(self.PAGE_WITH_NOISE, self.BLOCKS, both).splitlines()[2:],
+        self.assertEqual(page.update_noise(self.NOISE_PAGE, self.PAGE_WITH_SECTIONS, self.BLOCKS, both).splitlines()[4:-2],
                          ['| First | Kafka: 2 |', '| Second | Dohle: 4; Kafka: 3 |'])
-        self.assertEqual(page.render(self.BLOCKS[0], both), page.render(self.BLOCKS[0], {'one': measured()}))
+        self.assertNotIn('Disturbed', page.update(self.PAGE_WITH_SECTIONS, self.BLOCKS, both))
 
     def test_table_that_is_not_replaced_keeps_its_noise(self):
-        noisy = page.update(self.PAGE_WITH_NOISE, self.BLOCKS, {'one': measured(disturbed_runs={'Kafka': 2}), 'two': measured('two')})
-        self.assertIn(f'{page.NOISE_HEADER}\n| Second | Kafka: 2 |\n\n', page.update(noisy, self.BLOCKS, {'one': measured()}))
+        noisy = page.update_noise(self.NOISE_PAGE, self.PAGE_WITH_SECTIONS, self.BLOCKS, {'one': measured(disturbed_runs={'Kafka': 2}), 'two': measured('two')})
+        self.assertIn(f'{page.NOISE_HEADER}\n| Second | Kafka: 2 |\n\n', page.update_noise(noisy, self.PAGE_WITH_SECTIONS, self.BLOCKS, {'one': measured()}))
 
     def test_noise_in_the_manual_names_one_table_per_row(self):
         text = (ROOT / 'docs/PERFORMANCE.md').read_text()
         self.assertEqual(len({page.section_of(text, block) for block in layout.PERFORMANCE}), len(layout.PERFORMANCE))
-        self.assertEqual(page.replace(text, page.NOISE, page.describe_noise(text, layout.PERFORMANCE, {})), text)
+        noise = (ROOT / layout.NOISE_PAGE).read_text()
+        self.assertEqual(page.update_noise(noise, text, layout.PERFORMANCE, {}), noise)
 
     def test_run_without_the_other_product_is_not_published(self):
         self.assertIn('not installed', measured(has_kafka=False).why_not_publishable())
