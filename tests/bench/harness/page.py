@@ -145,9 +145,11 @@ def _column_cells(row: Row, measured: dict[str, Any], columns: Iterable[str]) ->
         return [row.label, *figures]
     cells = [row.label, '']
     for figure, side in zip(figures[1:], sides[1:], strict=True):
-        is_comparable = side and sides[0] and min(sides[0]) > 0
-        cell = comparison(figure, figures[0], ratios_of(side, sides[0]), row.is_higher_better)[0] if is_comparable else ''
-        cells.append(cell.replace('**', ''))  # bold would mean that Dohle is worse than another product
+        if side and sides[0] and min(sides[0]) > 0:
+            cell, _ = comparison(figure, figures[0], ratios_of(side, sides[0]), row.is_higher_better)
+            cells.append(cell.replace('**', ''))  # bold would mean that Dohle is worse than another product
+        else:
+            cells.append('')
     return cells
 
 
