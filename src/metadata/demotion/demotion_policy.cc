@@ -96,6 +96,7 @@ void DemotionPolicy::review(const ClusterImage& cluster, runtime::MonotonicTime 
   Outliers outliers = find_outliers(input);
   verdicts_.limits = input.limits;
   unconfirmed_ = std::move(outliers.unconfirmed);
+  overdue_ = std::move(outliers.overdue);
   for (auto& [id, symptom] : outliers.symptoms) on_symptom(*cluster.broker(id), std::move(symptom), now);
   const bool has_new_demotion = last_demoted_ >= 0 && now - last_demoted_at_ <= 2 * kSymptomGap;
   for (auto& [id, demotion] : verdicts_.demotions) {

@@ -31,6 +31,11 @@ class DemotionPolicy {
   [[nodiscard]] bool is_avoided(std::int32_t broker) const {
     return verdicts_.demotions.contains(broker) || unconfirmed_.contains(broker);
   }
+  // The same for a new partition. A broker whose first ping is only on its way may lead it, or the topics that are
+  // created as a cluster starts would all get the same leader.
+  [[nodiscard]] bool is_avoided_for_new_partitions(std::int32_t broker) const {
+    return verdicts_.demotions.contains(broker) || overdue_.contains(broker);
+  }
   // The demoted brokers whose leaderships are to move now. Each is returned about once a second, since its partitions
   // may gain a successor later.
   [[nodiscard]] std::vector<std::int32_t> take_due_handovers(runtime::MonotonicTime now);
@@ -57,6 +62,7 @@ class DemotionPolicy {
   std::map<std::int32_t, Broker> brokers_;
   DemotionVerdicts verdicts_;
   std::set<std::int32_t> unconfirmed_;
+  std::set<std::int32_t> overdue_;
   runtime::MonotonicTime review_at_;
   std::int32_t last_demoted_ = -1;
   runtime::MonotonicTime last_demoted_at_;

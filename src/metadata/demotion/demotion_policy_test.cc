@@ -24,12 +24,12 @@ using runtime::from_ms;
 // Brokers that repeat one flush and one ping to each peer, and report to a policy.
 class ReportingBrokers {
  public:
-  explicit ReportingBrokers(int count) {
+  explicit ReportingBrokers(int count, std::int64_t healthy_ms = 5000) {
     for (std::int32_t id = 1; id <= count; ++id) {
       cluster_.brokers[id] =
           std::make_shared<BrokerRegistration>(BrokerRegistration{.id = id, .epoch = 1, .fenced = false});
     }
-    run(5000);
+    run(healthy_ms);
   }
 
   void run(std::int64_t ms) {
@@ -121,6 +121,18 @@ TEST(DemotionPolicy, DemotesOnlyTheSickBrokerAndLetsItReturn) {
       EXPECT_TRUE(brokers.policy.is_avoided(sick));
       brokers.run(4000);
       EXPECT_EQ(brokers.causes(), Causes{});
+    }
+  }
+}
+
+TEST(DemotionPolicy, AStartingBrokerLeadsNewPartitionsUnlessItStaysUnreachable) {
+  for (const bool is_reachable : {true, false}) {
+    ReportingBrokers brokers(3, 0);
+    brokers.delay = [is_reachable](auto from, auto to) { return from != to && to == 2 && !is_reachable ? kForeverMs : 2; };
+    for (std::int64_t ms = 0; ms < 5000; ms += kDelayReportInterval.ms()) {
+      brokers.run(kDelayReportInterval.ms());
+      EXPECT_FALSE(brokers.policy.is_avoided_for_new_partitions(1)) << ms;
+      EXPECT_EQ(brokers.policy.is_avoided_for_new_partitions(2), !is_reachable && ms >= brokers.limits.stall.ms()) << ms;
     }
   }
 }

@@ -63,6 +63,11 @@ class Examination {
            std::ranges::none_of(observers_, [this](std::int32_t id) { return round_trip_from(id).has_completed; });
   }
 
+  [[nodiscard]] bool keeps_an_observer_waiting() const {
+    return std::ranges::any_of(observers_,
+                               [this](std::int32_t id) { return round_trip_from(id).waiting >= input_.limits.stall; });
+  }
+
  private:
   // The disks or links of one rack can fail together.
   [[nodiscard]] bool is_independent(std::int32_t id) const {
@@ -212,7 +217,9 @@ Outliers find_outliers(const OutlierInput& input) {
     const Examination examination(input, *broker, observers[id],
                                   broker->rack && 2 * rack_sizes[broker->rack] < brokers.size());
     if (auto symptom = examination.symptom()) found.symptoms.emplace(id, std::move(*symptom));
-    if (examination.is_unconfirmed()) found.unconfirmed.insert(id);
+    if (!examination.is_unconfirmed()) continue;
+    found.unconfirmed.insert(id);
+    if (examination.keeps_an_observer_waiting()) found.overdue.insert(id);
   }
   // Half of the cluster is no outlier, except for new brokers: they lead nothing yet. Slow brokers are excused first.
   const auto is_established = [&found](const auto& entry) { return !found.unconfirmed.contains(entry.first); };

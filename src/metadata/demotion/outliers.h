@@ -36,6 +36,7 @@ struct OutlierInput {
 struct Outliers {
   std::map<std::int32_t, Symptom> symptoms;  // by broker id
   std::set<std::int32_t> unconfirmed;        // peers are trying to reach them, and none has succeeded yet
+  std::set<std::int32_t> overdue;            // those of them that a peer has tried for longer than a stall
 };
 
 [[nodiscard]] Outliers find_outliers(const OutlierInput& input);

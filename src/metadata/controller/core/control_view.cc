@@ -11,6 +11,10 @@ namespace dohle::metadata {
 
 bool ControlView::is_avoided(std::int32_t broker) const { return demotion != nullptr && demotion->is_avoided(broker); }
 
+bool ControlView::is_avoided_for_new_partitions(std::int32_t broker) const {
+  return demotion != nullptr && demotion->is_avoided_for_new_partitions(broker);
+}
+
 Uuid ControlView::default_directory(std::int32_t broker) const {
   if (!version().has_directory_assignment()) return kDirectoryMigrating;
   const BrokerRegistration* registration = image.cluster().broker(broker);

@@ -33,6 +33,7 @@ struct ControlView {
   [[nodiscard]] bool is_active(std::int32_t broker) const { return image.cluster().is_active(broker); }
   // Whether the broker should lead only where no other replica can.
   [[nodiscard]] bool is_avoided(std::int32_t broker) const;
+  [[nodiscard]] bool is_avoided_for_new_partitions(std::int32_t broker) const;
   // Where a new replica of a broker goes: its only directory, or not decided yet.
   [[nodiscard]] Uuid default_directory(std::int32_t broker) const;
   // Unhealthy brokers count as fenced, so that they get replicas last, unless no other broker is active.
