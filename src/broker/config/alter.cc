@@ -195,24 +195,25 @@ Result<> apply_alterations(Table table, std::span<const Alteration> alterations,
   return {};
 }
 
-Result<> validate_topic(const ServerConfig& server, const TextMap& values, const TextMap& before) {
+Result<> validate_topic(const NodeConfig& node, const TextMap& values, const TextMap& before) {
   // Names and values that an older Kafka release has stored must not block other changes (KAFKA-19851).
   TextMap changed;
   std::ranges::set_difference(values, before, std::inserter(changed, changed.end()));
   DOHLE_TRY(check_known(Table::kTopic, changed, "topic", Errc::kInvalidConfig));
-  DOHLE_TRY(Values::parse(Table::kTopic, changed));
-  DOHLE_ASSIGN(const Values topic, NodeConfig(server).topic(values));
+  for (const auto& [name, text] : changed) DOHLE_TRY(parse_value(*find_setting(Table::kTopic, name), text));
+  DOHLE_ASSIGN(const Values topic, node.topic(values));
   const auto min_lag = topic.get_long("min.compaction.lag.ms");
   const auto max_lag = topic.get_long("max.compaction.lag.ms");
   if (min_lag > max_lag) {
     return must_be("min.compaction.lag.ms", min_lag, "at most", "max.compaction.lag.ms", max_lag);
   }
-  return check_remote(server, topic, before);
+  return check_remote(node.current(), topic, before);
 }
 
-Result<> validate_group(const ServerConfig& server, const TextMap& values) {
+Result<> validate_group(const NodeConfig& node, const TextMap& values) {
+  const ServerConfig& server = node.current();
   DOHLE_TRY(check_known(Table::kGroup, values, "group", Errc::kInvalidConfig));
-  DOHLE_ASSIGN(const Values group, NodeConfig(server).group(values));
+  DOHLE_ASSIGN(const Values group, node.group(values));
   for (const auto& limit : kGroupLimits) DOHLE_TRY(check_limit(limit, group, values, server.values()));
   for (const auto* kind : {"consumer", "share", "streams"}) DOHLE_TRY(check_session(kind, group, values));
   if (const auto at = values.find("streams.assignor.name"); at != values.end()) {

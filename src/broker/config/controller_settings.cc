@@ -48,7 +48,7 @@ std::string converted(const std::string& text, std::int64_t factor) {
 
 class Validator final : public metadata::ConfigValidator {
  public:
-  explicit Validator(ServerConfig server) : server_(std::move(server)) {}
+  explicit Validator(ServerConfig server) : node_(std::move(server)) {}
 
   ApiError validate(const ConfigResource& resource, const ConfigMap& values, const ConfigMap& before) const override {
     switch (resource.type) {
@@ -60,7 +60,7 @@ class Validator final : public metadata::ConfigValidator {
         return to_api_error(validate_client_metrics(resource.name, values));
       case ConfigResourceType::kGroup:
         if (resource.name.empty()) return {ErrorCode::kInvalidRequest, "there is no configuration for all groups"};
-        return to_api_error(validate_group(server_, values));
+        return to_api_error(validate_group(node_, values));
       default:
         return {ErrorCode::kInvalidRequest, "unknown resource type"};
     }
@@ -86,7 +86,7 @@ class Validator final : public metadata::ConfigValidator {
     if (const auto at = levels.topic.find(name); at != levels.topic.end()) return set(out, at->second, Source::kTopic);
     const std::pair<const ConfigMap&, Source> below[] = {{levels.node, Source::kDynamicBroker},
                                                          {levels.cluster, Source::kDynamicDefaultBroker},
-                                                         {server_.originals(), Source::kStaticBroker}};
+                                                         {node_.from_file().originals(), Source::kStaticBroker}};
     for (const auto& [texts, source] : below) {
       for (const Synonym& synonym : setting->synonyms) {
         if (const auto at = texts.find(synonym.name); at != texts.end())
@@ -106,7 +106,9 @@ class Validator final : public metadata::ConfigValidator {
     return out;
   }
 
-  std::int32_t static_min_insync_replicas() const override { return server_.values().get_int("min.insync.replicas"); }
+  std::int32_t static_min_insync_replicas() const override {
+    return node_.from_file().values().get_int("min.insync.replicas");
+  }
 
  private:
   static const Setting* find(ConfigResourceType type, std::string_view name) {
@@ -122,10 +124,10 @@ class Validator final : public metadata::ConfigValidator {
     if (name.empty()) return {ErrorCode::kInvalidRequest, "there is no configuration for all topics"};
     if (auto valid = validate_topic_name(name); !valid)
       return {ErrorCode::kInvalidTopicException, valid.error().message};
-    return to_api_error(validate_topic(server_, values, before));
+    return to_api_error(validate_topic(node_, values, before));
   }
 
-  ServerConfig server_;
+  NodeConfig node_;
 };
 
 }  // namespace

@@ -126,8 +126,8 @@ class Cluster {
                               : Table::kClientMetrics;
   }
   Result<> validate(const std::string& type, const std::string& name, const TextMap& values, const TextMap& before) {
-    if (type == "TOPIC") return validate_topic(node_.from_file(), values, before);
-    if (type == "GROUP") return validate_group(node_.from_file(), values);
+    if (type == "TOPIC") return validate_topic(NodeConfig(node_.from_file()), values, before);
+    if (type == "GROUP") return validate_group(NodeConfig(node_.from_file()), values);
     if (type == "CLIENT_METRICS") return validate_client_metrics(name, values);
     return validate_broker(node_, values, !name.empty());
   }

@@ -17,7 +17,7 @@ class StoredTopicSettings : public ::testing::Test {
   [[nodiscard]] bool may_set(const std::string& name, const std::string& value) const {
     TextMap changed = stored_;
     changed[name] = value;
-    return validate_topic(server_, changed, stored_).has_value();
+    return validate_topic(NodeConfig(server_), changed, stored_).has_value();
   }
 
   ServerConfig server_ = *ServerConfig::from({{"process.roles", "broker"},
@@ -41,7 +41,7 @@ TEST_F(StoredTopicSettings, OnlyChangedValuesAreRejected) {
   EXPECT_FALSE(may_set("retention.ms", "-2"));
   EXPECT_FALSE(may_set("segment.bytes", "999999"));
   EXPECT_FALSE(may_set("message.format.version", "3.0"));
-  EXPECT_FALSE(validate_topic(server_, stored_, {}));
+  EXPECT_FALSE(validate_topic(NodeConfig(server_), stored_, {}));
 }
 
 // Dohle's own topic settings are all internal.

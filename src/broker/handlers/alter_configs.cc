@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 #include <protocol/messages/alter_configs_request.h>
 #include <protocol/messages/incremental_alter_configs_request.h>
+#include <runtime/turn.h>
 
 #include "authentication/dynamic_settings.h"
 #include "authentication/node_security.h"
@@ -257,6 +258,7 @@ Answer<typename Request::Response> alter_configs(RequestContext& ctx, const Requ
     metadata::set_error(out.responses.back(), *result);
   }
   if (forwarded.resources.empty()) co_return out;
+  co_await runtime::maybe_yield();  // a controller on this shard decides in the same task
   const auto response = co_await forward_to_controller<Request, AnswerOnce::kCarriedOut>(ctx, forwarded);
   for (const auto& row : response->responses) {
     if (const auto* at = find_or_null(forwarded_rows, key_of(row))) out.responses[*at] = row;

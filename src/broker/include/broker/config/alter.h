@@ -25,8 +25,8 @@ struct Alteration {
 [[nodiscard]] Result<> apply_alterations(Table table, std::span<const Alteration> alterations, TextMap& values);
 
 // Is everything that would be set on the resource allowed? kInvalidConfig or kInvalidRequest, as Kafka answers.
-[[nodiscard]] Result<> validate_topic(const ServerConfig& server, const TextMap& values, const TextMap& before);
-[[nodiscard]] Result<> validate_group(const ServerConfig& server, const TextMap& values);
+[[nodiscard]] Result<> validate_topic(const NodeConfig& node, const TextMap& values, const TextMap& before);
+[[nodiscard]] Result<> validate_group(const NodeConfig& node, const TextMap& values);
 [[nodiscard]] Result<> validate_client_metrics(std::string_view subscription, const TextMap& values);
 // A broker's own settings (`per_broker`) or those of all brokers; answered with kInvalidRequest throughout, as in
 // Kafka.
