@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <protocol/messages/consumer_group_describe_request.h>
+#include <runtime/turn.h>
 
 #include "handlers/group_request.h"
 
@@ -15,6 +16,7 @@ Answer<protocol::ConsumerGroupDescribeResponse> handle_consumer_group_describe(
       describable_groups(request.group_ids, serves_consumer_protocol(ctx, groups), access, response.groups);
   auto described = co_await groups.router().call_by_partition(
       std::move(group_ids), &GroupCoordinator::describe_consumer_groups, group_context(ctx));
+  co_await runtime::maybe_yield();  // encoding a large group takes as long as describing it
   const auto is_visible = [&](const auto& member) {
     return may_describe_assignment(access, member.assignment) &&
            may_describe_assignment(access, member.target_assignment);

@@ -102,7 +102,7 @@ TEST_F(GoldenGroups, AreLoaded) {
   ASSERT_NE(modern, nullptr) << "of the newer protocol, with a member";
   ASSERT_EQ(modern->members().size(), 1U);
   const ConsumerMember& member = *modern->members().begin()->second;
-  EXPECT_EQ(member.topics, (std::set<std::string, std::less<>>{"orders"}));
+  EXPECT_EQ(member.topics.get(), TopicNames{"orders"});
   ASSERT_EQ(member.assigned.size(), 1U);
   EXPECT_EQ(without_epochs(member.assigned), *modern->target_of(member));
   EXPECT_TRUE(member.has_reached(modern->assignment_epoch()));

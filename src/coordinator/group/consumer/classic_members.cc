@@ -33,7 +33,7 @@ MemberRef updated(const MemberRef& before, const RequestContext& context, const 
   if (request.group_instance_id) after.instance_id = request.group_instance_id->str();
   if (subscription.rack) after.rack_id = subscription.rack;
   if (request.rebalance_timeout_ms != -1) after.rebalance_timeout_ms = request.rebalance_timeout_ms;
-  after.topics = subscription.topics;
+  after.topics = SharedTopicNames(subscription.topics);
   after.pattern.clear();
   after.client_id = context.client_id;
   after.client_host = context.client_host;

@@ -50,15 +50,17 @@ bool ConsumerGroup::supports(std::string_view protocol_type, const std::vector<M
 }
 
 void ConsumerGroup::reindex(const ConsumerMember* before, const ConsumerMember* after) {
+  const bool keeps_subscription =
+      before != nullptr && after != nullptr && before->topics == after->topics && before->pattern == after->pattern;
   if (before != nullptr) {
-    subscriptions_.count(*before, -1);
+    if (!keeps_subscription) subscriptions_.count(*before, -1);
     release(*before, before->assigned);
     release(*before, before->revoking);
     if (before->assignor) add_count(assignors_, *before->assignor, -1);
     if (before->classic) classic_protocols_.count(before->classic->protocols, -1);
   }
   if (after == nullptr) return;
-  subscriptions_.count(*after, 1);
+  if (!keeps_subscription) subscriptions_.count(*after, 1);
   for (const auto* partitions : {&after->assigned, &after->revoking}) {
     for (const auto& [topic, epochs] : *partitions) {
       auto& owners = owned_[topic];

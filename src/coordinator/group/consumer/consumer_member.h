@@ -2,12 +2,14 @@
 // makes a new one. Model: Kafka's ConsumerGroupMember.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <base/uuid.h>
@@ -23,6 +25,27 @@ using TopicNames = std::set<std::string, std::less<>>;
 using Partitions = std::map<Uuid, std::set<std::int32_t>>;
 // With the member's epoch in which it got each of them.
 using PartitionEpochs = std::map<Uuid, std::map<std::int32_t, std::int32_t>>;
+
+// Immutable names that copies share. The members of a group usually have the same, perhaps thousands.
+class SharedTopicNames {
+ public:
+  SharedTopicNames() = default;
+  explicit SharedTopicNames(TopicNames names) : names_(std::make_shared<const TopicNames>(std::move(names))) {}
+
+  [[nodiscard]] const TopicNames& get() const {
+    static const TopicNames empty;
+    return names_ == nullptr ? empty : *names_;
+  }
+  friend bool operator==(const SharedTopicNames& a, const SharedTopicNames& b) {
+    return a.names_ == b.names_ || a.get() == b.get();
+  }
+  friend std::strong_ordering operator<=>(const SharedTopicNames& a, const SharedTopicNames& b) {
+    return a.names_ == b.names_ ? std::strong_ordering::equal : a.get() <=> b.get();
+  }
+
+ private:
+  std::shared_ptr<const TopicNames> names_;
+};
 
 // How far a member is on its way to its target assignment. The numbers stand in records.
 enum class MemberState : std::int8_t {
@@ -49,9 +72,9 @@ struct ConsumerMember {
   std::int32_t rebalance_timeout_ms = -1;
   std::string client_id;
   std::string client_host;
-  std::set<std::string, std::less<>> topics;  // subscribed by name
-  std::string pattern;                        // subscribed by regular expression; empty: none
-  std::optional<std::string> assignor;        // wanted from the coordinator
+  SharedTopicNames topics;              // subscribed by name
+  std::string pattern;                  // subscribed by regular expression; empty: none
+  std::optional<std::string> assignor;  // wanted from the coordinator
   PartitionEpochs assigned;
   PartitionEpochs revoking;  // to be given up, still its own
   std::optional<ClassicSide> classic;

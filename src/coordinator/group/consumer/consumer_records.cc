@@ -56,6 +56,14 @@ MemberState state_of(std::int8_t number) {
   return state >= MemberState::kStable && state <= MemberState::kUnreleasedPartitions ? state : MemberState::kUnknown;
 }
 
+// Shares the names with a member that has the same.
+SharedTopicNames share_topics(const ConsumerGroup& group, TopicNames names) {
+  for (const auto& [id, member] : group.members()) {
+    if (member->topics.get() == names) return member->topics;
+  }
+  return SharedTopicNames(std::move(names));
+}
+
 void apply_member(ConsumerGroup& group, const MetadataKey& key, const MetadataValue* value, UndoLog& undo) {
   if (value == nullptr) return group.remove_member(key.member_id, undo);
   ConsumerMember member = group.copy_of(key.member_id);
@@ -63,7 +71,7 @@ void apply_member(ConsumerGroup& group, const MetadataKey& key, const MetadataVa
   member.rack_id = optional_string(value->rack_id);
   member.client_id = value->client_id.str();
   member.client_host = value->client_host.str();
-  member.topics = topic_names(value->subscribed_topic_names);
+  member.topics = share_topics(group, topic_names(value->subscribed_topic_names));
   member.pattern = optional_string(value->subscribed_topic_regex).value_or("");
   member.rebalance_timeout_ms = value->rebalance_timeout_ms;
   member.assignor = optional_string(value->server_assignor);
@@ -116,7 +124,7 @@ CoordinatorRecord member_record(std::string_view group, const ConsumerMember& me
   value.rack_id = member.rack_id;
   value.client_id = Text::view(member.client_id);
   value.client_host = Text::view(member.client_host);
-  for (const auto& topic : member.topics) value.subscribed_topic_names.push_back(Text::view(topic));
+  for (const auto& topic : member.topics.get()) value.subscribed_topic_names.push_back(Text::view(topic));
   value.subscribed_topic_regex = Text::view(member.pattern);
   value.rebalance_timeout_ms = member.rebalance_timeout_ms;
   value.server_assignor = member.assignor;

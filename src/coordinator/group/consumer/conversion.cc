@@ -66,7 +66,7 @@ GroupResult<> ConsumerGroups::upgrade(ClassicGroup& classic, Change& change) con
     member.rebalance_timeout_ms = from.rebalance_timeout_ms;
     member.client_id = from.client_id;
     member.client_host = from.client_host;
-    member.topics = subscription->topics;
+    member.topics = SharedTopicNames(subscription->topics);
     member.assigned = with_epoch(*assigned, generation);
     member.classic = ClassicSide{from.session_timeout_ms, from.protocols};
     group->put_target(member_id, std::make_shared<const Partitions>(*assigned), none);

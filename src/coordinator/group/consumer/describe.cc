@@ -18,7 +18,7 @@ protocol::ConsumerGroupDescribeResponse::DescribedGroup ConsumerGroups::describe
     row.member_epoch = member->epoch;
     row.client_id = Text(member->client_id);
     row.client_host = Text(member->client_host);
-    for (const auto& topic : member->topics) row.subscribed_topic_names.push_back(Text(topic));
+    row.subscribed_topic_names.assign(member->topics.get().begin(), member->topics.get().end());
     row.subscribed_topic_regex = Text(member->pattern);
     // What it is about to give up is still its own.
     Partitions own = without_epochs(member->assigned);

@@ -47,7 +47,7 @@ MemberRef updated(const MemberRef& before, const RequestContext& context,
   if (request.rack_id) after.rack_id = request.rack_id->str();
   if (request.rebalance_timeout_ms != -1) after.rebalance_timeout_ms = request.rebalance_timeout_ms;
   if (request.server_assignor) after.assignor = request.server_assignor->str();
-  if (request.subscribed_topic_names) after.topics = topic_names(*request.subscribed_topic_names);
+  if (request.subscribed_topic_names) after.topics = SharedTopicNames(topic_names(*request.subscribed_topic_names));
   if (request.subscribed_topic_regex) after.pattern = request.subscribed_topic_regex->str();
   after.client_id = context.client_id;
   after.client_host = context.client_host;

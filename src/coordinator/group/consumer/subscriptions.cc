@@ -9,7 +9,7 @@
 namespace dohle::coordinator {
 
 void Subscriptions::count(const ConsumerMember& member, std::int32_t by) {
-  for (const auto& topic : member.topics) {
+  for (const auto& topic : member.topics.get()) {
     Count& found = topics[topic];
     found.by_name += by;
     if (found.by_name == 0 && found.by_pattern == 0) topics.erase(topic);

@@ -40,7 +40,7 @@ std::int32_t ConsumerGroups::next_epoch(Turn& turn, Change& change, bool changed
 }
 
 std::set<Uuid> ConsumerGroups::topics_of(const ConsumerGroup& group, const ConsumerMember& member) const {
-  std::set<Uuid> out = topic_ids(member.topics, metadata_);
+  std::set<Uuid> out = topic_ids(member.topics.get(), metadata_);
   const ResolvedPattern* resolved = member.pattern.empty() ? nullptr : group.find_pattern(member.pattern);
   if (resolved != nullptr) out.merge(topic_ids(resolved->topics, metadata_));
   return out;
