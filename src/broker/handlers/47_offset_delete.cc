@@ -1,4 +1,5 @@
 // OffsetDelete (47): forgets offsets of partitions that the group does not read.
+#include "handlers/committed_topics.h"
 #include "handlers/group_request.h"
 
 namespace dohle::broker {
@@ -8,21 +9,13 @@ using protocol::ErrorCode;
 using protocol::OffsetDeleteRequest;
 using protocol::OffsetDeleteResponse;
 
-OffsetDeleteResponse::OffsetDeleteResponseTopic& row_of(OffsetDeleteResponse& response, std::string_view name) {
-  for (auto& topic : response.topics) {
-    if (topic.name.get() == name) return topic;
-  }
-  auto& topic = response.topics.emplace_back();
-  topic.name = Text(name);
-  return topic;
-}
-
 }  // namespace
 
 Answer<OffsetDeleteResponse> handle_offset_delete(RequestContext& ctx, const OffsetDeleteRequest& request,
                                                   const Access& access, ShardGroups& groups) {
   const auto image = ctx.here.image();
   OffsetDeleteResponse response;
+  TopicRows rows(response, /*by_id=*/false);
   OffsetDeleteRequest known;
   known.group_id = request.group_id;
   for (const auto& topic : request.topics) {
@@ -34,7 +27,7 @@ Answer<OffsetDeleteResponse> handle_offset_delete(RequestContext& ctx, const Off
         valid.partitions.push_back(partition);
         continue;
       }
-      auto& row = row_of(response, topic.name).partitions.emplace_back();
+      auto& row = rows.find_or_add(topic.name).partitions.emplace_back();
       row.partition_index = partition.partition_index;
       row.error_code = number(is_allowed ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kTopicAuthorizationFailed);
     }
@@ -44,7 +37,7 @@ Answer<OffsetDeleteResponse> handle_offset_delete(RequestContext& ctx, const Off
   // What concerns the whole group takes the place of what concerns its partitions.
   if (deleted.error_code != 0) co_return deleted;
   for (auto& topic : deleted.topics) {
-    auto& row = row_of(response, topic.name);
+    auto& row = rows.find_or_add(topic.name);
     row.partitions.insert(row.partitions.end(), topic.partitions.begin(), topic.partitions.end());
   }
   co_return response;

@@ -144,8 +144,8 @@ Decision<void> PartitionRuntime::queue_records(const Turn& turn) {
     total += bytes;
     if (bytes > limit || (turn.atomic() && total > limit)) return std::unexpected(ErrorCode::kMessageTooLarge);
   }
-  // A turn stays in one batch: when it does not fit into the open one, a new one begins.
-  if (turn.atomic() && !pending_.empty() && pending_.back().bytes + total > limit) pending_.back().sealed = true;
+  // A turn that fits into one batch is never split: when it does not fit into the open one, a new one begins.
+  if (total <= limit && !pending_.empty() && pending_.back().bytes + total > limit) pending_.back().sealed = true;
   std::vector<UndoLog::Mark> marks(turn.records().size(), turn.undo_mark());
   if (turn.replays()) DOHLE_TRY(replay_records(turn, kNoProducerId, marks));
   for (std::size_t i = 0; i < turn.records().size(); ++i) {

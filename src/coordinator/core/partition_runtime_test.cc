@@ -295,6 +295,21 @@ TEST_F(PartitionRuntimeTest, BatchesKeepToTheLimit) {
   EXPECT_EQ(sums->values.size(), 20U);
 }
 
+TEST_F(PartitionRuntimeTest, TurnThatFitsIntoOneBatchIsNotSplit) {
+  open({.max_batch_bytes = 400});
+  for (const std::string name : {"a", "b"}) {
+    begin(name, [name](Turn& turn) {
+      turn.may_split();
+      for (int i = 0; i < 5; ++i) turn.add(number(name + std::to_string(i), i));
+    });
+  }
+  writer.fail_append(Errc::kIo, 1);
+  shards.run_until_idle();
+  EXPECT_EQ(answers.at("a"), ErrorCode::kNone);
+  EXPECT_EQ(answers.at("b"), ErrorCode::kKafkaStorageError);
+  EXPECT_EQ(sums->values.size(), 5U);
+}
+
 TEST_F(PartitionRuntimeTest, OfASplitTurnOnlyWhatFailedIsTakenBack) {
   open({.max_batch_bytes = 400});
   begin("split", [](Turn& turn) {

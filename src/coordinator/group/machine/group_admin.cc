@@ -80,16 +80,19 @@ ErrorCode GroupMachine::delete_group(Turn& turn, std::string_view group_id) {
   const Group* group = groups_.find_any(group_id);
   if (group == nullptr) return ErrorCode::kGroupIdNotFound;
   if (!group->is_empty()) return ErrorCode::kNonEmptyGroup;
-  std::set<std::pair<std::string, std::int32_t>> partitions;
+  std::set<std::pair<std::string_view, std::int32_t>> partitions;
   const auto collect = [&](const OffsetStore::ByTopic& by_topic) {
     for (const auto& [topic, by_partition] : by_topic) {
-      for (const auto& [partition, committed] : by_partition) partitions.emplace(topic, partition);
+      for (const auto& [partition, committed] : by_partition)
+        partitions.emplace_hint(partitions.end(), topic, partition);
     }
   };
   if (const auto* by_topic = offsets_.find(group_id)) collect(*by_topic);
   for (const auto& [producer, offsets] : offsets_.pending()) {
     if (auto at = offsets.find(group_id); at != offsets.end()) collect(at->second);
   }
+  // The group's own tombstones come last, so that a deletion that fails halfway can be repeated.
+  turn.may_split();
   for (const auto& [topic, partition] : partitions) turn.add(offset_tombstone(group_id, topic, partition));
   group->add_tombstones(turn.records());
   log::info("coordinator", "group {} deleted with {} offsets", group_id, partitions.size());

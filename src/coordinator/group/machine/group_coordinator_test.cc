@@ -150,6 +150,64 @@ TEST_P(OverShards, OffsetsOfManyGroupsSurviveARestart) {
   ASSERT_EQ(described.size(), 2U);
 }
 
+// A group with more offsets than one batch can hold, even as tombstones.
+class LargeGroup : public testing::Test {
+ protected:
+  static constexpr std::int32_t kOffsets = 30'000;
+
+  void SetUp() override {
+    auto request = commit_request("large", 7);
+    for (std::int32_t partition = 1; partition < kOffsets; ++partition) {
+      request.topics[0].partitions.push_back({.partition_index = partition, .committed_offset = 7});
+    }
+    ASSERT_EQ(commit(node_, request), ErrorCode::kNone);
+    ASSERT_EQ(offsets_after_restart(), kOffsets);
+  }
+  std::int64_t offsets_after_restart() {
+    node_.restart();
+    const auto fetched = fetch(node_, "large");
+    EXPECT_EQ(fetched.error_code, 0);
+    return fetched.topics.empty() ? 0 : std::ssize(fetched.topics[0].partitions);
+  }
+  ErrorCode delete_group() {
+    const auto deleted = node_.shards.run(
+        0, [this] { return node_.router->call_by_partition({"large"}, &GroupCoordinator::delete_groups, context()); });
+    return static_cast<ErrorCode>(deleted.at(0).error_code);
+  }
+
+  Node node_{1};
+};
+
+TEST_F(LargeGroup, DeleteGroupsSpansSeveralBatches) {
+  EXPECT_EQ(delete_group(), ErrorCode::kNone);
+  EXPECT_EQ(offsets_after_restart(), 0);
+  EXPECT_EQ(delete_group(), ErrorCode::kGroupIdNotFound);
+}
+
+TEST_F(LargeGroup, DeleteGroupsThatFailsHalfwayCanBeRepeated) {
+  node_.writer_of("large").fail_append(Errc::kIo, 1);
+  EXPECT_EQ(delete_group(), ErrorCode::kNotCoordinator);
+  const std::int64_t left = offsets_after_restart();
+  EXPECT_GT(left, 0);
+  EXPECT_LT(left, kOffsets);
+  EXPECT_EQ(delete_group(), ErrorCode::kNone);
+  EXPECT_EQ(offsets_after_restart(), 0);
+}
+
+TEST_F(LargeGroup, OffsetDeleteSpansSeveralBatches) {
+  protocol::OffsetDeleteRequest request;
+  request.group_id = "large";
+  auto& topic = request.topics.emplace_back();
+  topic.name = "orders";
+  for (std::int32_t partition = 1; partition < kOffsets; ++partition) {
+    topic.partitions.push_back({.partition_index = partition});
+  }
+  const auto response = node_.shards.run(
+      0, [&] { return node_.router->call(request.group_id, &GroupCoordinator::delete_offsets, context(), request); });
+  EXPECT_EQ(response.error_code, 0);
+  EXPECT_EQ(offsets_after_restart(), 1);
+}
+
 TEST_P(OverShards, AGroupFormsAcrossConnectionsOnDifferentShards) {
   Node node(GetParam());
   struct Client {

@@ -134,6 +134,7 @@ Decision<protocol::OffsetCommitResponse> GroupMachine::commit_offsets(Turn& turn
     committed.expire_timestamp_ms =
         request.retention_time_ms > kEndOfTime - now ? kEndOfTime : now + request.retention_time_ms;
   }
+  turn.may_split();
   return add_offsets<protocol::OffsetCommitResponse>(turn, request, committed, config_, right);
 }
 
@@ -183,6 +184,7 @@ Decision<protocol::OffsetDeleteResponse> GroupMachine::delete_offsets(Turn& turn
   const ErrorCode error = group == nullptr ? ErrorCode::kGroupIdNotFound : group->validate_offset_delete();
   if (error != ErrorCode::kNone) return std::unexpected(error);
   const std::string_view group_id = request.group_id;
+  turn.may_split();
   protocol::OffsetDeleteResponse response;
   for (const auto& topic : request.topics) {
     auto& topic_out = response.topics.emplace_back();
