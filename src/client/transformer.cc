@@ -7,6 +7,7 @@
 #include <client/requests.h>
 #include <fmt/core.h>
 #include <runtime/sync.h>
+#include <runtime/turn.h>
 
 namespace dohle::client {
 
@@ -18,8 +19,6 @@ namespace {
 constexpr std::int64_t kPollMs = 1'000;
 // So long a transaction takes records in before it is committed, if one poll() gave that many.
 constexpr std::int64_t kCommitAfterMs = 100;
-// So long records are worked on before heartbeats get their turn.
-constexpr std::int64_t kTurnMs = 5;
 
 // Whether an aborted transaction may go better the next time. What is wrong with a record or a permission stays wrong.
 bool is_worth_another_try(const KafkaError& error) {
@@ -143,16 +142,12 @@ class Transformer::Impl {
 
   Task<Answer<std::size_t>> work_on_each(const ConsumerRecords& records, std::size_t first) {
     std::size_t next = first;
-    std::int64_t turn_ms = now_ms();
     do {
       auto output = work_.each(records[next]);
       if (!output) co_return refused(std::move(output).error());
       if (auto sent = co_await send(*output); !sent) co_return std::unexpected(std::move(sent).error());
       ++next;
-      if (now_ms() - turn_ms >= kTurnMs) {
-        co_await runtime::yield();
-        turn_ms = now_ms();
-      }
+      co_await runtime::maybe_yield();
     } while (next < records.size() && now_ms() - began_ms_ < kCommitAfterMs && !stopped_);
     co_return next - first;
   }

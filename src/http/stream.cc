@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <runtime/turn.h>
 
 namespace dohle::http {
 
@@ -36,7 +37,7 @@ Task<Result<std::string>> Stream::read() {
     const auto count = connection_.read_now(scratch_);
     if (count && *count > 0) {
       parser_.feed(scratch_.first(*count));
-      co_await runtime::yield();  // a fast sender must not hold the shard
+      co_await runtime::maybe_yield();  // a fast sender must not hold the shard
       continue;
     }
     if (!part.empty()) break;

@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 #include <runtime/live/direct_io.h>
 #include <runtime/sync.h>
+#include <runtime/turn.h>
 
 #include "object_directory.h"
 #include "store_rules.h"
@@ -43,7 +44,7 @@ class WriteBuffer {
     }
     char* const start = memory_.data() + ((file_offset - reinterpret_cast<std::uintptr_t>(memory_.data())) % kBlock);
     for (std::size_t at = 0; at < source.size(); at += kStepBytes) {
-      if (at > 0) co_await runtime::yield();
+      if (at > 0) co_await runtime::maybe_yield();
       source.copy(start + at, kStepBytes, at);
     }
     bytes_ = as_bytes(std::string_view(start, source.size()));

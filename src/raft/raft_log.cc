@@ -132,13 +132,11 @@ Result<> RaftLog::append_as_follower(const Slice& batches, LeaderEpoch epoch, bo
   return unwritten_.append(batches.bytes(), end().offset, epoch);
 }
 
-Result<> RaftLog::write_unwritten(std::size_t max_batches) {
-  for (std::size_t i = 0; i < max_batches && has_unwritten(); ++i) {
-    const UnwrittenBatches::Batch& batch = unwritten_.front();
-    const auto appended = log_->append_as_follower(Slice::copy_of(batch.bytes), batch.end.epoch);
-    if (!appended) return after_failed_append(appended.error());
-    unwritten_.pop_front();
-  }
+Result<> RaftLog::write_next_unwritten() {
+  const UnwrittenBatches::Batch& batch = unwritten_.front();
+  const auto appended = log_->append_as_follower(Slice::copy_of(batch.bytes), batch.end.epoch);
+  if (!appended) return after_failed_append(appended.error());
+  unwritten_.pop_front();
   return {};
 }
 

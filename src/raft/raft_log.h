@@ -47,11 +47,11 @@ class RaftLog final : public LogView {
   // Offsets and epochs are in the batches.
   [[nodiscard]] Result<> append_as_leader(Slice batch, LeaderEpoch epoch);
   // Leaves out batches of later epochs than `epoch`. On a full disk the batches stay in memory, where they are part of
-  // the log for end() and read(), until write_unwritten() succeeds; kNoSpace when that buffer is full too.
+  // the log for end() and read(), until write_next_unwritten() takes it; kNoSpace when that buffer is full too.
   [[nodiscard]] Result<> append_as_follower(const Slice& batches, LeaderEpoch epoch, bool in_memory = false);
   [[nodiscard]] bool has_unwritten() const { return !unwritten_.empty(); }
   [[nodiscard]] Offset written_end() const { return log_->log_end(); }
-  [[nodiscard]] Result<> write_unwritten(std::size_t max_batches);
+  [[nodiscard]] Result<> write_next_unwritten();  // requires has_unwritten()
   // Everything below `up_to` on disk.
   [[nodiscard]] runtime::Task<Result<>> commit(Offset up_to) { return log_->commit(up_to); }
   [[nodiscard]] Result<> truncate_to(Offset offset);

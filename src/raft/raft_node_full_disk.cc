@@ -9,6 +9,7 @@
 
 #include <base/log.h>
 #include <base/mark.h>
+#include <runtime/turn.h>
 
 #include "raft_node.h"
 
@@ -16,7 +17,6 @@ namespace dohle::raft {
 
 namespace {
 constexpr std::chrono::seconds kWriteRetryInterval{1};
-constexpr std::size_t kBatchesPerTurn = 256;
 }  // namespace
 
 bool RaftNodeImpl::can_leave_to_others(const Error& error) const {
@@ -79,8 +79,8 @@ runtime::Task<Result<>> RaftNodeImpl::write_backlog() {
     if (unsaved_state_) DOHLE_CO_TRY(co_await save_state(*unsaved_state_));
   }
   while (log_->has_unwritten() && !unsaved_state_ && !stop_.stopped()) {
-    DOHLE_CO_TRY(log_->write_unwritten(kBatchesPerTurn));
-    co_await runtime::yield();
+    DOHLE_CO_TRY(log_->write_next_unwritten());
+    co_await runtime::maybe_yield();
   }
   log_->set_high_watermark(published_);
   co_return co_await log_->commit(log_->written_end());

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <iterator>
 #include <utility>
+
+#include <runtime/turn.h>
 
 namespace dohle::replication {
 namespace {
@@ -18,6 +21,12 @@ constexpr std::chrono::seconds kMaxDrainGapOnSlowLink{15};
 constexpr std::chrono::seconds kMaxDemotionDrain{30};
 // A new leader epoch normally ends the wait much earlier.
 constexpr std::chrono::seconds kMaxHandoverWait{5};
+
+std::int64_t undrained(const Partition& partition, std::span<const BrokerId> successors) {
+  std::int64_t count = 0;
+  for (const BrokerId successor : successors) count += partition.acknowledged_beyond(successor);
+  return count;
+}
 
 }  // namespace
 
@@ -56,6 +65,11 @@ runtime::Task<void> PaceWatch::run() {
     if (now() - due > kPaceCheckInterval) awake_since = now();
     for (PartitionRef& partition : std::exchange(watched_, {})) {
       if (partition->check_pace(awake_since)) watched_.push_back(std::move(partition));
+      if (!runtime::is_turn_over()) continue;
+      const runtime::MonotonicTime yielded_at = now();
+      co_await runtime::maybe_yield();
+      if (stop_.stopped()) co_return;
+      if (now() - yielded_at > kPaceCheckInterval) awake_since = now();
     }
     if (checks % kPaceChecksPerSuspensionReview == 0) review_suspensions();
     pace_.expire(now());
@@ -67,7 +81,18 @@ runtime::Task<void> PaceWatch::run() {
 void PaceWatch::apply_exclusions() {
   if (applied_ == pace_.excluded()) return;
   applied_ = pace_.excluded();
-  for (const auto& [id, partition] : here_.replicas()) partition->on_exclusions_changed();
+  runtime::spawn(notify_partitions());
+}
+
+// A partition reads the current exclusions, so two of these may overlap.
+runtime::Task<void> PaceWatch::notify_partitions() {
+  const auto pass = gate_.enter();
+  const auto& all = here_.replicas();
+  for (auto at = all.begin(); at != all.end() && !stop_.stopped();) {
+    const TopicIdPartition id = at->first;
+    at->second->on_exclusions_changed();
+    at = co_await runtime::maybe_yield() ? all.upper_bound(id) : std::next(at);
+  }
 }
 
 // A follower that is cut off from this leader holds up no commit once it has left the ISRs. If its probation ended, new
@@ -105,12 +130,13 @@ std::vector<BrokerId> PaceWatch::successors(const Partition& partition) const {
   return found;
 }
 
-std::int64_t PaceWatch::count_undrained(const std::vector<PartitionRef>& partitions) const {
+runtime::Task<std::int64_t> PaceWatch::count_undrained(std::span<const PartitionRef> partitions) const {
   std::int64_t count = 0;
   for (const PartitionRef& partition : partitions) {
-    for (const BrokerId successor : successors(*partition)) count += partition->acknowledged_beyond(successor);
+    count += undrained(*partition, successors(*partition));
+    co_await runtime::maybe_yield();
   }
-  return count;
+  co_return count;
 }
 
 // The election would lose what was acknowledged with acks=1 and is not replicated. So the partitions take no more
@@ -118,10 +144,16 @@ std::int64_t PaceWatch::count_undrained(const std::vector<PartitionRef>& partiti
 runtime::Task<void> PaceWatch::drain() {
   const auto pass = gate_.enter();
   std::vector<PartitionRef> drained;
+  std::int64_t left = 0;
+  // Without a yield: a report between here and the first signal would let the controller elect at once.
   for (const auto& [id, partition] : here_.replicas()) {
-    if (partition->is_leader() && !successors(*partition).empty()) drained.push_back(partition);
+    if (!partition->is_leader()) continue;
+    const std::vector<BrokerId> candidates = successors(*partition);
+    if (candidates.empty()) continue;
+    partition->set_handing_over(true);
+    left += undrained(*partition, candidates);
+    drained.push_back(partition);
   }
-  for (const PartitionRef& partition : drained) partition->set_handing_over(true);
   const std::int32_t self = here_.broker().id().value();
   const bool is_link_slow =
       pace_.demotions().contains(self) && pace_.demotions().at(self).cause == metadata::DemotionCause::kLink;
@@ -129,13 +161,13 @@ runtime::Task<void> PaceWatch::drain() {
   RepeatedSignal& signal = here_.broker().pace_signals().drain();
   const runtime::MonotonicTime began = now();
   runtime::MonotonicTime progress_at = began;
-  for (std::int64_t left = count_undrained(drained); pace_.demotions().contains(self);) {
+  while (pace_.demotions().contains(self)) {
     if (left > 0 && now() < std::min(began + kMaxDemotionDrain, progress_at + max_gap)) signal.repeat(now());
     // The controller waits for the slowest shard, so the others must not take records again before that.
     if (now() - began >= kMaxHandoverWait && !signal.was_within(kMaxHandoverWait, now())) break;
     if (!co_await runtime::sleep_for(kPaceCheckInterval, &stop_) || stop_.stopped()) break;
     if (left == 0) continue;
-    const std::int64_t before = std::exchange(left, count_undrained(drained));
+    const std::int64_t before = std::exchange(left, co_await count_undrained(drained));
     if (left < before) progress_at = now();
   }
   for (const PartitionRef& partition : drained) partition->set_handing_over(false);

@@ -8,6 +8,7 @@
 #include <replication/broker_peers.h>
 #include <replication/cleaned_end_query.h>
 #include <runtime/start_all.h>
+#include <runtime/turn.h>
 #include <storage/log_manager.h>
 
 namespace dohle::replication {
@@ -81,7 +82,7 @@ runtime::Task<void> ReplicaManager::carry_out(metadata::MetadataUpdate update) {
   carried_out_ = update.image;
   if (adds_directories(update, broker_.id())) assign_all_directories();
   replicator_.on_brokers_changed(update);
-  apply_configs(update);
+  co_await apply_configs(update);
   tell_deleted_topics(update);
 }
 
@@ -274,18 +275,26 @@ bool ReplicaManager::is_fully_replicated(const TopicIdPartition& id) {
   return registration->isr.size() >= replicas;
 }
 
-void ReplicaManager::apply_configs(const metadata::MetadataUpdate& update) {
+runtime::Task<void> ReplicaManager::apply_configs(const metadata::MetadataUpdate& update) {
   const auto& changed = update.changes->configs;
   // The lowest segment size depends on metadata.version.
   const bool everywhere = update.changes->features || concerns_brokers(update);
-  if (changed.empty() && !everywhere) return;
-  std::optional<TopicId> configured;  // the partitions of a topic are adjacent
-  storage::LogConfig config;
-  for (const auto& [id, partition] : here_.partitions_.all()) {
-    if (!everywhere && !changed.contains({metadata::ConfigResourceType::kTopic, partition->topic()})) continue;
-    if (std::exchange(configured, id.topic) != id.topic) config = log_config(*update.image, partition->topic());
-    partition->log().update_config(config);
-    partition->on_config_changed();
+  if (changed.empty() && !everywhere) co_return;
+  const auto& all = here_.partitions_.all();
+  std::optional<TopicId> topic;              // the partitions of a topic are adjacent
+  std::optional<storage::LogConfig> config;  // none if the topic's settings are unchanged
+  for (auto at = all.begin(); at != all.end();) {
+    const auto [id, partition] = *at;
+    if (std::exchange(topic, id.topic) != id.topic) {
+      const bool is_changed =
+          everywhere || changed.contains({metadata::ConfigResourceType::kTopic, partition->topic()});
+      config = is_changed ? std::optional(log_config(*update.image, partition->topic())) : std::nullopt;
+    }
+    if (config) {
+      partition->log().update_config(*config);
+      partition->on_config_changed();
+    }
+    at = co_await runtime::maybe_yield() ? all.upper_bound(id) : std::next(at);
   }
 }
 

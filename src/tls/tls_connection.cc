@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <base/log.h>
+#include <runtime/turn.h>
 
 #include "tls_session.h"
 
@@ -22,7 +23,8 @@ constexpr std::size_t kRecordBytes = 16U << 10U;  // of plaintext
 constexpr std::size_t kRecordOverhead = 96;       // header, IV, MAC and padding of the largest suite
 // Plaintext that is encrypted for one write to the socket, and ciphertext of one read.
 constexpr std::size_t kBatchBytes = 7 * kRecordBytes;
-constexpr int kBatchesPerTurn = 4;
+// A longer write continues in a task, which can yield.
+constexpr int kMaxBatchesInWriteNow = 4;
 constexpr std::size_t kHandshakeReadBytes = 4U << 10U;
 // The pause after a step of a handshake is half as long as the step, within these limits. A client that waits for each
 // response needs a fixed share of the shard's time, and the duration of a signature depends on the key and the CPU.
@@ -417,7 +419,7 @@ Result<bool> TlsConnection::Stream::write_now(Fragments& fragments) {
   if (closed_) return tls_closed();
   Unsent unsent(fragments);
   bool goes_on = true;
-  for (int batch = 0; goes_on && batch < kBatchesPerTurn && unsent.bytes() > 0; ++batch) {
+  for (int batch = 0; goes_on && batch < kMaxBatchesInWriteNow && unsent.bytes() > 0; ++batch) {
     DOHLE_ASSIGN(const bool warm, encrypt_batch(unsent));
     DOHLE_ASSIGN(const bool flushed, flush_now());
     goes_on = warm && flushed;
@@ -429,8 +431,8 @@ Result<bool> TlsConnection::Stream::write_now(Fragments& fragments) {
 
 Task<Result<>> TlsConnection::Stream::write_all(Unsent& unsent) {
   DOHLE_CO_TRY(co_await flush());
-  for (int batch = 1; unsent.bytes() > 0; ++batch) {
-    if (batch % kBatchesPerTurn == 0) co_await runtime::yield();
+  while (unsent.bytes() > 0) {
+    co_await runtime::maybe_yield();
     if (closed_) co_return tls_closed();
     DOHLE_CO_ASSIGN(const bool warm, encrypt_batch(unsent));
     DOHLE_CO_TRY(co_await flush());

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <runtime/start_all.h>
+#include <runtime/turn.h>
 
 #include "records/partition_fetch.h"
 
@@ -20,7 +21,7 @@ using runtime::Task;
 constexpr std::chrono::milliseconds kStepTime{700};
 constexpr std::size_t kMaxKeptBytes = std::size_t{16} << 20U;
 constexpr std::size_t kParallelPartitions = 8;
-constexpr std::size_t kRecordsPerTurn = 2'000;
+constexpr std::size_t kMaxDecodedRecords = 2'000;
 constexpr std::int64_t kMinFetchBytes = 32 << 10;
 constexpr std::int64_t kMaxFetchBytes = 2 << 20;
 // A log can only be read forward, so the newest records are found in windows that grow to about this size.
@@ -146,11 +147,12 @@ class Scan {
     client::FetchedRecords& source = *fetched->records;
     while (!source.exhausted() && !range.empty()) {
       client::ConsumerRecords records;
-      const auto taken =
-          source.take(std::min<std::size_t>(kRecordsPerTurn, static_cast<std::size_t>(range.to - range.from)), records);
+      const auto taken = source.take(
+          std::min<std::size_t>(kMaxDecodedRecords, static_cast<std::size_t>(range.to - range.from)), records);
       count(records);
       for (const client::ConsumerRecord& record : records) {
         if (record.offset >= range.to) break;
+        co_await runtime::maybe_yield();
         seen = {seen.first.value_or(record.timestamp_ms), record.timestamp_ms};
         if (view_.needs_schemas(record)) co_await view_.load_schemas(record);
         if (!view_.matches(record, &result_.filter_error)) continue;
@@ -163,7 +165,6 @@ class Scan {
       }
       range.from = std::min(source.position(), range.to);
       if (!taken && !range.empty()) co_return std::unexpected(taken.error());
-      co_await runtime::yield();
     }
     if (range.from == from && range.to == OffsetRange::kNoEnd) {
       const OffsetRange held{fetched->last_stable_offset, fetched->high_watermark};

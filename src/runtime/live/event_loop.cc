@@ -129,7 +129,7 @@ void EventLoop::fire_timers() {
     auto work = timers_.pop_due(now);
     if (!work) return;
     (*work)();
-    end_task();
+    if (!end_task()) return;
   }
 }
 

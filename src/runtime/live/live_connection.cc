@@ -12,6 +12,7 @@
 
 #include <base/check.h>
 #include <runtime/sync.h>
+#include <runtime/turn.h>
 #include <boost/smart_ptr/make_local_shared.hpp>
 
 #include "errno_error.h"
@@ -230,7 +231,7 @@ Task<Result<>> LiveConnection::write(Fragments fragments) {
     }
     DOHLE_CO_ASSIGN(const bool all, send_now(*socket, at));
     if (all) co_return Result<>{};
-    if (socket->watch().writable.ready) co_await yield();
+    if (socket->watch().writable.ready) co_await maybe_yield();
   }
 }
 

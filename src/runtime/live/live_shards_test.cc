@@ -148,6 +148,29 @@ TEST_P(Live, LongStepsEndATurnEarly) {
   EXPECT_LE(shards.run([&] { return count_steps_before_timer(&shards.at(0).clock()); }), 16);
 }
 
+// Returns how many timers, all due at once and each a millisecond long, fired before a task that the first one queued.
+Task<int> count_timers_before_task(const Clock* clock) {
+  constexpr int kTimers = 50;
+  int fired = 0;
+  Promise<> first;
+  for (int i = 0; i < kTimers; ++i) {
+    Executor::current()->start_timer(Duration(0), [clock, &fired, &first] {
+      for (const auto end = clock->now() + std::chrono::milliseconds(1); clock->now() < end;) {
+      }
+      ++fired;
+      first.try_set();
+    });
+  }
+  co_await first.future();
+  const int before_task = fired;
+  while (fired < kTimers) co_await sleep_for(std::chrono::milliseconds(1));
+  co_return before_task;
+}
+
+TEST_P(Live, LongTimersEndATurnEarly) {
+  EXPECT_LE(shards.run([&] { return count_timers_before_task(&shards.at(0).clock()); }), 3);
+}
+
 struct LongLoop {
   bool is_wanted = true;
   int yields = 0;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <set>
+#include <span>
 #include <vector>
 
 #include <base/ids.h>
@@ -33,11 +34,12 @@ class PaceWatch {
   void start();
   runtime::Task<void> run();
   void apply_exclusions();
+  runtime::Task<void> notify_partitions();
   void review_suspensions();
   [[nodiscard]] bool has_stopped_fetching(BrokerId follower) const;
   // The members of the ISR that the controller would elect.
   [[nodiscard]] std::vector<BrokerId> successors(const Partition& partition) const;
-  [[nodiscard]] std::int64_t count_undrained(const std::vector<PartitionRef>& partitions) const;
+  [[nodiscard]] runtime::Task<std::int64_t> count_undrained(std::span<const PartitionRef> partitions) const;
   runtime::Task<void> drain();
 
   ShardReplicas& here_;

@@ -76,7 +76,7 @@ class ReplicaManager final : public metadata::MetadataListener {
   runtime::Task<void> apply_leadership(PartitionRef partition, const metadata::PartitionRegistration& registration);
   void apply_following(const PartitionRef& partition, const metadata::PartitionRegistration& registration);
   void apply_leading(const PartitionRef& partition, const metadata::PartitionRegistration& registration);
-  void apply_configs(const metadata::MetadataUpdate& update);
+  runtime::Task<void> apply_configs(const metadata::MetadataUpdate& update);
   void tell_deleted_topics(const metadata::MetadataUpdate& update);
 
   ShardReplicas& here_;
