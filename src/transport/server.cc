@@ -2,6 +2,7 @@
 
 #include <base/check.h>
 #include <base/log.h>
+#include <runtime/start_all.h>
 
 #include "shard_server.h"
 
@@ -163,9 +164,12 @@ void Server::stop_accepting() {
 Task<void> Server::stop() {
   stop_accepting();
   co_await accepting_.wait_empty();
-  for (std::size_t id = 0; id < parts_.size(); ++id) {
-    co_await submit_to(shards_->at(id), [part = parts_[id].get()] { return part->stop(); });
-  }
+  // All at once, because a connection may wait for memory that those of another shard hold.
+  std::vector<Task<bool>> stops;
+  stops.reserve(parts_.size());
+  for (const auto& part : parts_)
+    stops.push_back(submit_to(part->shard(), [part = part.get()] { return part->stop(); }));
+  co_await runtime::start_all(std::move(stops));
   // The last reports of ended connections are on their way here, before this.
   while (limits_.total() > 0) co_await runtime::yield();
 }

@@ -340,7 +340,7 @@ void ServerConnection::add_counts(ServerCounts& counts) const {
 bool ServerConnection::holds_others_up(runtime::MonotonicTime now) {
   constexpr std::size_t kLeastProgress = 16U << 10U;
   const std::size_t got = input_.splitter().body_bytes();
-  if (!server_->is_contended(charge_->pool) || got >= progress_bytes_ + kLeastProgress) {
+  if (!server_->is_contended(charge_->pool, charge_->bytes) || got >= progress_bytes_ + kLeastProgress) {
     progress_bytes_ = got;
     progress_at_ = now;
   }

@@ -1,5 +1,7 @@
 #include <transport/server.h>
 
+#include <ranges>
+
 #include <gtest/gtest.h>
 
 #include <runtime/memory/memory_shards.h>
@@ -331,8 +333,63 @@ TEST_P(ServerTest, WhoIsSlowInsideAFrameMakesWayForOthers) {
 TEST_P(ServerTest, RefusesAFrameThatMemoryIsNeverThereFor) {
   start({.request_bytes = 10'000});
   auto client = connect();
-  client->send(frame_of(1, std::string(11'000, 'b')));
+  client->send(frame_of(1, std::string(10'000 * GetParam(), 'b')));
   EXPECT_TRUE(client->ended());
+}
+
+// The shards divide the same total among them, as a node does.
+class RequestMemoryTest : public ServerTest {
+ protected:
+  static constexpr std::size_t kTotalBytes = 160'000;
+
+  void SetUp() override {
+    start({.request_bytes = kTotalBytes / GetParam(), .body_timeout = seconds(600), .contended_timeout = seconds(5)});
+    for (int i = 0; i < 16; ++i) clients_.push_back(connect());
+  }
+
+  std::vector<std::unique_ptr<RawClient>> clients_;
+  const std::string large_ = frame_of(1, std::string(kTotalBytes - 100, 'b'));
+};
+INSTANTIATE_TEST_SUITE_P(Shards, RequestMemoryTest, testing::Values(1, 16));
+
+TEST_P(RequestMemoryTest, EveryShardServesFramesUpToTheTotal) {
+  for (const std::size_t bytes : {kTotalBytes / 5, kTotalBytes - 100}) {
+    const std::string body(bytes, 'b');
+    for (const auto& client : clients_) client->send(frame_of(1, body));
+    for (const auto& client : clients_) EXPECT_EQ(client->answers(1), std::vector{"1:" + body});
+  }
+}
+
+TEST_P(RequestMemoryTest, LargeFrameHoldsTheMemoryOfAllShardsButSmallFramesPass) {
+  clients_[3]->send(large_.substr(0, 1000));
+  shards.run_until_idle();
+  clients_[9]->send(frame_of(1, std::string(30'000, 'b')));
+  clients_[10]->send(frame_of(1, "small"));
+  EXPECT_EQ(clients_[10]->answers(1).size(), 1U);
+  shards.advance(seconds(1));
+  EXPECT_EQ(clients_[9]->received(), 0U);
+  clients_[3]->send(large_.substr(1000));
+  EXPECT_EQ(clients_[3]->answers(1).size(), 1U);
+  EXPECT_EQ(clients_[9]->answers(1).size(), 1U);
+}
+
+TEST_P(RequestMemoryTest, StalledLargeFrameMakesWayForAnotherShard) {
+  clients_[3]->send(large_.substr(0, 1000));
+  shards.run_until_idle();
+  clients_[9]->send(large_);
+  shards.advance(seconds(10));
+  EXPECT_TRUE(clients_[3]->is_at_end());
+  EXPECT_GT(clients_[9]->received(), 0U);
+}
+
+TEST_P(RequestMemoryTest, StopDoesNotWaitForFramesThatWaitForMemory) {
+  for (const auto& client : clients_ | std::views::reverse) {
+    client->send(large_.substr(0, 1000));
+    shards.run_until_idle();
+  }
+  const auto began = shards.clock().now();
+  shards.run(0, [this] { return server->stop(); });
+  EXPECT_LT(shards.clock().now() - began, seconds(1));
 }
 
 // Answers that nobody takes fill the buffers; then nothing new is begun until their owners are closed.

@@ -147,6 +147,11 @@ runtime::Task<void> ShardServer::send_in_turn() {
 }
 
 bool ShardServer::admit(Pool pool, std::uint64_t bytes, ServerConnection& connection) {
+  if (must_borrow(pool, bytes)) {
+    borrowers_.emplace(++last_borrower_, &connection);
+    spawn(borrow(pool, bytes, last_borrower_));
+    return false;
+  }
   const Admission::Ticket ticket = admission(pool).request(bytes);
   if (ticket == Admission::kAdmitted) return true;
   ++totals_.waits_for_memory;
@@ -154,7 +159,47 @@ bool ShardServer::admit(Pool pool, std::uint64_t bytes, ServerConnection& connec
   return false;
 }
 
+std::pair<std::size_t, std::size_t> ShardServer::lenders(Pool pool, std::uint64_t bytes) const {
+  const std::uint64_t budget = admission(pool).largest_frame();
+  const std::size_t count = (bytes + budget - 1) / budget;
+  const std::size_t first = std::min(shard_->id(), server_->parts_.size() - count);
+  return {first, first + count};
+}
+
+// In ascending order of the shards, so that two borrowers never wait for each other.
+runtime::Task<void> ShardServer::borrow(Pool pool, std::uint64_t bytes, Admission::Ticket borrower) {
+  const auto inside = gate_.enter();
+  // At least one lender is another shard, so admit() has returned before the connection is notified.
+  for (auto [id, end] = lenders(pool, bytes); id < end; ++id) {
+    ShardServer* const lender = &on_shard(id);
+    co_await submit_to(lender->shard(), [lender, pool] { return lender->lend(pool); });
+  }
+  if (const auto waiting = borrowers_.extract(borrower)) co_return waiting.mapped()->admitted();
+  co_await return_borrowed(pool, bytes);
+}
+
+runtime::Task<runtime::Unit> ShardServer::lend(Pool pool) {
+  const Admission::Ticket ticket = admission(pool).request(admission(pool).largest_frame());
+  if (ticket != Admission::kAdmitted) {
+    ++totals_.waits_for_memory;
+    co_await waiting_loans_[static_cast<std::size_t>(pool)][ticket].future();
+  }
+  co_return runtime::Unit{};
+}
+
+runtime::Task<void> ShardServer::return_borrowed(Pool pool, std::uint64_t bytes) {
+  const auto inside = gate_.enter();
+  for (auto [id, end] = lenders(pool, bytes); id < end; ++id) {
+    ShardServer* const lender = &on_shard(id);
+    co_await submit_to(lender->shard(), [lender, pool] {
+      lender->wake(pool, lender->admission(pool).release(lender->admission(pool).largest_frame()));
+      return runtime::Unit{};
+    });
+  }
+}
+
 void ShardServer::give_up_waiting(Pool pool, ServerConnection& connection) {
+  if (std::erase_if(borrowers_, [&](const auto& entry) { return entry.second == &connection; }) > 0) return;
   auto& waiting = waiting_[static_cast<std::size_t>(pool)];
   const auto at = std::ranges::find(waiting, &connection, [](const auto& entry) { return entry.second; });
   DOHLE_CHECK(at != waiting.end());
@@ -163,15 +208,21 @@ void ShardServer::give_up_waiting(Pool pool, ServerConnection& connection) {
   wake(pool, admission(pool).cancel(ticket));
 }
 
-void ShardServer::release(Pool pool, std::uint64_t bytes) { wake(pool, admission(pool).release(bytes)); }
+void ShardServer::release(Pool pool, std::uint64_t bytes) {
+  if (must_borrow(pool, bytes)) return spawn(return_borrowed(pool, bytes));
+  wake(pool, admission(pool).release(bytes));
+}
 
 std::uint32_t ShardServer::largest_frame(Pool pool) const {
   const std::uint32_t allowed =
       pool == Pool::kUnauthenticated ? options_->max_unauthenticated_frame_bytes : options_->max_frame_bytes;
-  return static_cast<std::uint32_t>(std::min<std::uint64_t>(allowed, admission(pool).largest_frame()));
+  const std::uint64_t of_shard = std::min<std::uint64_t>(allowed, admission(pool).largest_frame());
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(allowed, of_shard * server_->parts_.size()));
 }
 
-bool ShardServer::is_contended(Pool pool) const { return admission(pool).waiting() > 0; }
+bool ShardServer::is_contended(Pool pool, std::uint64_t bytes) const {
+  return must_borrow(pool, bytes) || admission(pool).waiting() > 0;
+}
 
 ServerCounts ShardServer::counts() const {
   ServerCounts out = totals_;
@@ -215,6 +266,10 @@ void ShardServer::look_for_room() {
 
 void ShardServer::wake(Pool pool, const std::vector<Admission::Ticket>& tickets) {
   for (const auto ticket : tickets) {
+    if (auto loan = waiting_loans_[static_cast<std::size_t>(pool)].extract(ticket)) {
+      loan.mapped().set();
+      continue;
+    }
     auto node = waiting_[static_cast<std::size_t>(pool)].extract(ticket);
     node.mapped()->admitted();
   }

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include <runtime/buffer_gauge.h>
 #include <runtime/shard.h>
@@ -48,13 +49,14 @@ class ShardServer {
   // See Server::evict_connections().
   void evict_connections();
 
-  // Memory for a frame: true when admitted at once; else `connection` is told by admitted() later.
+  // Memory for a frame: true when admitted at once; else `connection` is told by admitted() later. A frame that exceeds
+  // this shard's budget borrows the budgets of several shards, so the largest frame does not depend on their number.
   [[nodiscard]] bool admit(Pool pool, std::uint64_t bytes, ServerConnection& connection);
   void give_up_waiting(Pool pool, ServerConnection& connection);
   void release(Pool pool, std::uint64_t bytes);
   [[nodiscard]] std::uint32_t largest_frame(Pool pool) const;
-  // Whether others wait for memory of this pool.
-  [[nodiscard]] bool is_contended(Pool pool) const;
+  // Whether others may be waiting for the memory of a frame of this size. Those on other shards are not known.
+  [[nodiscard]] bool is_contended(Pool pool, std::uint64_t bytes) const;
 
   // Whether buffers leave room for another request and its answer; long before they are full none for a peer that has
   // answers to take. If not, `connection` is told by room_again() later.
@@ -89,6 +91,15 @@ class ShardServer {
   void take_over(ServerConnectionRef connection);
   runtime::Task<void> send_in_turn();
   void wake(Pool pool, const std::vector<Admission::Ticket>& tickets);
+  [[nodiscard]] bool must_borrow(Pool pool, std::uint64_t bytes) const {
+    return bytes > admission(pool).largest_frame();
+  }
+  // The shards [first, second) whose whole budgets such a frame takes. They include this one.
+  [[nodiscard]] std::pair<std::size_t, std::size_t> lenders(Pool pool, std::uint64_t bytes) const;
+  runtime::Task<void> borrow(Pool pool, std::uint64_t bytes, Admission::Ticket borrower);
+  runtime::Task<void> return_borrowed(Pool pool, std::uint64_t bytes);
+  // Completes once this shard's whole budget is reserved.
+  runtime::Task<runtime::Unit> lend(Pool pool);
   void watch();
   void look_for_room();
   void report_end(std::string listener, std::string address);
@@ -102,6 +113,9 @@ class ShardServer {
   ReadScratch scratch_;
   std::array<Admission, 3> admission_;
   std::array<std::map<Admission::Ticket, ServerConnection*>, 3> waiting_;
+  std::array<std::map<Admission::Ticket, runtime::Promise<>>, 3> waiting_loans_;
+  std::map<Admission::Ticket, ServerConnection*> borrowers_;  // that wait for borrow()
+  Admission::Ticket last_borrower_ = 0;
   std::map<std::uint64_t, ServerConnection*> connections_;
   std::atomic<std::size_t> assigned_ = 0;  // those, and the ones that are moving here
   std::map<std::string, std::uint64_t> closed_listeners_;  // the arguments of close_listener()

@@ -266,8 +266,6 @@ transport::ServerOptions server_options(const ServerConfig& server) {
   const Values& v = server.values();
   transport::ServerOptions out;
   out.max_frame_bytes = static_cast<std::uint32_t>(v.get_int("socket.request.max.bytes"));
-  if (const auto queued = v.get_long("queued.max.request.bytes"); queued > 0)
-    out.request_bytes = static_cast<std::uint64_t>(queued);
   const auto idle_ms = v.get_long("connections.max.idle.ms");
   out.max_idle = idle_ms < 0 ? runtime::Duration::max() : runtime::from_ms(idle_ms);
   out.max_unauthenticated_frame_bytes = static_cast<std::uint32_t>(v.get_int("sasl.server.max.receive.size"));

@@ -295,16 +295,17 @@ Result<> NodeOfRoles::open_listeners() {
   }
   auto server_options = config::server_options(config_);
   server_options.times_requests = config_.metrics_listener().has_value();
+  if (const auto queued = config_.values().get_long("queued.max.request.bytes"); queued > 0) {
+    server_options.request_bytes = (static_cast<std::uint64_t>(queued) + shards_.size() - 1) / shards_.size();
+  }
   if (memory_) {
     server_options.request_bytes = std::min(server_options.request_bytes, memory_->request_bytes);
     server_options.privileged_bytes = memory_->privileged_bytes;
     server_options.unauthenticated_bytes = memory_->unauthenticated_bytes;
     server_options.buffer_bytes = memory_->buffer_bytes;
-    if (server_options.request_bytes < server_options.max_frame_bytes) {
-      log::info(
-          "broker",
-          "With memory.limit at {} MiB and {} shards, requests may have {} KiB, less than socket.request.max.bytes.",
-          options_.memory_bytes >> 20U, shards_.size(), server_options.request_bytes >> 10U);
+    if (const auto largest = server_options.request_bytes * shards_.size(); largest < server_options.max_frame_bytes) {
+      log::info("broker", "With memory.limit at {} MiB, requests may have {} KiB, less than socket.request.max.bytes.",
+                options_.memory_bytes >> 20U, largest >> 10U);
     }
   }
   server_options.is_short_of_descriptors = options_.is_short_of_descriptors;

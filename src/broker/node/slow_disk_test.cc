@@ -126,7 +126,33 @@ TEST_P(SlowDirectory, ATopicThatIsMadeAgainWaitsForItsDirectories) {
 }
 
 class HugeFrames : public ::testing::TestWithParam<std::size_t> {};
-INSTANTIATE_TEST_SUITE_P(Shards, HugeFrames, ::testing::Values(1, 4));
+INSTANTIATE_TEST_SUITE_P(Shards, HugeFrames, ::testing::Values(1, 4, 16));
+
+// Sends the first byte of a frame of 786,432.
+std::unique_ptr<runtime::Connection> begin_large_frame(NodeWorld& world) {
+  auto connection = world.raw_connection();
+  const std::uint8_t begun[] = {0x00, 0x0c, 0x00, 0x00, 0x00};
+  const auto scope = world.shards.enter(0);
+  runtime::spawn([](runtime::Connection* to, Slice bytes) -> runtime::Task<void> {
+    runtime::Fragments out;
+    out.emplace_back(std::move(bytes));
+    static_cast<void>(co_await to->write(std::move(out)));
+  }(connection.get(), Slice::copy_of(begun)));
+  return connection;
+}
+
+TEST_P(HugeFrames, QueuedRequestBytesAreLimitedForTheNode) {
+  NodeWorld world(GetParam(), {{"queued.max.request.bytes", "1000000"}, {"socket.request.max.bytes", "1000000"}});
+  world.start();
+  ASSERT_EQ(world.create_topic("t", 1), ErrorCode::kNone);
+  auto stalled = begin_large_frame(world);
+  world.shards.run_until_idle();
+  const auto begin = world.now();
+  EXPECT_EQ(world.produce("t", 0, {.value_bytes = 900'000}).error, ErrorCode::kNone);
+  EXPECT_GE(world.now() - begin, std::chrono::seconds(5)) << "until the stalled connection is closed";
+  const auto scope = world.shards.enter(0);
+  stalled.reset();
+}
 
 // More connections than shards begin frames that together exceed all memory, and do not go on with them.
 TEST_P(HugeFrames, HoldNobodyElseUp) {
@@ -135,14 +161,7 @@ TEST_P(HugeFrames, HoldNobodyElseUp) {
   ASSERT_EQ(world.create_topic("t", 4), ErrorCode::kNone);
   std::vector<std::unique_ptr<runtime::Connection>> rude;
   for (std::size_t i = 0; i < 4 * GetParam(); ++i) {
-    rude.push_back(world.raw_connection());
-    const std::uint8_t begun[] = {0x00, 0x0c, 0x00, 0x00, 0x00};  // 786,432 bytes are to come
-    const auto scope = world.shards.enter(0);
-    runtime::spawn([](runtime::Connection* connection, Slice bytes) -> runtime::Task<void> {
-      runtime::Fragments out;
-      out.emplace_back(std::move(bytes));
-      static_cast<void>(co_await connection->write(std::move(out)));
-    }(rude.back().get(), Slice::copy_of(begun)));
+    rude.push_back(begin_large_frame(world));
   }
   world.shards.run_until_idle();
   const auto begin = world.now();

@@ -25,7 +25,13 @@ class LoadingCache {
   using Loaded = Result<std::shared_ptr<const Value>>;
   using SizeOf = std::size_t (*)(const Value&);
 
-  LoadingCache(std::uint64_t capacity_bytes, SizeOf size_of) : capacity_bytes_(capacity_bytes), size_of_(size_of) {}
+  explicit LoadingCache(SizeOf size_of) : size_of_(size_of) {}
+
+  // Evicts what exceeds it. It is 0 at first.
+  void set_capacity(std::uint64_t bytes) {
+    capacity_bytes_ = bytes;
+    trim();
+  }
 
   // Whether it is loaded, or being loaded. Counts as a use.
   [[nodiscard]] bool touch(const Key& key) {
@@ -100,7 +106,11 @@ class LoadingCache {
       entries_.erase(key);
     }
     entry.done.set();
-    // The newest entry stays although it may exceed the budget; otherwise every read would load it again.
+    trim();
+  }
+
+  // The newest entry stays although it may exceed the budget; otherwise every read would load it again.
+  void trim() {
     while (bytes_ > capacity_bytes_ && by_use_.size() > 1) erase(entries_.find(by_use_.front()));
   }
 
@@ -110,7 +120,7 @@ class LoadingCache {
     return entries_.erase(at);
   }
 
-  std::uint64_t capacity_bytes_;
+  std::uint64_t capacity_bytes_ = 0;
   SizeOf size_of_;
   std::uint64_t bytes_ = 0;
   Entries entries_;

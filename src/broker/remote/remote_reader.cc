@@ -149,6 +149,7 @@ Task<void> RemoteReader::run_read(std::shared_ptr<PendingRead> pending, std::uin
   }
   pending->reserved_bytes = result ? result->window.batches.pinned_bytes() : 0;
   pending->result = std::move(result);
+  pending->slot.reset();
   pending->used_at = now();
   counts.read_durations.observe(now() - pending->created_at);
   announce_progress();
@@ -156,7 +157,7 @@ Task<void> RemoteReader::run_read(std::shared_ptr<PendingRead> pending, std::uin
 }
 
 std::uint64_t RemoteReader::pool_bytes() const {
-  return std::max(context_.tiered.cache_bytes / 8 * 7, kMaxRemoteReadBytes);
+  return std::max(downloads_.share_bytes() / 8 * 7, kMaxRemoteReadBytes);
 }
 
 // Responses that clients have not read yet count in the node's buffers. Remote reads leave the last eighth to other
@@ -226,6 +227,7 @@ void RemoteReader::tick() {
     const bool is_awaited = read.result->has_value() && !read.is_delivered;
     return now() - read.used_at > (is_awaited ? kUndeliveredResultLifetime : kProtectedResultLifetime);
   });
+  downloads_.update_share(!reads_.empty());
   announce_progress();
   schedule_reads();
 }
@@ -258,24 +260,33 @@ std::shared_ptr<RemoteReader::PendingRead> RemoteReader::find_read(const ReadKey
   return start == key || key < end ? read : nullptr;
 }
 
+// A shard gets no more than its share, so that it cannot starve the others.
+RemoteReader::PendingSlot RemoteReader::take_pending_slot() {
+  const auto limit = static_cast<std::size_t>(context_.settings().get_int("remote.log.reader.max.pending.tasks"));
+  if (pending_reads() * downloads_.reading_shards() >= limit) return nullptr;
+  PendingSlot slot(&context_.tiered.pending_reads);
+  if (++*slot > limit) return nullptr;
+  return slot;
+}
+
 // Null if there is none, and none may start now.
 std::shared_ptr<RemoteReader::PendingRead> RemoteReader::find_or_queue(const ReadKey& key,
                                                                        const PartitionRef& partition,
                                                                        replication::ReadRequest request,
                                                                        ReadOptions options) {
   constexpr std::uint64_t kMinConcurrentReads = 3;
+  downloads_.update_share(true);
   if (const auto range = context_.remote_log(*partition).find(request.from)) {
     downloads_.add_reader(range->segment->id, request.from);
   }
   if (auto found = find_read(key)) return found;
-  if (options.if_missing == IfMissing::kSkip ||
-      std::cmp_greater_equal(pending_reads(), context_.settings().get_int("remote.log.reader.max.pending.tasks"))) {
-    return nullptr;
-  }
+  PendingSlot slot = options.if_missing == IfMissing::kSkip ? nullptr : take_pending_slot();
+  if (slot == nullptr) return nullptr;
   request.max_bytes = static_cast<std::uint32_t>(
       std::min({std::uint64_t{options.download_bytes}, kMaxRemoteReadBytes, pool_bytes() / (2 * kMinConcurrentReads)}));
   auto pending = reads_[key] = std::make_shared<PendingRead>(PendingRead{.partition = partition,
                                                                          .request = request,
+                                                                         .slot = std::move(slot),
                                                                          .created_at = now(),
                                                                          .used_at = now(),
                                                                          .expires_at = now() + max_wait()});

@@ -4,6 +4,8 @@
 // When memory is short, partitions therefore take turns instead of evicting each other's records.
 #pragma once
 
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -73,10 +75,16 @@ class RemoteReader final : public replication::RemoteTier {
     std::vector<storage::TransactionIndexEntry> aborted = {};
     Offset continues_locally_at = kNoOffset;  // after a gap that reaches the local log
   };
+  struct Decrement {
+    void operator()(std::atomic<std::size_t>* count) const { --*count; }
+  };
+  // Counts in TieredStorage::pending_reads.
+  using PendingSlot = std::unique_ptr<std::atomic<std::size_t>, Decrement>;
   // Outlives a fetch that stops waiting. A delivered result stays while there is room, for readers that follow.
   struct PendingRead {
     PartitionRef partition;  // until it starts
     replication::ReadRequest request;
+    PendingSlot slot;  // until it has a result
     std::uint64_t reserved_bytes = 0;
     std::optional<Result<Records>> result = {};
     Offset end = kNoOffset;     // the result serves the offsets below this
@@ -98,6 +106,8 @@ class RemoteReader final : public replication::RemoteTier {
   [[nodiscard]] std::uint64_t pool_bytes() const;
   [[nodiscard]] bool has_buffers();
   [[nodiscard]] bool make_room(std::uint64_t bytes);
+  // Null if remote.log.reader.max.pending.tasks is reached.
+  [[nodiscard]] PendingSlot take_pending_slot();
   void schedule_reads();
   runtime::Task<void> start_reads();
   void announce_progress();

@@ -33,6 +33,8 @@ class RemoteReaderTest : public testing::Test {
   static constexpr std::int64_t kNowMs = runtime::ManualClock::kStartWallMs;
   static constexpr std::size_t kValueBytes = 160;  // four batches fill a segment
 
+  explicit RemoteReaderTest(std::size_t shards = 2) : shard_count_(shards) {}
+
   void start(int partitions = 1, Configs configs = {}) {
     world_.start();
     configs.insert({{"remote.storage.enable", "true"},
@@ -156,7 +158,8 @@ class RemoteReaderTest : public testing::Test {
   }
 
   std::deque<std::vector<std::uint8_t>> batches_;
-  NodeWorld world_{2,
+  std::size_t shard_count_;
+  NodeWorld world_{shard_count_,
                    {{"remote.log.storage.url", "s3://bucket/prefix"},
                     {"rlmm.config.remote.log.metadata.topic.num.partitions", "2"},
                     {"rsm.config.chunk.size", "400"},
@@ -348,6 +351,39 @@ TEST_F(RemoteReaderTest, DownloadsWaitForMemory) {
   on_gets({.kind = objects::Fault::Kind::kHang});
   static_cast<void>(world_.call(fetch_request(40, 0), 12));
   EXPECT_EQ(world_.scrape()[R"(kafka_server_brokertopicmetrics_remotefetchrequests_total{topic="t"})"], 6);
+}
+
+class RemoteLimitsTest : public RemoteReaderTest, public testing::WithParamInterface<std::size_t> {
+ protected:
+  RemoteLimitsTest() : RemoteReaderTest(GetParam()) {}
+};
+INSTANTIATE_TEST_SUITE_P(Shards, RemoteLimitsTest, testing::Values(1, 16));
+
+TEST_P(RemoteLimitsTest, PendingReadsAreLimitedForTheNode) {
+  world_.set("remote.log.reader.max.pending.tasks", "5");
+  start(40);
+  for (int partition = 0; partition < 40; ++partition) write(5, partition);
+  settle();
+  on_gets({.delay = std::chrono::seconds(1)});
+  static_cast<void>(world_.call(fetch_request(40, 0), 12));
+  EXPECT_EQ(world_.scrape()["dohle_remote_pending_reads"], 5);
+  on_gets({});
+  settle();
+  for (int partition = 0; partition < 40; ++partition) {
+    EXPECT_FALSE(world_.fetch("t", partition, 0).base_offsets.empty()) << partition;
+  }
+}
+
+TEST_P(RemoteLimitsTest, OnePartitionMayUseTheWholeCacheUntilOthersAreRead) {
+  constexpr int kCacheBytes = 64'000;
+  world_.set("remote.log.reader.cache.bytes", std::to_string(kCacheBytes));
+  start(8);
+  for (int partition = 0; partition < 8; ++partition) write(200, partition);
+  settle(30);
+  ASSERT_EQ(read(), offsets_below(200));
+  EXPECT_GT(world_.scrape()["dohle_remote_cache_bytes"], kCacheBytes / 2);
+  for (int offset = 0; offset < 200; offset += 4) static_cast<void>(world_.call(fetch_request(8, offset), 12));
+  EXPECT_LE(world_.scrape()["dohle_remote_cache_bytes"], kCacheBytes);
 }
 
 // 20609

@@ -30,12 +30,27 @@ LoadingCache<std::string>::Key leftover_key(const Uuid& segment, std::uint64_t p
 
 SegmentDownloads::SegmentDownloads(RemoteContext& context)
     : context_(context),
-      indexes_(context.tiered.cache_bytes / 4, [](const tiering::SegmentIndexes& each) { return each.memory_bytes(); }),
-      chunks_(context.tiered.cache_bytes / 4 * 3, [](const std::string& each) { return each.capacity(); }),
-      bookmarks_(context.tiered.cache_bytes / 8, [](const Bookmark& each) { return each.indexes->memory_bytes(); }) {}
+      indexes_([](const tiering::SegmentIndexes& each) { return each.memory_bytes(); }),
+      chunks_([](const std::string& each) { return each.capacity(); }),
+      bookmarks_([](const Bookmark& each) { return each.indexes->memory_bytes(); }) {}
 
 std::string SegmentDownloads::log_key(const SegmentRef& ref) const {
   return context_.stem(ref) + std::string(tiering::kLogObject);
+}
+
+void SegmentDownloads::update_share(bool has_reads) {
+  const bool is_reading = has_reads || cached_bytes() + bookmarks_.bytes() > 0;
+  if (std::exchange(is_reading_, is_reading) != is_reading) {
+    if (is_reading) {
+      ++context_.tiered.reading_shards;
+    } else {
+      --context_.tiered.reading_shards;
+    }
+  }
+  const std::uint64_t bytes = share_bytes();
+  indexes_.set_capacity(bytes / 4);
+  chunks_.set_capacity(bytes / 4 * 3);
+  bookmarks_.set_capacity(bytes / 8);
 }
 
 void SegmentDownloads::evict(const Uuid& segment) {
@@ -89,6 +104,7 @@ Task<Result<>> SegmentDownloads::check_objects(const SegmentRef& ref) {
 }
 
 Task<Result<SegmentDownloads::Indexes>> SegmentDownloads::indexes(const SegmentRef& ref) {
+  update_share(true);
   return indexes_.get({ref.segment.id, 0}, [this, &ref] { return load_indexes(ref); });
 }
 

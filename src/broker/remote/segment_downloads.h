@@ -63,6 +63,13 @@ class SegmentDownloads {
   // Whether the store has the segment now: its manifest and indexes decode, and its log has the right size. No cache.
   [[nodiscard]] runtime::Task<Result<>> check_objects(const SegmentRef& ref);
 
+  // The shards that read remote segments get equal parts of the node's cache. A shard counts from its first read until
+  // its caches are empty and it has no reads. This resizes the caches, and must be called regularly.
+  void update_share(bool has_reads);
+  // Including this one.
+  [[nodiscard]] std::size_t reading_shards() const { return context_.tiered.reading_shards + (is_reading_ ? 0 : 1); }
+  [[nodiscard]] std::uint64_t share_bytes() const { return context_.tiered.cache_bytes / reading_shards(); }
+
   void evict(const Uuid& segment);
   // Frees the cached bytes that nobody has used since the last call.
   void evict_idle();
@@ -93,6 +100,7 @@ class SegmentDownloads {
   std::map<Uuid, runtime::MonotonicTime> recent_reads_;  // by segment, until its end is delivered
   runtime::MonotonicTime readers_pruned_at_;
   std::uint64_t encoded_chunk_bytes_ = 0;
+  bool is_reading_ = false;  // counted in TieredStorage::reading_shards
   Slots slots_{kMaxDownloads};
   LoadingCache<tiering::SegmentIndexes> indexes_;
   LoadingCache<std::string>

@@ -59,7 +59,7 @@ Result<std::unique_ptr<TieredStorage>> TieredStorage::open(runtime::Shards& shar
   tiered->config = std::move(*config);
   DOHLE_TRY(load_key_pairs(shards.at(0).files(), *tiered));
   const config::Values& values = server.values();
-  tiered->cache_bytes = memory.cache_bytes / shards.size();
+  tiered->cache_bytes = memory.cache_bytes;
   tiered->buffers.emplace(shards, memory.buffer_bytes);
   tiered->copy_quota.set_window(
       std::chrono::seconds(values.get_int("remote.log.manager.copy.quota.window.size.seconds")));

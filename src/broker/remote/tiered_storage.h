@@ -1,6 +1,8 @@
 // TieredStorage: what the shards of a broker share for tiered storage. Any shard may use it.
 #pragma once
 
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -50,7 +52,9 @@ struct TieredStorage {
 
   config::RemoteStorageConfig config;
   tiering::KeyRing keys;
-  std::uint64_t cache_bytes = 0;                // of each shard
+  std::uint64_t cache_bytes = 0;                // of the node
+  std::atomic<std::size_t> reading_shards = 0;  // those that divide the cache and the pending reads among them
+  std::atomic<std::size_t> pending_reads = 0;
   std::optional<runtime::BufferGauge> buffers;  // set by open()
   replication::ReplicationQuota copy_quota;
   replication::ReplicationQuota fetch_quota;

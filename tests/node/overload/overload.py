@@ -1,4 +1,4 @@
-"""overload.py HOST:PORT PROCESS LIMIT SHARDS [small-send-buffers]: see run."""
+"""overload.py HOST:PORT PROCESS LIMIT [small-send-buffers]: see run."""
 import os
 import selectors
 import struct
@@ -10,12 +10,11 @@ from wire import MIB, batch
 
 NODE = wire.Node(sys.argv[1], sys.argv[2])
 LIMIT_MIB = int(sys.argv[3]) // MIB
-SHARDS = int(sys.argv[4])
 CONNECTIONS = 10_000
 SLOW_READERS = 200
 PRODUCERS = 1_000
-# The largest a shard takes with this limit, less a little.
-LARGE_FRAME = int(sys.argv[3]) // SHARDS // 5 - 1000
+# Just below the largest request that this limit allows.
+LARGE_FRAME = int(sys.argv[3]) // 5 - 1000
 PATIENCE_S = 100
 
 # A request of 1 MiB; the checksum of another would take this program a second.
@@ -172,7 +171,7 @@ for each in 'healthy', 'large', 'crowded':
     NODE.create_topic(each)
 with wire.Memory(NODE) as idle:
     print(f'a node without clients has {idle.before / MIB:.0f} MiB', file=sys.stderr)
-if sys.argv[5:] == ['small-send-buffers']:
+if sys.argv[4:] == ['small-send-buffers']:
     sys.exit(wire.run_cases([unread_responses_that_stay_in_the_node]))
 sys.exit(1 if wire.run_cases([ten_thousand_sizes_and_then_silence, ten_thousand_beginnings_of_large_frames, slow_readers_of_large_fetches, answers_that_nobody_takes,
                               a_thousand_producers_with_a_megabyte_each]) else 0)

@@ -28,8 +28,8 @@ struct ListenerOptions;
 
 struct ServerOptions {
   std::uint32_t max_frame_bytes = 104'857'600;  // socket.request.max.bytes
-  // Memory for frames, on each shard: of all clients; before authentication; of privileged listeners. A larger frame is
-  // refused; a quarter more is there for small frames.
+  // Memory for frames, on each shard: of all clients; before authentication; of privileged listeners. A larger frame
+  // takes the memory of several shards. A quarter more is there for small frames.
   std::uint64_t request_bytes = 256U << 20U;
   std::uint64_t unauthenticated_bytes = 4U << 20U;
   std::uint64_t privileged_bytes = 64U << 20U;
