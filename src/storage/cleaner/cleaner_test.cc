@@ -117,6 +117,7 @@ class CompactedLife {
   }
   void start() {
     LogManagerConfig manager;
+    manager.log_dirs = directories;
     manager.cleaner.backoff_ms = 1000;
     manager.cleaner.buffer_bytes = buffer_bytes;
     manager.cleaner.buffer_load_factor = load_factor;
@@ -196,6 +197,7 @@ class CompactedLife {
   std::uint64_t seed;
   StorageWorld world;
   LogConfig config;
+  std::vector<std::string> directories;
   std::uint64_t buffer_bytes = 1U << 20U;
   double load_factor = 0.9;
   Log* log = nullptr;
@@ -226,6 +228,71 @@ TEST(Compaction, KeepsTheLastRecordOfEachKey) {
     life.start();
     EXPECT_EQ(life.read(), all);
   }
+}
+
+TEST(Compaction, StopsWhenThePolicyChangesToDelete) {
+  int compacted_runs = 0;
+  for (int change_ms = 900; change_ms < 1500; change_ms += 10) {
+    CompactedLife life(2);
+    for (int i = 0; i < 100; ++i) life.append("key", std::to_string(i));
+    life.commit();
+    life.world.shards.set_io_delay(std::chrono::milliseconds(10));
+    life.world.shards.advance(std::chrono::milliseconds(change_ms));
+    life.config.cleanup_compact = false;
+    {
+      const auto scope = life.world.shards.enter(0);
+      life.log->update_config(life.config);
+    }
+    const std::uint64_t bytes = life.log->size_bytes();
+    life.wait(20);
+    EXPECT_EQ(life.log->size_bytes(), bytes) << change_ms;
+    life.read();
+    if (life.records_seen < 100) ++compacted_runs;
+  }
+  EXPECT_GT(compacted_runs, 0);
+}
+
+// The log rolls several segments during each checkpoint, so the journal always holds a closed one.
+TEST(Compaction, KeepsUpWhileCheckpointsAreSlow) {
+  CompactedLife life;
+  life.config.segment_bytes = 3000;
+  life.world.stop_cleanly();
+  life.start();
+  life.log->update_config(life.config);
+  for (int i = 0; i < 600; ++i) {
+    if (i % 50 == 0) life.world.shards.hang_io("checkpoint", std::chrono::milliseconds(4950));
+    life.append("key", std::string(200, 'v'));
+    life.commit();
+    life.world.shards.advance(std::chrono::milliseconds(100));
+  }
+  EXPECT_GT(life.log->cleaned_end(), Offset(400));
+}
+
+TEST(Compaction, AHungDiskDoesNotHoldUpAnother) {
+  CompactedLife life;
+  life.world.stop_cleanly();
+  life.directories = {"/data", "/hung"};
+  life.start();
+  Log* const healthy = life.log;
+  life.log = &life.world.log("on-hung", 0, life.config);
+  Disk& hung = life.world.manager->directories()[1]->disk();
+  ASSERT_EQ(&life.world.manager->on(0).directory_of({"on-hung", 0})->disk(), &hung);
+  const auto fill = [&] {
+    for (int i = 0; i < 100; ++i) life.append("key", std::to_string(i));
+    life.commit();
+  };
+  fill();
+  life.world.shards.hang_io("tidy /hung", std::chrono::seconds(60));
+  life.wait(10);
+  Log* const stuck = std::exchange(life.log, healthy);
+  fill();
+  hung.set_stalled(true);
+  life.wait(10);
+  EXPECT_GT(healthy->cleaned_end(), Offset(80));
+  EXPECT_EQ(stuck->cleaned_end(), Offset(0));
+  hung.set_stalled(false);
+  life.wait(60);
+  EXPECT_GT(stuck->cleaned_end(), Offset(80));
 }
 
 TEST(Compaction, GoesOnInSmallStepsWhereTheKeysDoNotFit) {

@@ -10,6 +10,7 @@
 
 #include "cleaner/key_offsets.h"
 #include "directories/shard_logs.h"
+#include "directories/unless_stalled.h"
 
 namespace dohle::storage {
 
@@ -89,18 +90,20 @@ runtime::Task<std::optional<TopicPartition>> ShardLogsImpl::find_dirtiest(ShardL
     Log& log = *next->second.log;
     if (!log.config().cleanup_compact) continue;
     if (log.take_repaired()) self->uncleanable_.erase(*looked_at);
-    const auto need = co_await log.needs_cleaning(self->settled_clock_.wall_ms());
-    if (!need) continue;
+    const auto checked = co_await unless_stalled(
+        &next->second.slot->directory->disk(), log.needs_cleaning(self->settled_clock_.wall_ms()), self->gate_.enter());
+    if (!checked || !*checked) continue;
+    const CleaningNeed& need = **checked;
     if (const auto at = self->uncleanable_.find(*looked_at); at != self->uncleanable_.end()) {
       const Log* const there = self->find(*looked_at);
       const std::uint64_t bytes = there == nullptr ? 0 : there->size_bytes();
-      at->second = static_cast<std::uint64_t>(need->dirty_ratio * static_cast<double>(bytes));
+      at->second = static_cast<std::uint64_t>(need.dirty_ratio * static_cast<double>(bytes));
       continue;
     }
-    largest_ratio = std::max(largest_ratio, need->dirty_ratio);
-    if (need->dirty_ratio > 0) longest_delay_ms = std::max(longest_delay_ms, co_await delay_of(self, *looked_at));
-    if (!need->is_due || need->dirty_ratio <= most || self->not_cleaned_.contains(*looked_at)) continue;
-    most = need->dirty_ratio;
+    largest_ratio = std::max(largest_ratio, need.dirty_ratio);
+    if (need.dirty_ratio > 0) longest_delay_ms = std::max(longest_delay_ms, co_await delay_of(self, *looked_at));
+    if (!need.is_due || need.dirty_ratio <= most || self->not_cleaned_.contains(*looked_at)) continue;
+    most = need.dirty_ratio;
     dirtiest = looked_at;
   }
   self->cleaner_status_->dirtiest_ratio = largest_ratio;
@@ -132,7 +135,11 @@ runtime::Task<bool> ShardLogsImpl::clean(ShardLogsImpl* self, TopicPartition par
   const Offset before = log->cleaned_end();
   const std::string name = partition_directory_name(partition);
   const auto began = self->shard_.clock().now();
-  const auto done = co_await log->clean(limits, self->settled_clock_.wall_ms(), self->stop_);
+  const auto outcome =
+      co_await unless_stalled(&self->directory_of(partition)->disk(),
+                              log->clean(limits, self->settled_clock_.wall_ms(), self->stop_), self->gate_.enter());
+  if (!outcome) co_return false;
+  const Result<CleaningReport>& done = *outcome;
   if (!done) {
     const Errc code = done.error().code;
     // The log or one of its files was removed. A file stays missing until the next check of the files.

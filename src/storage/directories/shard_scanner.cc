@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "directories/shard_logs.h"
+#include "directories/unless_stalled.h"
 
 namespace dohle::storage {
 
@@ -36,10 +37,12 @@ runtime::Task<void> ShardLogsImpl::scan(ShardLogsImpl* self, TopicPartition part
     const Offset from = std::exchange(next, end);
     if (const auto at = self->logs_.find(partition); at != self->logs_.end()) {
       DirectorySlot& slot = *at->second.slot;
-      const auto scanned = co_await at->second.log->scan_segment(from, bytes_per_second, self->stop_);
-      if (scanned && scanned->end > from) {
-        slot.scanned_bytes += scanned->bytes;
-        next = scanned->end;
+      const auto scanned = co_await unless_stalled(&slot.directory->disk(),
+                                                   at->second.log->scan_segment(from, bytes_per_second, self->stop_),
+                                                   self->gate_.enter());
+      if (scanned && *scanned && (*scanned)->end > from) {
+        slot.scanned_bytes += (*scanned)->bytes;
+        next = (*scanned)->end;
       }
     }
     co_await self->locks_.scanner.unlock();

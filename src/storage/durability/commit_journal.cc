@@ -269,7 +269,7 @@ void CommitJournal::note(const CommitRun& run) {
 
 void CommitJournal::set_position(std::uint64_t position) {
   position_ = position;
-  is_half_full_.store(2 * position > file_bytes_, std::memory_order_relaxed);
+  used_share_.store(static_cast<double>(position) / static_cast<double>(file_bytes_), std::memory_order_relaxed);
 }
 
 Result<> CommitJournal::turn() {

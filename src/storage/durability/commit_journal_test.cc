@@ -153,11 +153,11 @@ TEST_F(CommitJournalTest, KeepsNoFileOpen) {
 TEST_F(CommitJournalTest, ReportsWhenHalfOfItsFileIsUsed) {
   const std::string bytes(kFileBytes / 4, 'a');
   ASSERT_TRUE(append({run(0, 0, bytes)}));
-  EXPECT_FALSE(journal->is_half_full());
+  EXPECT_LE(journal->used_share(), 0.5);
   ASSERT_TRUE(append({run(1, 0, bytes)}));
-  EXPECT_TRUE(journal->is_half_full());
+  EXPECT_GT(journal->used_share(), 0.5);
   ASSERT_TRUE(journal->turn());
-  EXPECT_FALSE(journal->is_half_full());
+  EXPECT_LE(journal->used_share(), 0.5);
 }
 
 TEST_F(CommitJournalTest, ALogThatIsCutMeanwhileStaysOut) {

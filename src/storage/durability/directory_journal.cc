@@ -96,8 +96,9 @@ void DirectoryJournal::checkpoint_sealed() {
 
 Result<> DirectoryJournal::checkpoint(const CommitJournal::Sealed& sealed) {
   DOHLE_MARK("storage.journal_checkpointed");
-  const auto is_urgent = [this] { return is_ending_.load() || journal_.load()->is_half_full(); };
-  DOHLE_TRY(sync_gradually(fs_, path_, sealed.files, is_urgent));
+  // It should end when the other file is half full, which leaves as much time again for a stall or a burst.
+  const auto due_share = [this] { return is_ending_.load() ? 1.0 : 2 * journal_.load()->used_share(); };
+  DOHLE_TRY(sync_gradually(fs_, path_, sealed.files, due_share));
   return journal_.load()->clear(sealed.generation);
 }
 

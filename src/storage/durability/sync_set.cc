@@ -1,11 +1,13 @@
 #include "durability/sync_set.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <utility>
 #include <vector>
 
 #include <runtime/concurrent_io.h>
+#include <runtime/io_pause.h>
 
 #include "files/ignoring.h"
 
@@ -14,6 +16,7 @@ namespace {
 
 constexpr std::size_t kMaxSeparateSyncs = 128;  // beyond it, one syncfs is cheaper
 constexpr std::size_t kMaxGradualSteps = 512;
+constexpr std::chrono::milliseconds kGradualPause{15};
 
 // Keeps the order, which a simulation depends on.
 template <typename T>
@@ -57,14 +60,17 @@ Result<> sync_set(runtime::FileSystem& fs, const std::string& directory, CommitS
 }
 
 Result<> sync_gradually(runtime::FileSystem& fs, const std::string& directory,
-                        std::span<const std::weak_ptr<runtime::File>> files, const std::function<bool()>& is_urgent) {
+                        std::span<const std::weak_ptr<runtime::File>> files, const std::function<double()>& due_share) {
   // With more files than steps, each step waits for only one of its files, which is enough to pace the others.
   const std::size_t files_per_step = (files.size() + kMaxGradualSteps - 1) / kMaxGradualSteps;
   bool is_all_synced = true;
   for (std::size_t i = 0; i < files.size(); ++i) {
-    if (files.size() - i >= kMaxSeparateSyncs && is_urgent()) return fs.sync_all(directory);
+    const double due = due_share() * static_cast<double>(files.size());
+    if (files.size() - i >= kMaxSeparateSyncs && due >= static_cast<double>(files.size()))
+      return fs.sync_all(directory);
     const runtime::FileRef file = files[i].lock();
     if (file && (i + 1) % files_per_step == 0) {
+      if (static_cast<double>(i) > due) runtime::pause_io_thread(kGradualPause);
       DOHLE_TRY(file->sync());
       continue;
     }

@@ -21,9 +21,10 @@ namespace dohle::storage {
 [[nodiscard]] bool may_overlap_other_syncs(const CommitSet& set);
 
 // Makes `files` of `directory` durable a few at a time, so that a commit never waits behind all of their data in the
-// disk's queue. It syncs the whole file system if a file has been closed, or `is_urgent` while many remain. Blocks.
+// disk's queue. `due_share` returns the share of the files that should be durable by now, and it slows down while it is
+// ahead of that. It syncs the whole file system if a file has been closed, or if all are due while many remain. Blocks.
 [[nodiscard]] Result<> sync_gradually(runtime::FileSystem& fs, const std::string& directory,
                                       std::span<const std::weak_ptr<runtime::File>> files,
-                                      const std::function<bool()>& is_urgent);
+                                      const std::function<double()>& due_share);
 
 }  // namespace dohle::storage

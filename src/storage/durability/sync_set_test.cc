@@ -42,7 +42,7 @@ TEST(SyncGradually, MakesEveryFileDurable) {
         DirtyFiles files(count);
         if (closes_one) files.open[count / 2] = nullptr;
         std::size_t steps = 0;
-        ASSERT_TRUE(sync_gradually(files.fs(), "/d", files.noted, [&] { return ++steps > calm_steps; }));
+        ASSERT_TRUE(sync_gradually(files.fs(), "/d", files.noted, [&] { return ++steps > calm_steps ? 1.0 : 0.0; }));
         EXPECT_EQ(files.count_after_power_loss(), count) << calm_steps << ' ' << closes_one;
       }
     }
@@ -53,7 +53,7 @@ TEST(SyncGradually, SyncsOtherFilesOnlyWhenUrgent) {
   for (const bool is_urgent : {false, true}) {
     DirtyFiles files(300);
     files.noted.pop_back();
-    ASSERT_TRUE(sync_gradually(files.fs(), "/d", files.noted, [&] { return is_urgent; }));
+    ASSERT_TRUE(sync_gradually(files.fs(), "/d", files.noted, [&] { return is_urgent ? 1.0 : 0.9; }));
     EXPECT_EQ(files.count_after_power_loss(), is_urgent ? 300U : 299U);
   }
 }
@@ -61,7 +61,7 @@ TEST(SyncGradually, SyncsOtherFilesOnlyWhenUrgent) {
 TEST(SyncGradually, ReportsAFailedSync) {
   DirtyFiles files(300);
   files.fs().inject({.path_part = path_of(200)});
-  EXPECT_FALSE(sync_gradually(files.fs(), "/d", files.noted, [] { return false; }));
+  EXPECT_FALSE(sync_gradually(files.fs(), "/d", files.noted, [] { return 0.0; }));
 }
 
 }  // namespace

@@ -24,8 +24,7 @@ runtime::Task<Result<>> Log::State::lower_checkpoints() {
 
 runtime::Task<Result<>> Log::erase_from_journal() {
   Disk& disk = state_->services.disk;
-  const JournalGeneration last = std::max(state_->active_journaled_in, state_->sealed_journaled_in);
-  if (last <= disk.commit_log().journal_cleared() || !topic_id()) co_return Result<>{};
+  if (state_->first_in_journal() == JournaledSegments::kNone || !topic_id()) co_return Result<>{};
   CommitRun truncation{.log = state_->journaled_log, .topic_id = *topic_id(), .segment = Offset(0)};
   DOHLE_CO_TRY(co_await disk.commit_log().commit_run({}, std::move(truncation)));
   co_return Result<>{};

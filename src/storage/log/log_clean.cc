@@ -78,8 +78,8 @@ Task<Result<CleaningPlan>> Log::State::plan_cleaning(std::int64_t now_ms, bool d
   DOHLE_CO_TRY(check_online());
   DOHLE_CO_ASSIGN(const auto facts,
                   co_await look_until_warm(services.disk, [this](Probe probe) { return describe_cleanable(probe); }));
-  const bool is_settled = despite_journal || services.disk.commit_log().journal_cleared() >= sealed_journaled_in;
-  const Offset settled = is_settled ? std::min(last_stable_offset(), durable.flushed()) : Offset(0);
+  Offset settled = std::min(last_stable_offset(), durable.flushed());
+  if (!despite_journal) settled = std::min(settled, first_in_journal());
   co_return storage::plan_cleaning(facts,
                                    {.log_start = log_start,
                                     .log_end = log_end,
@@ -91,22 +91,29 @@ Task<Result<CleaningPlan>> Log::State::plan_cleaning(std::int64_t now_ms, bool d
 
 Task<Result<CleaningNeed>> Log::needs_cleaning(std::int64_t now_ms) {
   const auto state = state_;
-  DOHLE_CO_ASSIGN(CleaningPlan plan, co_await state->plan_cleaning(now_ms, true));
-  if (plan.is_due(state->config)) {
-    co_await state->leave_journal();
-    DOHLE_CO_ASSIGN(plan, co_await state->plan_cleaning(now_ms));
+  DOHLE_CO_ASSIGN(const CleaningPlan whole, co_await state->plan_cleaning(now_ms, true));
+  CleaningNeed need{.dirty_ratio = whole.dirty_ratio(), .is_due = whole.is_due(state->config)};
+  if (!need.is_due || state->first_in_journal() >= whole.end) co_return need;
+  DOHLE_CO_ASSIGN(CleaningPlan settled, co_await state->plan_cleaning(now_ms));
+  if (!settled.is_due(state->config)) {
+    co_await state->leave_journal(whole.end);
+    DOHLE_CO_ASSIGN(settled, co_await state->plan_cleaning(now_ms));
   }
-  co_return CleaningNeed{.dirty_ratio = plan.dirty_ratio(), .is_due = plan.is_due(state->config)};
+  need.is_due = settled.is_due(state->config);
+  co_return need;
+}
+
+Offset Log::State::first_in_journal() const {
+  return journaled_segments.first_held(services.disk.commit_log().journal_cleared());
 }
 
 // Beside busy logs the journal would hold records of this one until it is full.
-Task<void> Log::State::leave_journal() {
+Task<void> Log::State::leave_journal(Offset end) {
   constexpr int kTries = 40;
   constexpr auto kBetweenTries = std::chrono::milliseconds(50);
-  const JournalGeneration last = sealed_journaled_in;
-  for (int tries = 0; tries < kTries && services.disk.commit_log().journal_cleared() < last; ++tries) {
+  for (int tries = 0; tries < kTries && first_in_journal() < end; ++tries) {
     if (abandoned || services.disk.offline()) co_return;
-    if (tries == 0) services.disk.commit_log().settle_journal();
+    services.disk.commit_log().settle_journal();  // has no effect during a checkpoint
     co_await runtime::sleep_for(kBetweenTries);
   }
 }
@@ -117,7 +124,9 @@ Task<Result<CleaningReport>> Log::State::clean(CleaningLimits limits, std::int64
   DOHLE_CO_TRY(co_await check_segment_tails(segments, services.disk));
   DOHLE_CO_ASSIGN(const CleaningPlan plan, co_await plan_cleaning(now_ms));
   CleaningReport report{.end = cleaned_end};
-  if (plan.dirty_bytes == 0 || abandoned || !left_behind.empty()) co_return report;
+  // The cleanup policy can change at any wait, also while this log waited for its turn.
+  const auto is_wanted = [&] { return config.cleanup_compact && !abandoned; };
+  if (plan.dirty_bytes == 0 || !is_wanted() || !left_behind.empty()) co_return report;
   const std::uint64_t cuts = journaled_log->cuts;
   const bool keeps_tombstones = !may_remove_tombstones(limits);
   LogCleaning::Setup work{.files = services.files,
@@ -139,10 +148,10 @@ Task<Result<CleaningReport>> Log::State::clean(CleaningLimits limits, std::int64
   std::uint64_t written = 0;
   const auto in_steps = [&](Result<bool> (LogCleaning::*step)()) -> Task<Result<bool>> {
     for (;;) {
-      if (stop.stopped() || abandoned) co_return false;
+      if (stop.stopped() || !is_wanted()) co_return false;
       auto did = co_await run_cleaner_step([&] { return (cleaning.*step)(); });
       DOHLE_CO_ASSIGN(const bool done, guard(std::move(did)));
-      if (done) co_return true;
+      if (done) co_return is_wanted();
       co_await throttle(services.clock, began, cleaning.bytes_read() + written, limits.bytes_per_second, stop);
     }
   };

@@ -99,9 +99,7 @@ Result<Log::State::TakenCommit> Log::State::take_commit() {
 }
 
 void Log::State::note_durable(const DurableEnds::Extent& extent, JournalGeneration in) {
-  const bool is_active = extent.active_end.first == segments.active().base();
-  JournalGeneration& last = is_active ? active_journaled_in : sealed_journaled_in;
-  last = std::max(last, in);
+  journaled_segments.note(extent.active_end.first, in);
   commits_may_overlap = in > 0;
   durable.note_durable(extent, in, services.disk.commit_log().journal_cleared());
 }

@@ -21,6 +21,7 @@
 #include "durability/delayed_deletes.h"
 #include "durability/durable_ends.h"
 #include "durability/group_commit.h"
+#include "durability/journaled_segments.h"
 #include "durability/unsynced_files.h"
 #include "log/append.h"
 #include "log/follower_cache.h"
@@ -108,7 +109,10 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   // log_clean.cc
   // `despite_journal`: what could be cleaned if the journal held nothing.
   [[nodiscard]] runtime::Task<Result<CleaningPlan>> plan_cleaning(std::int64_t now_ms, bool despite_journal = false);
-  [[nodiscard]] runtime::Task<void> leave_journal();
+  // The journal has no entries of the segments below it.
+  [[nodiscard]] Offset first_in_journal() const;
+  // Waits briefly for first_in_journal() to reach `end`.
+  [[nodiscard]] runtime::Task<void> leave_journal(Offset end);
   [[nodiscard]] runtime::Task<Result<CleaningReport>> clean(CleaningLimits limits, std::int64_t now_ms,
                                                             runtime::StopSource& stop);
 
@@ -160,9 +164,7 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   DurableEnds durable;
   Offset cleaned_end{0};
   std::optional<Offset> unverified_gap;
-  // The last generations of the directory's journal that tell of the active segment, and of any before it.
-  JournalGeneration active_journaled_in = 0;
-  JournalGeneration sealed_journaled_in = 0;
+  JournaledSegments journaled_segments;
   // The last commit needed only the journal, and the log was not truncated since. Recovery trusts a valid batch in the
   // file, so later records must not reach the journal before a truncation has reached the file.
   bool commits_may_overlap = false;

@@ -60,7 +60,6 @@ void Log::State::finish_roll(Roll& roll) {
   segments.add(std::move(roll.fresh));
   durable.note_rolled();
   follower_cache.reset();
-  sealed_journaled_in = std::max(sealed_journaled_in, std::exchange(active_journaled_in, 0));
   unsynced.directory = true;
   if (roll.snapshot && roll.snapshot->file) {
     snapshots.add_existing(roll.base);

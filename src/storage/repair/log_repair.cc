@@ -189,9 +189,8 @@ Task<Result<>> LogRepair::seal(Offset base) {
     if (log_->segments.active().base() <= base) co_return changed_during_repair();
   }
   DOHLE_CO_TRY(co_await log_->commit(log_->log_end));
-  const JournalGeneration last = log_->sealed_journaled_in;
-  co_await log_->leave_journal();
-  if (log_->services.disk.commit_log().journal_cleared() < last) {
+  co_await log_->leave_journal(base.next());
+  if (log_->first_in_journal() <= base) {
     co_return fail(Errc::kWouldBlock, "the journal still holds batches of the segment");
   }
   co_return check_wanted();

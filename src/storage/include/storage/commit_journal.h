@@ -99,8 +99,8 @@ class CommitJournal {
   [[nodiscard]] Result<> clear(JournalGeneration generation);
   // Up to which generation that was done.
   [[nodiscard]] JournalGeneration cleared() const { return cleared_.load(); }
-  // On any thread: half of the current file is used, so the other one will be needed soon.
-  [[nodiscard]] bool is_half_full() const { return is_half_full_.load(std::memory_order_relaxed); }
+  // On any thread: how much of the current file is used, from 0 to 1.
+  [[nodiscard]] double used_share() const { return used_share_.load(std::memory_order_relaxed); }
   // Everything in the directory is durable: the journal begins anew, whatever a checkpoint is at.
   [[nodiscard]] Result<> start_over();
 
@@ -122,7 +122,7 @@ class CommitJournal {
   std::uint64_t file_bytes_;
   JournalGeneration generation_;
   std::atomic<JournalGeneration> cleared_;
-  std::atomic<bool> is_half_full_{false};
+  std::atomic<double> used_share_{0};
   std::uint64_t position_ = 0;       // behind the last group; 0: none yet
   std::vector<CommitRun*> encoded_;  // the runs in group_
   Sealed open_;                      // what will be sealed
