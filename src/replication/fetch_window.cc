@@ -15,6 +15,11 @@ constexpr int kMaxFetchesInFlight = 2 * kMaxFetchDepth;
 
 }  // namespace
 
+FetchWindow::FetchWindow(int max_depth, std::int32_t max_bytes, int shards)
+    : max_depth_(std::min(max_depth, kMaxFetchDepth)),
+      max_small_depth_(std::min(max_depth_, std::max(max_depth / shards, 2))),
+      max_bytes_(max_bytes) {}
+
 void FetchWindow::set_pipelined(bool is_pipelined) {
   is_pipelined_ = is_pipelined;
   if (!is_pipelined) depth_ = 1;
@@ -42,7 +47,8 @@ void FetchWindow::on_response(bool has_rows, std::uint64_t bytes) {
   ++processing_;
   has_backlog_ = std::cmp_greater(2 * bytes, response_bytes());
   if (!is_pipelined_) return;
-  depth_ = std::clamp(depth_ + (has_rows ? 1 : -1), 1, max_depth_);
+  const int limit = has_backlog_ || bytes >= kLargeResponseBytes ? max_depth_ : max_small_depth_;
+  depth_ = std::max(has_rows && depth_ <= limit ? std::min(depth_ + 1, limit) : depth_ - 1, 1);
   // A response has at least one batch, however small its share. The factor lets the depth grow with full responses.
   const std::uint64_t fitting = 1 + (2 * static_cast<std::uint64_t>(max_bytes_) / std::max<std::uint64_t>(bytes, 1));
   is_oversized_ = std::cmp_less(fitting, depth_);

@@ -21,13 +21,23 @@ class FetchWindow {
   // Between requests while a slow disk occupies all slots, so that the partitions of other disks are still fetched.
   static constexpr runtime::Duration kFullWindowInterval = std::chrono::milliseconds(50);
 
-  // `max_bytes` are shared by the responses of all slots.
-  FetchWindow(int max_depth, std::int32_t max_bytes) : max_depth_(max_depth), max_bytes_(max_bytes) {}
+  // From this size on, the cost of a request is small beside that of its records.
+  static constexpr std::uint64_t kLargeResponseBytes = 64U << 10U;
+
+  // `max_bytes` are shared by the responses of all slots. The windows of the node's `shards` divide `max_depth` while
+  // their responses are small, so that more shards do not spread the same records over more requests.
+  FetchWindow(int max_depth, std::int32_t max_bytes, int shards = 1);
 
   // Whether the leader has accepted a pipeline for the current session.
   void set_pipelined(bool is_pipelined);
   // The leader should learn of the session's changes now, even if no slot is free.
   void expedite() { is_expedited_ = true; }
+
+  // Whether the acknowledgements of a flushed response can share the request of one that is still being flushed. The
+  // window shrinks this way, since each acknowledgement would otherwise bring a request of its own.
+  [[nodiscard]] bool should_merge_acknowledgements() const {
+    return processing_ > 0 && in_flight_ + processing_ >= depth_;
+  }
 
   // The earliest time for the next request; nothing while it has to wait for a response or a flush.
   [[nodiscard]] std::optional<runtime::MonotonicTime> next_request_at() const;
@@ -40,6 +50,7 @@ class FetchWindow {
 
  private:
   int max_depth_;
+  int max_small_depth_;  // for small responses
   std::int32_t max_bytes_;
   int depth_ = 1;  // the number of slots: it grows with traffic, and shrinks when requests return empty
   int in_flight_ = 0;

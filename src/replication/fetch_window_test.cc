@@ -44,6 +44,39 @@ TEST(FetchWindow, DepthFollowsTheTraffic) {
   }
 }
 
+TEST(FetchWindow, ShardsDivideTheDepthWhileResponsesAreSmall) {
+  for (int shards = 1; shards <= 16; ++shards) {
+    for (const int max_depth : {1, 2, 16, 64, 256}) {
+      FetchWindow window(max_depth, 10 << 20, shards);
+      window.set_pipelined(true);
+      int in_flight = fill_slots(window);
+      const auto depth_with = [&](std::uint64_t bytes) {
+        for (int response = 0; response < 40; ++response) {
+          window.on_response(true, bytes);
+          window.on_processed();
+          in_flight += fill_slots(window) - 1;
+        }
+        return in_flight;
+      };
+      const int share = max_depth == 1 ? 1 : std::clamp(max_depth / shards, 2, 16);
+      EXPECT_EQ(depth_with(1000), share);
+      EXPECT_EQ(depth_with(FetchWindow::kLargeResponseBytes), std::min(max_depth, 16));
+      EXPECT_EQ(depth_with(1000), share);
+    }
+  }
+}
+
+TEST(FetchWindow, AcknowledgementsAreMergedOnlyWhileTheWindowIsOverfull) {
+  FetchWindow window(2, 1600);
+  window.set_pipelined(true);
+  for (int request = 0; request < 4; ++request) window.on_request({});
+  for (int response = 0; response < 4; ++response) window.on_response(true, 10);
+  for (const bool is_merged : {true, true, false, false}) {
+    window.on_processed();
+    EXPECT_EQ(window.should_merge_acknowledgements(), is_merged);
+  }
+}
+
 TEST(FetchWindow, UnflushedResponsesDelayAllButExpeditedRequests) {
   FetchWindow window(8, 1600);
   window.set_pipelined(true);

@@ -102,7 +102,7 @@ ReplicaFetcher::ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerI
       leader_(leader),
       config_(std::move(config)),
       session_(std::make_unique<FetcherSession>(config_.partition_bytes, config_.max_in_flight > 1)),
-      window_(std::make_unique<FetchWindow>(config_.max_in_flight, config_.response_bytes)) {}
+      window_(std::make_unique<FetchWindow>(config_.max_in_flight, config_.response_bytes, config_.shards)) {}
 
 ReplicaFetcher::~ReplicaFetcher() = default;
 
@@ -344,7 +344,7 @@ Task<void> ReplicaFetcher::exchange(std::shared_ptr<transport::Peer> peer, std::
   news_.set();
   co_await accept(std::move(answer));
   window_->on_processed();
-  send_changes();
+  if (!window_->should_merge_acknowledgements()) send_changes();
 }
 
 Task<void> ReplicaFetcher::accept(std::shared_ptr<const Answer> answer) {

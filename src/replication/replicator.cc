@@ -40,6 +40,7 @@ void Replicator::on_damage(const Partition& partition) { health_.on_damage(parti
 
 Replicator::Fetchers Replicator::make_fetchers(BrokerId leader) {
   FetcherConfig config = here_.broker().replication_config().fetcher;
+  config.shards = static_cast<int>(here_.broker().shard_count());
   config.security = here_.broker().peer_security();
   const auto make = [&] {
     auto fetcher = std::make_shared<ReplicaFetcher>(here_.shard(), *this, leader, config);

@@ -111,7 +111,10 @@ std::vector<bool> FetchSessions::finish(const FetchPlan& plan, const std::vector
   if (at == sessions_.end()) return carried;
   Session& session = at->second;
   auto next = session.awake.begin();  // the plan's next target, if nobody changed the session meanwhile
+  auto next_at_end = at_end.begin();
   for (std::size_t i = 0; i < plan.targets.size(); ++i) {
+    const bool is_at_end = next_at_end != at_end.end() && next_at_end->place == plan.places[i];
+    RestingPartition* const resting = is_at_end ? &*next_at_end++ : nullptr;
     const bool in_step = next != session.awake.end() && next->first == plan.places[i];
     Entry* const entry = in_step ? (next++)->second : find_or_null(session.order, plan.places[i]);
     if (entry == nullptr) continue;
@@ -120,6 +123,7 @@ std::vector<bool> FetchSessions::finish(const FetchPlan& plan, const std::vector
     // An error is told again until it is gone, and its end is told too.
     entry->fresh = states[i].error != ErrorCode::kNone;
     if (plan.incremental && states[i].has_records) move_to_end(session, *entry);
+    if (resting != nullptr) resting->place = entry->place;
     if (plan.is_pipelined) move_cursor(session, *entry);
   }
   if (is_latest(session, plan)) rest(at->first, session, std::move(at_end));

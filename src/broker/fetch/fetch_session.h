@@ -127,7 +127,7 @@ class FetchSessions {
   // Records what is answered for each target of the plan, in its order; returns which of them the answer must carry.
   // Targets that carry records move to the end of the session's order, so that none starves behind the byte limit.
   // In a pipeline they continue at their next offset; without one, or after an error, they leave the session.
-  // `at_end`: targets that may rest from now on.
+  // `at_end`: targets that may rest from now on, in the order of the plan.
   [[nodiscard]] std::vector<bool> finish(const FetchPlan& plan, const std::vector<FetchedState>& states,
                                          std::vector<RestingPartition> at_end = {});
 

@@ -182,6 +182,19 @@ TEST_F(FetchSessionsRest, WhatWasReadToItsEndIsNotReadAgainBeforeItWakes) {
   EXPECT_EQ(next().targets.size(), 2U);
 }
 
+TEST_F(FetchSessionsRest, APartitionThatCarriedRecordsRestsAtItsNewPlace) {
+  sessions_.wake(session, 1);
+  const auto plan = next();
+  watched.clear();
+  (void)sessions_.finish(plan, {state(6, true)}, at_end(plan));
+  ASSERT_EQ(watched.size(), 1U);
+  EXPECT_TRUE(next().targets.empty());
+  sessions_.wake(session, watched[0]);
+  const auto woken = next();
+  ASSERT_EQ(woken.targets.size(), 1U);
+  EXPECT_EQ(woken.targets[0].partition, 1);
+}
+
 TEST_F(FetchSessionsRest, WhatTheClientChangesIsRead) {
   const auto moved = next({target(2, 7)});
   ASSERT_EQ(moved.targets.size(), 1U);

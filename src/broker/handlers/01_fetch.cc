@@ -428,7 +428,9 @@ std::vector<RestingPartition> read_to_end(const Reading& reading) {
   if (reading.plan.session_id == kNoFetchSession) return out;
   for (std::size_t i = 0; i < reading.round.outcomes.size(); ++i) {
     const auto& outcome = reading.round.outcomes[i];
-    if (!outcome.at_end) continue;
+    const bool moves_cursor_to_end =
+        reading.plan.is_pipelined && outcome.next_offset != kNoOffset && outcome.next_offset == outcome.log_end;
+    if (!outcome.at_end && !moves_cursor_to_end) continue;
     const auto& item = reading.resolved.items[i];
     out.push_back({.place = reading.plan.places[item.target],
                    .id = item.id,

@@ -17,7 +17,7 @@
 
 namespace dohle::replication {
 
-// The most requests that wait at a leader, and so the highest value of replica.fetch.max.in.flight.
+// The most requests of one fetch session that wait at a leader.
 inline constexpr int kMaxFetchDepth = 16;
 
 enum class PipelineFlag : std::uint8_t {

@@ -34,6 +34,7 @@ struct FetcherConfig {
   std::int32_t partition_bytes = 1 << 20;                // replica.fetch.max.bytes
   std::int32_t response_bytes = 10 << 20;                // replica.fetch.response.max.bytes
   int max_in_flight = kMaxFetchDepth;                    // replica.fetch.max.in.flight
+  int shards = 1;                                        // of this node, which divide max_in_flight
   runtime::Duration backoff = std::chrono::seconds(1);   // replica.fetch.backoff.ms, the longest pause
   runtime::Duration timeout = std::chrono::seconds(30);  // replica.socket.timeout.ms
   transport::ClientSecurityRef security{};
