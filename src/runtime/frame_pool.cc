@@ -69,7 +69,7 @@ void* FramePool::allocate(std::size_t bytes) {
 void FramePool::release(void* frame, std::size_t bytes) noexcept {
   if (!is_pooled(bytes) || (keeping != Keeping::kYes && !begin_keeping())) return ::operator delete(frame);
   FreeList& list = free_lists[steps(bytes) - 1];
-  if (list.length >= kKeptOfASize) return ::operator delete(frame);
+  if (list.length * bytes >= kKeptBytesOfASize) return ::operator delete(frame);
   list.first = new (frame) FreeFrame{list.first};
   ++list.length;
 }

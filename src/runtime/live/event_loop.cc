@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <memory>
 
 #include <base/check.h>
 #include <base/log.h>
@@ -23,6 +24,8 @@ thread_local EventLoop* this_loop = nullptr;
 // Answers leave at the end of a turn, so that whoever comes first waits for all that are taken with it.
 constexpr int kEventsPerPoll = 16;
 constexpr Duration kTimeSlice = std::chrono::milliseconds(2);
+// What a task may use even if it begins at the end of a slice.
+constexpr Duration kMinTaskTime = std::chrono::milliseconds(1);
 // A timer that is so late tells that the thread was stopped, by its disk or its host. What came meanwhile, a heartbeat
 // perhaps, is read first, for so many turns at most. Or it has too much to do: then timers must not wait each time.
 constexpr Duration kStopped = std::chrono::milliseconds(100);
@@ -89,7 +92,8 @@ void EventLoop::post(Work work) {
     this_loop->crossed_ = true;
     count(this_loop->counters_.crossings);
   }
-  auto* letter = new Letter{inbox_.load(std::memory_order_relaxed), std::move(work)};
+  auto* letter = new Letter{inbox_.load(std::memory_order_relaxed), std::move(work),
+                            this_loop == nullptr ? TurnMeter::Attribution{} : this_loop->meter().attribution()};
   while (!inbox_.compare_exchange_weak(letter->next, letter)) {
   }
   if (sleeping_.load() && sleeping_.exchange(false)) {
@@ -112,8 +116,11 @@ void EventLoop::take_inbox() {
     oldest = std::exchange(newest, next);
   }
   while (oldest != nullptr) {
-    posted_.push_back(std::move(oldest->work));
-    delete std::exchange(oldest, oldest->next);
+    std::unique_ptr<Letter> letter(std::exchange(oldest, oldest->next));
+    posted_.emplace_back([this, letter = std::move(letter)] {
+      meter().attribute(letter->attribution);
+      letter->work();
+    });
   }
 }
 
@@ -134,6 +141,8 @@ void EventLoop::fire_timers() {
 }
 
 void EventLoop::begin_slice() { slice_end_ = meter().task_began() + kTimeSlice; }
+
+bool EventLoop::is_turn_over() { return clock_->now() >= std::max(slice_end_, meter().task_began() + kMinTaskTime); }
 
 bool EventLoop::end_task() {
   const MonotonicTime now = clock_->now();

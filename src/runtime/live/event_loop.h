@@ -56,7 +56,7 @@ class EventLoop final : public TurnExecutor {
   void resume_later(std::coroutine_handle<> handle) override { local_.push_back(handle); }
   TimerId start_timer(Duration after, Work work) override;
   void cancel_timer(TimerId id) override { timers_.cancel(id); }
-  [[nodiscard]] bool is_turn_over() override { return clock_->now() >= slice_end_; }
+  [[nodiscard]] bool is_turn_over() override;
   void resume_next_turn(std::coroutine_handle<> handle) override { yielded_.push_back({handle, meter().attribution()}); }
 
   // Runs until stop(), in the calling thread, which becomes this shard's.
@@ -113,6 +113,7 @@ class EventLoop final : public TurnExecutor {
   struct Letter {
     Letter* next;
     Work work;
+    TurnMeter::Attribution attribution;  // of the sender
   };
   struct Releases {
     EventLoop* home;

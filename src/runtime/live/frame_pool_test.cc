@@ -35,7 +35,7 @@ TEST(FramePool, FramesOfAllSizesAreApart) {
 
 TEST(FramePool, AThreadMayFreeWhatAnotherAllocated) {
   std::vector<Frame> frames;
-  for (std::size_t i = 0; i < 4 * FramePool::kKeptOfASize; ++i) frames.emplace_back(200);
+  for (std::size_t i = 0; i < 4 * FramePool::kKeptBytesOfASize / 200; ++i) frames.emplace_back(200);
   std::thread([&] {
     for (const Frame& frame : frames) frame.release();
     const Frame again(200);

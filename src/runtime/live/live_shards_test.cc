@@ -216,6 +216,26 @@ TEST_P(Live, AFullRunQueueDoesNotStarveALongLoop) {
   EXPECT_GE(shards.run([&] { return count_slices_beside_a_full_queue(&shards.at(0).clock()); }), 5);
 }
 
+// Returns how many of many short tasks were told to yield.
+Task<int> count_yields_of_short_tasks(const Clock* clock) {
+  int yields = 0;
+  for (int task = 0; task < 500; ++task) {
+    co_await yield();
+    const auto began = clock->now();
+    while (clock->now() - began < std::chrono::microseconds(100)) {
+    }
+    const bool is_over = is_turn_over();
+    const bool was_preempted = clock->now() - began > std::chrono::microseconds(500);
+    if (is_over && !was_preempted) ++yields;
+  }
+  co_return yields;
+}
+
+// One in twenty of them ends after its slice. A few may have been preempted before they began.
+TEST_P(Live, AShortTaskDoesNotYield) {
+  EXPECT_LE(shards.run([&] { return count_yields_of_short_tasks(&shards.at(0).clock()); }), 10);
+}
+
 // The host, or a disk, stops the thread for longer than a session lasts; the heartbeat lies in the socket meanwhile.
 Task<int> stop_for_long(Shard* shard, std::vector<std::string>* happened) {
   auto listener = shard->network().listen({"", 0}, 10).value();

@@ -10,8 +10,9 @@
 
 namespace dohle::runtime {
 
-// Whether the caller has used up its time slice. Once true, it stays true until the caller suspends. It costs a
-// reading of the clock. In a simulation the seed decides.
+// Whether the caller has used up its time slice. It is false for a short task, which would otherwise queue behind all
+// long ones. Once true, it stays true until the caller suspends. It costs a reading of the clock. In a simulation the
+// seed decides.
 [[nodiscard]] bool is_turn_over();
 
 class [[nodiscard]] MaybeYield {
@@ -32,7 +33,8 @@ class [[nodiscard]] MaybeYield {
 inline MaybeYield maybe_yield() { return {}; }
 
 // Attributes the running task to a request, for the log line about a long turn. The attribution ends when the task
-// suspends, except in maybe_yield(). `api` must be static; `client_id` is copied, and truncated if it is long.
+// suspends, except in maybe_yield(), and extends to the work that it posts to other shards. `api` must be static;
+// `client_id` is copied, and truncated if it is long.
 void attribute_turn(std::string_view api, std::string_view client_id);
 
 // From now on the calling shard logs its long turns, under this number.
