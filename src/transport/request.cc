@@ -22,6 +22,12 @@ Request::~Request() {
 
 ConnectionContext& Request::connection() const { return *connection_; }
 
+runtime::Task<runtime::Mutex::Hold> Request::begin_large_response() {
+  auto hold = co_await connection_->server().begin_large_response();
+  attribute_turn_to(header_);
+  co_return hold;
+}
+
 void Request::enqueued() {
   if (!std::exchange(enqueued_, true)) connection_->enqueued(admitted_.number);
 }

@@ -1,5 +1,6 @@
 #include <transport/server.h>
 
+#include <algorithm>
 #include <ranges>
 
 #include <gtest/gtest.h>
@@ -408,6 +409,19 @@ TEST_P(ServerTest, FullBuffersHoldBackNewRequests) {
   EXPECT_EQ(other->received(), 0U);
   shards.advance(seconds(12));
   EXPECT_EQ(other->answers(1), (std::vector<std::string>{"1:hello"}));
+}
+
+TEST_P(ServerTest, LargeResponsesAreBuiltOnlyWhileTheBuffersHaveRoom) {
+  shards.fabric().set_pipe_bytes(1000);
+  start({.buffer_bytes = 100'000 * GetParam()});
+  std::vector<std::unique_ptr<RawClient>> clients;
+  for (std::size_t i = 0; i < 10 * GetParam(); ++i) clients.push_back(connect());
+  for (const auto& client : clients) client->send(frame_of(1, "build 60000"));
+  shards.advance(seconds(1));
+  EXPECT_LE(std::ranges::count(handled(), "built"), 3 * GetParam());
+  clients.clear();
+  shards.advance(seconds(1));
+  EXPECT_EQ(std::ranges::count(handled(), "built"), 10 * GetParam());
 }
 
 TEST_P(ServerTest, WhoClosesWhileWaitingForMemoryIsForgotten) {

@@ -251,6 +251,12 @@ void ShardServer::wait_for_room(ServerConnection& connection) {
   if (wait_for_room_.size() == 1) look_for_room();
 }
 
+runtime::Task<runtime::Mutex::Hold> ShardServer::begin_large_response() {
+  auto hold = co_await large_response_.lock();
+  while (!has_room() && !stopping_) co_await runtime::sleep_for(kRoomWatch);
+  co_return hold;
+}
+
 // Memory becomes free on any shard and nobody says so.
 void ShardServer::look_for_room() {
   shard_->executor().start_timer(kRoomWatch, [this, pass = std::make_shared<runtime::Gate::Pass>(gate_.enter())] {

@@ -64,6 +64,8 @@ class ShardServer {
   [[nodiscard]] bool has_room_beside_answers() const { return !buffers_.is_half_full(); }
   void wait_for_room(ServerConnection& connection);
   void count_wait_for_room() { ++totals_.waits_for_buffers; }
+  // See Request.
+  [[nodiscard]] runtime::Task<runtime::Mutex::Hold> begin_large_response();
 
   // Has its answers sent when what is queued on the shard has run: requests that came together are answered together.
   void send_soon(ServerConnection& connection);
@@ -126,6 +128,7 @@ class ShardServer {
   std::uint64_t not_logged_ = 0;
   runtime::BufferGauge buffers_;
   std::vector<std::uint64_t> wait_for_room_;  // connections, by number
+  runtime::Mutex large_response_;
   std::vector<ServerConnectionRef> to_send_;
   std::vector<ServerConnectionRef> sending_;  // empty but in send_in_turn()
   runtime::TimerId watch_timer_ = runtime::kNoTimer;

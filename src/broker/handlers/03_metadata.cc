@@ -178,6 +178,8 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
     std::set<std::int32_t> leaders = leaders_of(*ctx.here.image(), request, all);
     if (co_await watch->wait_for_failover(std::move(leaders))) co_await settled_everywhere(ctx.here, kSettleLimit);
   }
+  auto building =
+      co_await begin_describing(ctx, all ? ctx.here.image()->topics().by_name().size() : request.topics->size());
   const auto image = ctx.here.image();
   if (!all) {
     const ErrorCode error = check_topics(request, ctx.version());
@@ -218,6 +220,7 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
     co_await runtime::maybe_yield();
   }
   if (creates && !absent.empty()) {
+    building.reset();
     for (auto& name : absent) topic_creator.create(std::move(name), on_behalf_of_client(ctx, ctx.version()));
     co_await wait_for_controller(ctx);
     describe_created(ctx, out);

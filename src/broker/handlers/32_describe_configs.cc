@@ -157,6 +157,7 @@ DescribeConfigsResponse describe_configs(const DescribeConfigsRequest& request, 
 // Consoles and exporters describe all topics at once, and this shard's followers must keep fetching meanwhile.
 Answer<DescribeConfigsResponse> handle_describe_configs(RequestContext& ctx, const DescribeConfigsRequest& request,
                                                         const Access& access) {
+  const auto building = co_await begin_describing(ctx, request.resources.size());
   const ConfigSource source = config_source(ctx);
   const config::NodeConfig node = current_config(source);
   DescribeConfigsResponse out;

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <protocol/error_map.h>
+#include <records/batch.h>
 #include <runtime/turn.h>
 
 #include "produce/mirrored_batches.h"
@@ -119,7 +120,14 @@ SchemaCheck check_schemas_later(SchemaValidation& validation, replication::Parti
   co_return co_await rejection.take_task();
 }
 
-// One that the partition gave back, that waits for `check`, or that comes behind one of these.
+// Such a batch can take milliseconds however small it is, and a request has many.
+bool needs_codec(const replication::Partition& partition, Bytes batch) {
+  if (batch.size() < records::kBatchHeaderBytes) return false;
+  return partition.log().config().compression > storage::BrokerCompression::kUncompressed ||
+         (batch[records::layout::kAttributes + 1] & records::attributes::kCompressionMask) != 0;
+}
+
+// One that the partition gave back, that waits for `check` or the next turn, or that comes behind one of these.
 runtime::Task<AppendOutcome> append_later(BrokerShard& shard, SlowAppends& slow, AppendItem item,
                                           PartitionRef partition, Slice records, bool must_wait,
                                           std::optional<SchemaCheck> check = std::nullopt) {
@@ -130,6 +138,7 @@ runtime::Task<AppendOutcome> append_later(BrokerShard& shard, SlowAppends& slow,
       if (auto rejected = co_await std::move(*check)) co_return std::move(*rejected);
       check.reset();  // frees its buffers
     }
+    co_await runtime::maybe_yield();
     appended = co_await append_with_turn(*partition, std::move(records), item, must_wait);
   }
   auto answered = answer(shard, item, *partition, std::move(appended));
@@ -216,7 +225,7 @@ runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, Append
     }
     if (auto rejected = checked.take_value()) return std::move(*rejected);
   }
-  if (slow.has({item.connection, item.id})) {
+  if (slow.has({item.connection, item.id}) || (needs_codec(partition, records.bytes()) && runtime::is_turn_over())) {
     return append_later(shard, slow, std::move(item), partition.shared_from_this(), std::move(records), false);
   }
   auto appended = partition.append(records, item.acks == kAllReplicas,

@@ -109,7 +109,8 @@ void add_partitions(const ControlView& view, const TopicId& topic, std::int32_t 
   for (std::int32_t id = first_index; const ReplicaIds& replicas : placements) {
     PartitionRegistration partition{.replicas = replicas, .isr = active_of(view, replicas)};
     for (const std::int32_t broker : replicas) partition.directories.push_back(view.default_directory(broker));
-    const auto healthy = std::ranges::find_if(partition.isr, [&](std::int32_t each) { return !view.is_avoided_for_new_partitions(each); });
+    const auto healthy = std::ranges::find_if(
+        partition.isr, [&](std::int32_t each) { return !view.is_avoided_for_new_partitions(each); });
     partition.leader = healthy == partition.isr.end() ? partition.isr.front() : *healthy;
     out.add(to_record(partition, topic, id++, view.version(), view.elr_enabled()), view.version().partition_record());
   }

@@ -95,6 +95,11 @@ class Request {
   // When the frame was complete.
   [[nodiscard]] runtime::MonotonicTime received_at() const { return admitted_.received_at; }
 
+  // For a handler that yields while it builds a response far larger than its request. A shard builds one of those at a
+  // time, and only while the buffers have room, since admission sees the size of neither. Keep the result until the
+  // response is complete, but not while waiting for another node.
+  [[nodiscard]] runtime::Task<runtime::Mutex::Hold> begin_large_response();
+
   // The first stage is done: the connection's next request may start without overtaking this one. Answering implies it.
   void enqueued();
   // The whole answer as protocol::Writer::finish_frame gives it: length, header, body. Leaves after the answers before
