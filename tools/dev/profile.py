@@ -28,6 +28,7 @@ import profile_age  # noqa: E402
 LARGE = {'records': 128, 'bytes': 1000}
 SMALL = {'records': 145, 'bytes': 100}
 MANY = 100
+KEYED_PARTITIONS = 288
 SEEDS = {'speed/speed': 2, 'plain': 4, 'groups': 2, 'kill': 2, 'power': 2, 'topics': 2, 'storm': 2, 'groups_young': 2, 'transactions': 2, 'compaction': 2,
          'trim': 1, 'recovery': 1, 'cluster_kill': 2, 'cluster_moves': 1, 'cluster_transactions': 1, 'cluster_compaction': 1,
          'cluster_tiered': 1, 'shares': 2}
@@ -82,6 +83,9 @@ def replicate(shards):
         for topic, consume in (('flushed', 0), ('flushed', 1), ('cached', 0)):
             nodes.load('produce', topic=topic, consume=consume, connections=32, partitions=12, requests=30_000)
             nodes.load('produce', topic=topic, consume=consume, connections=12, requests=600, **LARGE)
+        nodes.create('keyed', KEYED_PARTITIONS)
+        for rate, in_flight in ((0, 1), (100, 5)):
+            nodes.load('keyed', topic='keyed', partitions=KEYED_PARTITIONS, width=16, seconds=15, rate=rate, in_flight=in_flight)
         for member in nodes.members:
             member.stop()
     finally:
