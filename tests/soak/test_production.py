@@ -24,15 +24,18 @@ from deployment.applications import (
     reassign,
     wait_for_progress,
 )
+from deployment.distance import Zones
 from deployment.production import BROKER_SETTINGS, CONTROLLER_SETTINGS
 from deployment.traffic import NOTICES, ORDERS, Feed
-from fixtures import ROOT, eventually_equal
+from fixtures import ROOT, WAIT_S, eventually, eventually_equal
 from fixtures.manual_nodes import restart
-from fixtures.probes import metric
+from fixtures.probes import demotions, metric
 
 DURATION_S = int(os.environ.get('DOHLE_SOAK_SECONDS', '3600'))
 SEED = int(os.environ.get('DOHLE_SEED', '1'))
 MOVING = 'shop.moving'
+# Relapses extend the probation of a demoted broker to this.
+MAX_PROBATION_S = 600
 # From the second quarter of the run to the last, a resource may grow by a quarter and by this much.
 ALLOWANCE = {
     'resident KiB': 16 << 10,
@@ -53,14 +56,14 @@ METADATA_RETENTION = {
 INTERNAL_TOPICS = re.compile(r'__consumer_offsets|__transaction_state|__share_group_state|connect-.*|words-.*')
 INTERNAL_RETENTION = 'segment.ms=60000,delete.retention.ms=60000'
 
-pytestmark = [pytest.mark.builds('dohle_streams_library'), pytest.mark.requires(*PREREQUISITES)]
+pytestmark = [pytest.mark.builds('dohle_streams_library', 'dohle_volume'), pytest.mark.requires(*PREREQUISITES)]
 
 
 class Faults:
     """Each fault is over when its method returns."""
 
-    def __init__(self, production, nodes, programs):
-        self._production, self._cluster = production, production.cluster
+    def __init__(self, production, zones, nodes, programs):
+        self._production, self._cluster, self._zones = production, production.cluster, zones
         self._nodes, self._programs = nodes, programs
         self._random = random.Random(SEED)
         production.traffic.add(Feed(production.create_topic(MOVING, replica_assignment=[[0, 1]]), 2, 1))
@@ -70,6 +73,8 @@ class Faults:
             self.kill_node,
             self.restart_node,
             self.freeze_node,
+            self.slow_disk,
+            self.slow_link,
             self.kill_program,
             self.disconnect_store,
             self.move_partition,
@@ -92,6 +97,18 @@ class Faults:
         node.pause()
         time.sleep(self._random.choice([5, 40]))  # shorter and longer than a session
         node.resume()
+
+    def slow_disk(self):
+        self._slow_down(self._zones.slow_disk)
+
+    def slow_link(self):
+        self._slow_down(self._zones.slow_link)
+
+    def _slow_down(self, fault):
+        broker, peer = self._random.sample(self._production.brokers, 2)
+        with fault(broker):
+            eventually(lambda: broker.id in demotions(peer))
+            self._production.traffic.wait_for_progress()
 
     def kill_program(self):
         process = self._random.choice(self._programs).process
@@ -160,9 +177,10 @@ def test_nothing_is_lost_and_usage_stays_level(tmp_path):
     word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
     # With this limit the tail cache takes 32 MiB, which the load fills in about 45 minutes.
     broker_settings = BROKER_SETTINGS | METADATA_RETENTION | {'memory.limit': 256 << 20}
+    zones = Zones(tmp_path)
     with (
         production_deployment(
-            broker_settings=broker_settings, controller_settings=CONTROLLER_SETTINGS | METADATA_RETENTION
+            zones=zones, broker_settings=broker_settings, controller_settings=CONTROLLER_SETTINGS | METADATA_RETENTION
         ) as production,
         dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target,
     ):
@@ -185,7 +203,8 @@ def test_nothing_is_lost_and_usage_stays_level(tmp_path):
             cluster.run('configs', '--alter', '--topic', topic, '--add-config', INTERNAL_RETENTION)
 
         samples, started = [], time.monotonic()
-        for fault in Faults(production, [node for node in cluster.nodes if node not in measured], killed):
+        for fault in Faults(production, zones, [node for node in cluster.nodes if node not in measured], killed):
+            eventually(lambda: not demotions(production.brokers[0]), wait_s=MAX_PROBATION_S + WAIT_S)
             cluster.wait_until_ready()
             production.traffic.wait_for_progress()
             wait_for_progress(applications)

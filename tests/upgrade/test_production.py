@@ -1,6 +1,6 @@
 """The production deployment and its applications are upgraded under load, in the order of docs/UPGRADING.md.
 
-The brokers are in three zones, a partition moves, and since release 1.1 a schedule of backups runs.
+The brokers are in three zones, a partition moves, one broker's disk turns slow, and since release 1.1 a schedule of backups runs.
 """
 
 import subprocess
@@ -25,7 +25,7 @@ from deployment.production import CONTROLLER_SETTINGS
 from deployment.traffic import Feed
 from fixtures import ROOT, eventually, eventually_equal
 from fixtures.manual_nodes import start_nodes, stop_nodes
-from fixtures.probes import active_controller
+from fixtures.probes import active_controller, demotions
 
 from .conftest import OLD_CONTROLLER_SETTINGS, RELEASE_1_0, RELEASE_1_1, from_commits_since, includes
 
@@ -74,6 +74,16 @@ def finish_move(production):
     eventually_equal(lambda: production.partitions(MOVING)[0].leader, 2)
 
 
+def upgrade_nodes(production, nodes, applications):
+    for node in nodes:
+        production.cluster.run('safe-to-stop', '--node-id', node.id, '--wait', 100)
+        stop_nodes(node)
+        node.command[node.command.index('server') - 1] = dohle.binary()
+        start_nodes(node)
+        production.traffic.wait_for_progress()
+        wait_for_progress(applications)
+
+
 def test_nothing_is_lost_in_a_rolling_upgrade(commit, old_binary, old_word_count, monkeypatch, tmp_path):
     word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
     zones = Zones(tmp_path)
@@ -97,13 +107,15 @@ def test_nothing_is_lost_in_a_rolling_upgrade(commit, old_binary, old_word_count
         monkeypatch.undo()
 
         active = active_controller(cluster)
-        for node in sorted(cluster.nodes, key=lambda node: node is active):
-            cluster.run('safe-to-stop', '--node-id', node.id, '--wait', 100)
-            stop_nodes(node)
-            node.command[0] = dohle.binary()
-            start_nodes(node)
+        controllers = sorted(cluster.nodes[cluster.brokers :], key=lambda node: node is active)
+        *healthy, slow = production.brokers
+        upgrade_nodes(production, healthy, applications)
+        with zones.slow_disk(slow):
             production.traffic.wait_for_progress()
-            wait_for_progress(applications)
+            upgrade_nodes(production, [slow, *controllers], applications)
+            eventually_equal(lambda: demotions(healthy[0]).get(slow.id), 'disk')
+        eventually_equal(lambda: demotions(healthy[0]), {})
+        cluster.wait_until_ready()
         finish_move(production)
 
         for program in programs:

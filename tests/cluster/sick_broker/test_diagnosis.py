@@ -8,9 +8,9 @@ import dohle
 import pytest
 import requests
 from fixtures import WAIT_S, eventually, eventually_equal
-from fixtures.probes import outcome_of, retried
+from fixtures.probes import demotions, outcome_of, retried
 
-from .test_sick_broker import demotions, frozen
+from .test_sick_broker import frozen
 
 pytestmark = [pytest.mark.long, pytest.mark.alone]
 

@@ -4,16 +4,17 @@ Each test uses another broker, because a relapse extends the probation.
 """
 
 import contextlib
+import functools
 import re
-import struct
 import time
 
 import dohle
 import pytest
 from deployment import AUTHORIZER, PREREQUISITES, TIMEOUTS, production_deployment
+from deployment.distance import set_volume
 from fixtures import built, eventually, eventually_equal, requires
 from fixtures.manual_nodes import restart
-from fixtures.probes import metric, outcome_of, request, retried
+from fixtures.probes import demotions, metric, outcome_of, request, retried
 
 from .application import Application
 
@@ -42,13 +43,6 @@ def production():
 
 def peers_of(production, broker):
     return [each for each in production.brokers if each is not broker]
-
-
-def demotions(node):
-    """The causes in this node's metrics, by broker."""
-    page = request(f'{node.url}/metrics').text
-    found = re.findall(r'(?m)^dohle_broker_degraded\{broker="(\d+)",cause="(\w+)"\} 1$', page)
-    return {int(broker): cause for broker, cause in found}
 
 
 def run_at(production, broker, *command):
@@ -96,12 +90,7 @@ def open_transaction(production, broker, name):
 def attach_volume(broker):
     """Restarts the broker, and returns a function that sets the microseconds that are added to each of its flushes."""
     volume = broker.directory / 'volume'
-
-    def delay_flushes(microseconds):
-        with volume.open('r+b') as file:  # the broker has mapped it, so it must not be truncated
-            file.write(struct.pack('qq', microseconds, 0))
-
-    volume.touch()
+    delay_flushes = functools.partial(set_volume, volume)
     delay_flushes(0)
     broker.command = [
         'env',
