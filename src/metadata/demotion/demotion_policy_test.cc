@@ -131,8 +131,8 @@ TEST(DemotionPolicy, AStartingBrokerLeadsNewPartitionsUnlessItStaysUnreachable) 
     brokers.delay = [is_reachable](auto from, auto to) {
       return from != to && to == 2 && !is_reachable ? kForeverMs : 2;
     };
-    for (std::int64_t ms = 0; ms < 5000; ms += kDelayReportInterval.ms()) {
-      brokers.run(kDelayReportInterval.ms());
+    for (std::int64_t ms = 0; ms < 5000; ms += kDelayReportInterval.count()) {
+      brokers.run(kDelayReportInterval.count());
       EXPECT_FALSE(brokers.policy.is_avoided_for_new_partitions(1)) << ms;
       EXPECT_EQ(brokers.policy.is_avoided_for_new_partitions(2), !is_reachable && ms >= brokers.limits.stall.ms())
           << ms;
