@@ -15,11 +15,6 @@ constexpr int kMaxFetchesInFlight = 2 * kMaxFetchDepth;
 
 }  // namespace
 
-FetchWindow::FetchWindow(int max_depth, std::int32_t max_bytes, int shards)
-    : max_depth_(std::min(max_depth, kMaxFetchDepth)),
-      max_small_depth_(std::min(max_depth_, std::max(max_depth / shards, 2))),
-      max_bytes_(max_bytes) {}
-
 void FetchWindow::set_pipelined(bool is_pipelined) {
   is_pipelined_ = is_pipelined;
   if (!is_pipelined) depth_ = 1;
@@ -41,13 +36,14 @@ void FetchWindow::on_request(runtime::MonotonicTime now) {
   last_request_at_ = now;
 }
 
-void FetchWindow::on_response(bool has_rows, std::uint64_t bytes) {
+void FetchWindow::on_response(bool has_rows, std::uint64_t bytes, int sessions) {
   DOHLE_CHECK(in_flight_ > 0);
   --in_flight_;
   ++processing_;
   has_backlog_ = std::cmp_greater(2 * bytes, response_bytes());
   if (!is_pipelined_) return;
-  const int limit = has_backlog_ || bytes >= kLargeResponseBytes ? max_depth_ : max_small_depth_;
+  const int share = has_backlog_ || bytes >= kLargeResponseBytes ? max_depth_ : std::max(max_depth_ / sessions, 2);
+  const int limit = std::min({share, max_depth_, kMaxFetchDepth});
   depth_ = std::max(has_rows && depth_ <= limit ? std::min(depth_ + 1, limit) : depth_ - 1, 1);
   // A response has at least one batch, however small its share. The factor lets the depth grow with full responses.
   const std::uint64_t fitting = 1 + (2 * static_cast<std::uint64_t>(max_bytes_) / std::max<std::uint64_t>(bytes, 1));

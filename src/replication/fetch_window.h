@@ -24,9 +24,8 @@ class FetchWindow {
   // From this size on, the cost of a request is small beside that of its records.
   static constexpr std::uint64_t kLargeResponseBytes = 64U << 10U;
 
-  // `max_bytes` are shared by the responses of all slots. The windows of the node's `shards` divide `max_depth` while
-  // their responses are small, so that more shards do not spread the same records over more requests.
-  FetchWindow(int max_depth, std::int32_t max_bytes, int shards = 1);
+  // `max_bytes` are shared by the responses of all slots.
+  FetchWindow(int max_depth, std::int32_t max_bytes) : max_depth_(max_depth), max_bytes_(max_bytes) {}
 
   // Whether the leader has accepted a pipeline for the current session.
   void set_pipelined(bool is_pipelined);
@@ -44,13 +43,13 @@ class FetchWindow {
   [[nodiscard]] std::int32_t response_bytes() const { return max_bytes_ / depth_; }
 
   void on_request(runtime::MonotonicTime now);
-  // Also for a request that has failed. on_processed() follows each call.
-  void on_response(bool has_rows, std::uint64_t bytes);
+  // Also for a request that has failed. on_processed() follows each call. While responses are small, `sessions` divide
+  // the maximum depth, and each gets at least two slots.
+  void on_response(bool has_rows, std::uint64_t bytes, int sessions = 1);
   void on_processed();
 
  private:
   int max_depth_;
-  int max_small_depth_;  // for small responses
   std::int32_t max_bytes_;
   int depth_ = 1;  // the number of slots: it grows with traffic, and shrinks when requests return empty
   int in_flight_ = 0;

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include <replication/pipeline_share.h>
+
 namespace dohle::replication {
 namespace {
 
@@ -47,12 +49,12 @@ TEST(FetchWindow, DepthFollowsTheTraffic) {
 TEST(FetchWindow, ShardsDivideTheDepthWhileResponsesAreSmall) {
   for (int shards = 1; shards <= 16; ++shards) {
     for (const int max_depth : {1, 2, 16, 64, 256}) {
-      FetchWindow window(max_depth, 10 << 20, shards);
+      FetchWindow window(max_depth, 10 << 20);
       window.set_pipelined(true);
       int in_flight = fill_slots(window);
       const auto depth_with = [&](std::uint64_t bytes) {
         for (int response = 0; response < 40; ++response) {
-          window.on_response(true, bytes);
+          window.on_response(true, bytes, shards);
           window.on_processed();
           in_flight += fill_slots(window) - 1;
         }
@@ -64,6 +66,25 @@ TEST(FetchWindow, ShardsDivideTheDepthWhileResponsesAreSmall) {
       EXPECT_EQ(depth_with(1000), share);
     }
   }
+}
+
+TEST(PipelineShare, CountsOnlySessionsWithFrequentResponses) {
+  BusySessions sessions;
+  PipelineShare own(sessions.with(BrokerId(1)));
+  PipelineShare rare(sessions.with(BrokerId(1)));
+  PipelineShare other_leader(sessions.with(BrokerId(2)));
+  runtime::MonotonicTime now;
+  {
+    PipelineShare frequent(sessions.with(BrokerId(1)));
+    for (int step = 0; step < 20; ++step) {
+      now = now + PipelineShare::kBusyInterval;
+      const int busy = frequent.on_response(now);
+      EXPECT_EQ(other_leader.on_response(now), 1);
+      EXPECT_EQ(own.on_response(now), 2);
+      if (step % 2 == 1) EXPECT_EQ(rare.on_response(now), busy + 1);
+    }
+  }
+  EXPECT_EQ(own.on_response(now), 1);
 }
 
 TEST(FetchWindow, AcknowledgementsAreMergedOnlyWhileTheWindowIsOverfull) {

@@ -96,13 +96,15 @@ struct ReplicaFetcher::Round {
   }
 };
 
-ReplicaFetcher::ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerId leader, FetcherConfig config)
+ReplicaFetcher::ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerId leader, FetcherConfig config,
+                               BusySessions& busy_sessions)
     : shard_(shard),
       host_(host),
       leader_(leader),
       config_(std::move(config)),
       session_(std::make_unique<FetcherSession>(config_.partition_bytes, config_.max_in_flight > 1)),
-      window_(std::make_unique<FetchWindow>(config_.max_in_flight, config_.response_bytes, config_.shards)) {}
+      window_(std::make_unique<FetchWindow>(config_.max_in_flight, config_.response_bytes)),
+      share_(busy_sessions.with(leader)) {}
 
 ReplicaFetcher::~ReplicaFetcher() = default;
 
@@ -340,7 +342,8 @@ Task<void> ReplicaFetcher::exchange(std::shared_ptr<transport::Peer> peer, std::
   }
   repeat_moved_positions();
   window_->set_pipelined(session_->is_pipelined());
-  window_->on_response(!answer->given.empty(), answer->reply.bytes.size());
+  window_->on_response(!answer->given.empty(), answer->reply.bytes.size(), share_.on_response(host_.now()));
+  if (session_->wanted() == 0) share_.leave();
   news_.set();
   co_await accept(std::move(answer));
   window_->on_processed();

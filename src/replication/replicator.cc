@@ -40,10 +40,10 @@ void Replicator::on_damage(const Partition& partition) { health_.on_damage(parti
 
 Replicator::Fetchers Replicator::make_fetchers(BrokerId leader) {
   FetcherConfig config = here_.broker().replication_config().fetcher;
-  config.shards = static_cast<int>(here_.broker().shard_count());
   config.security = here_.broker().peer_security();
   const auto make = [&] {
-    auto fetcher = std::make_shared<ReplicaFetcher>(here_.shard(), *this, leader, config);
+    auto fetcher =
+        std::make_shared<ReplicaFetcher>(here_.shard(), *this, leader, config, here_.broker().busy_sessions());
     fetcher->reach(here_.endpoint_of(*here_.image(), leader));
     return fetcher;
   };

@@ -14,6 +14,7 @@
 #include <metadata/controller_channel.h>
 #include <replication/broker_session.h>
 #include <replication/pace_signals.h>
+#include <replication/pipeline_share.h>
 #include <replication/replica_fetcher.h>
 #include <replication/replication_quota.h>
 #include <runtime/clock.h>
@@ -53,6 +54,7 @@ class LocalBroker {
   [[nodiscard]] BrokerSession& session() { return session_; }
   [[nodiscard]] ReplicationQuotas& quotas() { return quotas_; }
   [[nodiscard]] PaceSignals& pace_signals() { return pace_signals_; }
+  [[nodiscard]] BusySessions& busy_sessions() { return busy_sessions_; }
   // For connections to the inter-broker listener.
   [[nodiscard]] const transport::ClientSecurityRef& peer_security() const { return peer_security_; }
 
@@ -69,6 +71,7 @@ class LocalBroker {
   storage::LogManager* logs_ = nullptr;
   std::atomic<std::int64_t> epoch_{-1};
   PaceSignals pace_signals_;
+  BusySessions busy_sessions_;
   BrokerSession session_;
   ReplicationQuotas quotas_;
   transport::ClientSecurityRef peer_security_;

@@ -16,6 +16,7 @@
 #include <base/result.h>
 #include <replication/fetch_pipeline.h>
 #include <replication/partition.h>
+#include <replication/pipeline_share.h>
 #include <runtime/network.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
@@ -34,7 +35,6 @@ struct FetcherConfig {
   std::int32_t partition_bytes = 1 << 20;                // replica.fetch.max.bytes
   std::int32_t response_bytes = 10 << 20;                // replica.fetch.response.max.bytes
   int max_in_flight = kMaxFetchDepth;                    // replica.fetch.max.in.flight
-  int shards = 1;                                        // of this node, which divide max_in_flight
   runtime::Duration backoff = std::chrono::seconds(1);   // replica.fetch.backoff.ms, the longest pause
   runtime::Duration timeout = std::chrono::seconds(30);  // replica.socket.timeout.ms
   transport::ClientSecurityRef security{};
@@ -46,7 +46,8 @@ class FetchWindow;
 class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher> {
  public:
   // `shard` and `host` outlive close().
-  ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerId leader, FetcherConfig config);
+  ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerId leader, FetcherConfig config,
+                 BusySessions& busy_sessions);
   ~ReplicaFetcher();
   ReplicaFetcher(const ReplicaFetcher&) = delete;
   ReplicaFetcher& operator=(const ReplicaFetcher&) = delete;
@@ -119,6 +120,7 @@ class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher>
   std::deque<Moved> moved_;
   std::unique_ptr<FetcherSession> session_;
   std::unique_ptr<FetchWindow> window_;
+  PipelineShare share_;
   int failures_ = 0;                 // of requests, in a row
   runtime::MonotonicTime retry_at_;  // after the last of them
   std::size_t in_work_ = 0;  // partitions
