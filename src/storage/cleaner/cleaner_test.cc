@@ -230,6 +230,20 @@ TEST(Compaction, KeepsTheLastRecordOfEachKey) {
   }
 }
 
+TEST(Compaction, TheMaximumLagAlsoAppliesToAnIdleLog) {
+  CompactedLife life;
+  life.config.max_compaction_lag_ms = 1'000'000;
+  life.log->update_config(life.config);
+  for (int i = 0; i < 3; ++i) life.append("key", std::to_string(i));
+  life.commit();
+  life.wait(990);
+  EXPECT_EQ(life.log->segment_count(), 1U);
+  life.wait(1000);
+  EXPECT_EQ(life.read(), (Content{{"key", "2"}}));
+  EXPECT_EQ(life.records_seen, 1);
+  EXPECT_EQ(life.log->segment_count(), 2U);
+}
+
 TEST(Compaction, StopsWhenThePolicyChangesToDelete) {
   int compacted_runs = 0;
   for (int change_ms = 900; change_ms < 1500; change_ms += 10) {

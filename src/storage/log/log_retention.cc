@@ -72,6 +72,12 @@ Result<int> Log::delete_old_segments(std::int64_t now_ms) {
   return state_->delete_by_plan(facts, state_->plan_deletion(facts, now_ms));
 }
 
+Result<bool> Log::State::is_active_overdue(std::int64_t now_ms, Probe probe) {
+  if (!config.cleanup_compact || config.max_compaction_lag_ms == kMaxLong || segments.active().empty()) return false;
+  DOHLE_ASSIGN(const std::int64_t first, segments.active().first_batch_timestamp(probe));
+  return first > 0 && first < now_ms - config.max_compaction_lag_ms;
+}
+
 runtime::Task<Result<int>> Log::State::delete_old_segments_waiting(std::int64_t now_ms) {
   const auto self = shared_from_this();
   const auto turn = co_await door.lock();
@@ -79,13 +85,18 @@ runtime::Task<Result<int>> Log::State::delete_old_segments_waiting(std::int64_t 
   if (abandoned) co_return fail(Errc::kClosed, "the log was removed");
   auto facts = co_await look_until_warm(services.disk, [this](Probe probe) { return describe_segments(probe); });
   if (!facts) co_return std::unexpected(facts.error());
+  DOHLE_CO_ASSIGN(const bool is_overdue, co_await look_until_warm(services.disk, [this, now_ms](Probe probe) {
+                    return is_active_overdue(now_ms, probe);
+                  }));
   if (segments.active().has_stale_tail()) {
     const RetentionPlan expected = plan_deletion(*facts, now_ms);
     // A roll would free the rest of the file on the shard.
-    if (expected.rolls || expected.delete_count == facts->size()) DOHLE_CO_TRY(co_await fit_file_in_turn());
+    if (is_overdue || expected.rolls || expected.delete_count == facts->size())
+      DOHLE_CO_TRY(co_await fit_file_in_turn());
     if (abandoned) co_return 0;
   }
-  const RetentionPlan plan = plan_deletion(*facts, now_ms);
+  RetentionPlan plan = plan_deletion(*facts, now_ms);
+  plan.rolls |= is_overdue;
   if (config.tiering.enabled && plan.delete_count < facts->size() && (*facts)[plan.delete_count].base > log_start) {
     DOHLE_CO_TRY(co_await save_local_start((*facts)[plan.delete_count].base));
     if (!config.tiering.enabled || abandoned) co_return 0;
