@@ -282,6 +282,29 @@ TEST(Compaction, KeepsUpWhileCheckpointsAreSlow) {
   EXPECT_GT(life.log->cleaned_end(), Offset(400));
 }
 
+TEST(Compaction, LogsThatAwaitACheckpointDoNotDelayOthers) {
+  CompactedLife life;
+  const auto fill = [&] {
+    for (int i = 0; i < 30; ++i) {
+      life.append("key", std::to_string(i));
+      life.commit();
+    }
+  };
+  life.world.shards.hang_io("checkpoint", std::chrono::seconds(60));
+  Log* const ready = life.log;
+  for (int i = 0; i < 100; ++i) life.append("key", std::to_string(i));
+  life.commit();
+  for (int topic = 0; topic < 5; ++topic) {
+    life.log = &life.world.log("held-" + std::to_string(topic), 0, life.config);
+    fill();
+  }
+  life.wait(3);
+  EXPECT_GT(ready->cleaned_end(), Offset(80));
+  EXPECT_EQ(life.log->cleaned_end(), Offset(0));
+  life.wait(65);
+  EXPECT_GT(life.log->cleaned_end(), Offset(15));
+}
+
 TEST(Compaction, AHungDiskDoesNotHoldUpAnother) {
   CompactedLife life;
   life.world.stop_cleanly();

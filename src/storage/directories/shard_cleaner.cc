@@ -36,6 +36,8 @@ runtime::Task<void> ShardLogsImpl::keep_clean(ShardLogsImpl* self) {
       if (!co_await clean(self, *dirtiest)) self->not_cleaned_.insert(*dirtiest);
       co_await self->locks_.cleaner.unlock();
     }
+    // Beside busy logs, the journal would keep their entries until it is full. The next round compacts them.
+    for (Disk* const disk : self->wanted_checkpoints_) disk->commit_log().settle_journal();
   }
 }
 
@@ -81,6 +83,7 @@ runtime::Task<std::optional<TopicPartition>> ShardLogsImpl::find_dirtiest(ShardL
   double largest_ratio = 0;
   std::int64_t longest_delay_ms = 0;
   self->cleaner_looked_ = self->shard_.clock().now();
+  self->wanted_checkpoints_.clear();
   std::erase_if(self->uncleanable_, [&](const auto& each) { return !self->logs_.contains(each.first); });
   for (;;) {
     co_await runtime::maybe_yield();
@@ -90,8 +93,9 @@ runtime::Task<std::optional<TopicPartition>> ShardLogsImpl::find_dirtiest(ShardL
     Log& log = *next->second.log;
     if (!log.config().cleanup_compact) continue;
     if (log.take_repaired()) self->uncleanable_.erase(*looked_at);
-    const auto checked = co_await unless_stalled(
-        &next->second.slot->directory->disk(), log.needs_cleaning(self->settled_clock_.wall_ms()), self->gate_.enter());
+    Disk* const disk = &next->second.slot->directory->disk();
+    const auto checked =
+        co_await unless_stalled(disk, log.needs_cleaning(self->settled_clock_.wall_ms()), self->gate_.enter());
     if (!checked || !*checked) continue;
     const CleaningNeed& need = **checked;
     if (const auto at = self->uncleanable_.find(*looked_at); at != self->uncleanable_.end()) {
@@ -99,6 +103,9 @@ runtime::Task<std::optional<TopicPartition>> ShardLogsImpl::find_dirtiest(ShardL
       const std::uint64_t bytes = there == nullptr ? 0 : there->size_bytes();
       at->second = static_cast<std::uint64_t>(need.dirty_ratio * static_cast<double>(bytes));
       continue;
+    }
+    if (need.awaits_checkpoint && std::ranges::count(self->wanted_checkpoints_, disk) == 0) {
+      self->wanted_checkpoints_.push_back(disk);
     }
     largest_ratio = std::max(largest_ratio, need.dirty_ratio);
     if (need.dirty_ratio > 0) longest_delay_ms = std::max(longest_delay_ms, co_await delay_of(self, *looked_at));

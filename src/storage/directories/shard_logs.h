@@ -185,6 +185,7 @@ class ShardLogsImpl final : public ShardLogs {
   runtime::MonotonicTime cleaner_looked_;
   bool is_cleaner_queued_ = false;  // behind another shard's
   std::map<TopicPartition, std::uint64_t> uncleanable_;  // with their dirty bytes
+  std::vector<Disk*> wanted_checkpoints_;                // by the last search for the dirtiest log
   std::set<TopicPartition> not_cleaned_;                 // what failed is tried again in the next round
   std::int64_t last_retention_ms_ = 0;
   bool retention_running_ = false;

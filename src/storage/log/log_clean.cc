@@ -94,28 +94,14 @@ Task<Result<CleaningNeed>> Log::needs_cleaning(std::int64_t now_ms) {
   DOHLE_CO_ASSIGN(const CleaningPlan whole, co_await state->plan_cleaning(now_ms, true));
   CleaningNeed need{.dirty_ratio = whole.dirty_ratio(), .is_due = whole.is_due(state->config)};
   if (!need.is_due || state->first_in_journal() >= whole.end) co_return need;
-  DOHLE_CO_ASSIGN(CleaningPlan settled, co_await state->plan_cleaning(now_ms));
-  if (!settled.is_due(state->config)) {
-    co_await state->leave_journal(whole.end);
-    DOHLE_CO_ASSIGN(settled, co_await state->plan_cleaning(now_ms));
-  }
+  DOHLE_CO_ASSIGN(const CleaningPlan settled, co_await state->plan_cleaning(now_ms));
   need.is_due = settled.is_due(state->config);
+  need.awaits_checkpoint = !need.is_due;
   co_return need;
 }
 
 Offset Log::State::first_in_journal() const {
   return journaled_segments.first_held(services.disk.commit_log().journal_cleared());
-}
-
-// Beside busy logs the journal would hold records of this one until it is full.
-Task<void> Log::State::leave_journal(Offset end) {
-  constexpr int kTries = 40;
-  constexpr auto kBetweenTries = std::chrono::milliseconds(50);
-  for (int tries = 0; tries < kTries && first_in_journal() < end; ++tries) {
-    if (abandoned || services.disk.offline()) co_return;
-    services.disk.commit_log().settle_journal();  // has no effect during a checkpoint
-    co_await runtime::sleep_for(kBetweenTries);
-  }
 }
 
 Task<Result<CleaningReport>> Log::State::clean(CleaningLimits limits, std::int64_t now_ms, runtime::StopSource& stop) {

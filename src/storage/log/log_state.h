@@ -113,8 +113,6 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   [[nodiscard]] runtime::Task<Result<CleaningPlan>> plan_cleaning(std::int64_t now_ms, bool despite_journal = false);
   // The journal has no entries of the segments below it.
   [[nodiscard]] Offset first_in_journal() const;
-  // Waits briefly for first_in_journal() to reach `end`.
-  [[nodiscard]] runtime::Task<void> leave_journal(Offset end);
   [[nodiscard]] runtime::Task<Result<CleaningReport>> clean(CleaningLimits limits, std::int64_t now_ms,
                                                             runtime::StopSource& stop);
 

@@ -1,6 +1,7 @@
 #include "repair/log_repair.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <limits>
 #include <string>
@@ -189,9 +190,13 @@ Task<Result<>> LogRepair::seal(Offset base) {
     if (log_->segments.active().base() <= base) co_return changed_during_repair();
   }
   DOHLE_CO_TRY(co_await log_->commit(log_->log_end));
-  co_await log_->leave_journal(base.next());
-  if (log_->first_in_journal() <= base) {
-    co_return fail(Errc::kWouldBlock, "the journal still holds batches of the segment");
+  // This may need the checkpoint that is running, and another one.
+  constexpr int kMaxTries = 600;
+  for (int tries = 0; log_->first_in_journal() <= base; ++tries) {
+    if (tries == kMaxTries) co_return fail(Errc::kWouldBlock, "the journal still holds batches of the segment");
+    DOHLE_CO_TRY(check_wanted());
+    log_->services.disk.commit_log().settle_journal();  // has no effect during a checkpoint
+    co_await runtime::sleep_for(std::chrono::milliseconds(50));
   }
   co_return check_wanted();
 }

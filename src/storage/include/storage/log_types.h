@@ -123,6 +123,7 @@ struct ScannedSegment {
 struct CleaningNeed {
   double dirty_ratio = 0;
   bool is_due = false;
+  bool awaits_checkpoint = false;  // it would be due, but the journal has entries of its dirty segments
 };
 struct CleaningLimits {
   std::size_t most_keys = 0;    // that are known at a time
