@@ -18,14 +18,19 @@ Request::Request(ServerConnectionRef connection, Admitted admitted, Slice frame,
 Request::~Request() {
   if (!answered_) close_connection("a request was abandoned");
   connection_->release({static_cast<Pool>(admitted_.pool), admitted_.bytes});
+  if (reserved_response_bytes_ > 0) runtime::spawn(connection_->server().release_response(reserved_response_bytes_));
 }
 
 ConnectionContext& Request::connection() const { return *connection_; }
 
-runtime::Task<runtime::Mutex::Hold> Request::begin_large_response() {
-  auto hold = co_await connection_->server().begin_large_response();
+runtime::Task<bool> Request::reserve_response(std::uint64_t bytes) {
+  // Such a response takes about a time slice, so few of them are under construction at once.
+  constexpr std::uint64_t kMaxUnreservedBytes = 256U << 10U;
+  if (bytes <= kMaxUnreservedBytes) co_return true;
+  DOHLE_CHECK(std::exchange(reserved_response_bytes_, bytes) == 0);
+  co_await connection_->server().reserve_response(bytes, connection_->closed());
   attribute_turn_to(header_);
-  co_return hold;
+  co_return !connection_->closed().stopped();
 }
 
 void Request::enqueued() {

@@ -4,6 +4,7 @@
 #include <base/log.h>
 #include <runtime/start_all.h>
 
+#include "response_memory.h"
 #include "shard_server.h"
 
 namespace dohle::transport {
@@ -24,7 +25,10 @@ constexpr runtime::Duration kWarningInterval = std::chrono::minutes(1);
 
 Server::Server(runtime::Shards& shards, const std::function<RequestSink&(std::size_t shard)>& sink_of,
                ServerOptions options)
-    : shards_(&shards), options_(std::move(options)), limits_(options_.limits) {
+    : shards_(&shards),
+      options_(std::move(options)),
+      limits_(options_.limits),
+      response_memory_(std::make_unique<ResponseMemory>(shards.at(0), options_.request_bytes / 2 * shards.size())) {
   room_.set();
   for (std::size_t id = 0; id < shards.size(); ++id) {
     parts_.push_back(std::make_unique<ShardServer>(*this, shards, id, sink_of(id), options_));

@@ -374,6 +374,29 @@ TEST_P(RequestMemoryTest, LargeFrameHoldsTheMemoryOfAllShardsButSmallFramesPass)
   EXPECT_EQ(clients_[9]->answers(1).size(), 1U);
 }
 
+TEST_P(RequestMemoryTest, StalledLargeFrameStaysWhileOthersHaveMemory) {
+  const std::string frame = frame_of(1, std::string(kTotalBytes / 2, 'b'));
+  clients_[3]->send(frame.substr(0, 1000));
+  shards.advance(seconds(20));
+  for (const auto& client : clients_) {
+    if (client == clients_[3]) continue;
+    client->send(frame_of(1, std::string(30'000, 'b')));
+    EXPECT_EQ(client->answers(1).size(), 1U);
+  }
+  clients_[3]->send(frame.substr(1000));
+  EXPECT_EQ(clients_[3]->answers(1).size(), 1U);
+}
+
+// Each takes the whole budget, for a millisecond.
+TEST_P(RequestMemoryTest, LargeResponsesShareOneBudgetAndNeedAnOpenConnection) {
+  for (const auto& client : clients_) client->send(frame_of(1, "build 10"));
+  shards.advance(std::chrono::microseconds(4500));
+  EXPECT_EQ(std::ranges::count(handled(), "built"), 4);
+  clients_.clear();
+  shards.advance(seconds(1));
+  EXPECT_EQ(std::ranges::count(handled(), "built"), 5);
+}
+
 TEST_P(RequestMemoryTest, StalledLargeFrameMakesWayForAnotherShard) {
   clients_[3]->send(large_.substr(0, 1000));
   shards.run_until_idle();
@@ -413,15 +436,12 @@ TEST_P(ServerTest, FullBuffersHoldBackNewRequests) {
 
 TEST_P(ServerTest, LargeResponsesAreBuiltOnlyWhileTheBuffersHaveRoom) {
   shards.fabric().set_pipe_bytes(1000);
-  start({.buffer_bytes = 100'000 * GetParam()});
+  start({.request_bytes = 10'000, .buffer_bytes = 100'000 * GetParam()});
   std::vector<std::unique_ptr<RawClient>> clients;
   for (std::size_t i = 0; i < 10 * GetParam(); ++i) clients.push_back(connect());
   for (const auto& client : clients) client->send(frame_of(1, "build 60000"));
   shards.advance(seconds(1));
   EXPECT_LE(std::ranges::count(handled(), "built"), 3 * GetParam());
-  clients.clear();
-  shards.advance(seconds(1));
-  EXPECT_EQ(std::ranges::count(handled(), "built"), 10 * GetParam());
 }
 
 TEST_P(ServerTest, WhoClosesWhileWaitingForMemoryIsForgotten) {

@@ -8,6 +8,7 @@
 #include <base/log.h>
 #include <base/mark.h>
 
+#include "response_memory.h"
 #include "server_connection.h"
 
 namespace dohle::transport {
@@ -154,34 +155,37 @@ bool ShardServer::admit(Pool pool, std::uint64_t bytes, ServerConnection& connec
   }
   const Admission::Ticket ticket = admission(pool).request(bytes);
   if (ticket == Admission::kAdmitted) return true;
+  publish_waiting(pool);
   ++totals_.waits_for_memory;
   waiting_[static_cast<std::size_t>(pool)].emplace(ticket, &connection);
   return false;
 }
 
-std::pair<std::size_t, std::size_t> ShardServer::lenders(Pool pool, std::uint64_t bytes) const {
-  const std::uint64_t budget = admission(pool).largest_frame();
-  const std::size_t count = (bytes + budget - 1) / budget;
-  const std::size_t first = std::min(shard_->id(), server_->parts_.size() - count);
-  return {first, first + count};
+void ShardServer::publish_waiting(Pool pool) {
+  has_waiting_[static_cast<std::size_t>(pool)].store(admission(pool).waiting() > 0, std::memory_order_relaxed);
+}
+
+std::uint64_t ShardServer::part_of(std::uint64_t borrowed_bytes) const {
+  return (borrowed_bytes + server_->parts_.size() - 1) / server_->parts_.size();
 }
 
 // In ascending order of the shards, so that two borrowers never wait for each other.
 runtime::Task<void> ShardServer::borrow(Pool pool, std::uint64_t bytes, Admission::Ticket borrower) {
   const auto inside = gate_.enter();
   // At least one lender is another shard, so admit() has returned before the connection is notified.
-  for (auto [id, end] = lenders(pool, bytes); id < end; ++id) {
-    ShardServer* const lender = &on_shard(id);
-    co_await submit_to(lender->shard(), [lender, pool] { return lender->lend(pool); });
+  for (const auto& part : server_->parts_) {
+    co_await submit_to(part->shard(),
+                       [lender = part.get(), pool, lent = part_of(bytes)] { return lender->lend(pool, lent); });
   }
   if (const auto waiting = borrowers_.extract(borrower)) co_return waiting.mapped()->admitted();
   co_await return_borrowed(pool, bytes);
 }
 
-runtime::Task<runtime::Unit> ShardServer::lend(Pool pool) {
-  const Admission::Ticket ticket = admission(pool).request(admission(pool).largest_frame());
+runtime::Task<runtime::Unit> ShardServer::lend(Pool pool, std::uint64_t bytes) {
+  const Admission::Ticket ticket = admission(pool).request(bytes);
   if (ticket != Admission::kAdmitted) {
     ++totals_.waits_for_memory;
+    publish_waiting(pool);
     co_await waiting_loans_[static_cast<std::size_t>(pool)][ticket].future();
   }
   co_return runtime::Unit{};
@@ -189,10 +193,9 @@ runtime::Task<runtime::Unit> ShardServer::lend(Pool pool) {
 
 runtime::Task<void> ShardServer::return_borrowed(Pool pool, std::uint64_t bytes) {
   const auto inside = gate_.enter();
-  for (auto [id, end] = lenders(pool, bytes); id < end; ++id) {
-    ShardServer* const lender = &on_shard(id);
-    co_await submit_to(lender->shard(), [lender, pool] {
-      lender->wake(pool, lender->admission(pool).release(lender->admission(pool).largest_frame()));
+  for (const auto& part : server_->parts_) {
+    co_await submit_to(part->shard(), [lender = part.get(), pool, lent = part_of(bytes)] {
+      lender->wake(pool, lender->admission(pool).release(lent));
       return runtime::Unit{};
     });
   }
@@ -221,7 +224,10 @@ std::uint32_t ShardServer::largest_frame(Pool pool) const {
 }
 
 bool ShardServer::is_contended(Pool pool, std::uint64_t bytes) const {
-  return must_borrow(pool, bytes) || admission(pool).waiting() > 0;
+  if (!must_borrow(pool, bytes)) return admission(pool).waiting() > 0;
+  return std::ranges::any_of(server_->parts_, [pool](const auto& part) {
+    return part->has_waiting_[static_cast<std::size_t>(pool)].load(std::memory_order_relaxed);
+  });
 }
 
 ServerCounts ShardServer::counts() const {
@@ -251,10 +257,14 @@ void ShardServer::wait_for_room(ServerConnection& connection) {
   if (wait_for_room_.size() == 1) look_for_room();
 }
 
-runtime::Task<runtime::Mutex::Hold> ShardServer::begin_large_response() {
-  auto hold = co_await large_response_.lock();
-  while (!has_room() && !stopping_) co_await runtime::sleep_for(kRoomWatch);
-  co_return hold;
+runtime::Task<void> ShardServer::reserve_response(std::uint64_t bytes, runtime::StopSource& closed) {
+  co_await server_->response_memory_->reserve(bytes);
+  while (!has_room() && !closed.stopped()) co_await runtime::sleep_for(kRoomWatch, &closed);
+}
+
+runtime::Task<void> ShardServer::release_response(std::uint64_t bytes) {
+  const auto inside = gate_.enter();
+  co_await server_->response_memory_->release(bytes);
 }
 
 // Memory becomes free on any shard and nobody says so.
@@ -271,6 +281,7 @@ void ShardServer::look_for_room() {
 }
 
 void ShardServer::wake(Pool pool, const std::vector<Admission::Ticket>& tickets) {
+  publish_waiting(pool);
   for (const auto ticket : tickets) {
     if (auto loan = waiting_loans_[static_cast<std::size_t>(pool)].extract(ticket)) {
       loan.mapped().set();

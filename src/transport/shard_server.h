@@ -7,7 +7,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <utility>
 
 #include <runtime/buffer_gauge.h>
 #include <runtime/shard.h>
@@ -50,12 +49,12 @@ class ShardServer {
   void evict_connections();
 
   // Memory for a frame: true when admitted at once; else `connection` is told by admitted() later. A frame that exceeds
-  // this shard's budget borrows the budgets of several shards, so the largest frame does not depend on their number.
+  // this shard's budget borrows an equal part from every shard, so the largest frame does not depend on their number.
   [[nodiscard]] bool admit(Pool pool, std::uint64_t bytes, ServerConnection& connection);
   void give_up_waiting(Pool pool, ServerConnection& connection);
   void release(Pool pool, std::uint64_t bytes);
   [[nodiscard]] std::uint32_t largest_frame(Pool pool) const;
-  // Whether others may be waiting for the memory of a frame of this size. Those on other shards are not known.
+  // Whether others may be waiting for the memory of a frame of this size.
   [[nodiscard]] bool is_contended(Pool pool, std::uint64_t bytes) const;
 
   // Whether buffers leave room for another request and its answer; long before they are full none for a peer that has
@@ -64,8 +63,9 @@ class ShardServer {
   [[nodiscard]] bool has_room_beside_answers() const { return !buffers_.is_half_full(); }
   void wait_for_room(ServerConnection& connection);
   void count_wait_for_room() { ++totals_.waits_for_buffers; }
-  // See Request.
-  [[nodiscard]] runtime::Task<runtime::Mutex::Hold> begin_large_response();
+  // See Request::reserve_response(). It also waits for room in the buffers, unless `closed` is stopped.
+  [[nodiscard]] runtime::Task<void> reserve_response(std::uint64_t bytes, runtime::StopSource& closed);
+  [[nodiscard]] runtime::Task<void> release_response(std::uint64_t bytes);
 
   // Has its answers sent when what is queued on the shard has run: requests that came together are answered together.
   void send_soon(ServerConnection& connection);
@@ -96,12 +96,12 @@ class ShardServer {
   [[nodiscard]] bool must_borrow(Pool pool, std::uint64_t bytes) const {
     return bytes > admission(pool).largest_frame();
   }
-  // The shards [first, second) whose whole budgets such a frame takes. They include this one.
-  [[nodiscard]] std::pair<std::size_t, std::size_t> lenders(Pool pool, std::uint64_t bytes) const;
+  [[nodiscard]] std::uint64_t part_of(std::uint64_t borrowed_bytes) const;
   runtime::Task<void> borrow(Pool pool, std::uint64_t bytes, Admission::Ticket borrower);
   runtime::Task<void> return_borrowed(Pool pool, std::uint64_t bytes);
-  // Completes once this shard's whole budget is reserved.
-  runtime::Task<runtime::Unit> lend(Pool pool);
+  // Completes once the bytes are reserved on this shard.
+  runtime::Task<runtime::Unit> lend(Pool pool, std::uint64_t bytes);
+  void publish_waiting(Pool pool);
   void watch();
   void look_for_room();
   void report_end(std::string listener, std::string address);
@@ -116,6 +116,7 @@ class ShardServer {
   std::array<Admission, 3> admission_;
   std::array<std::map<Admission::Ticket, ServerConnection*>, 3> waiting_;
   std::array<std::map<Admission::Ticket, runtime::Promise<>>, 3> waiting_loans_;
+  std::array<std::atomic<bool>, 3> has_waiting_{};            // for the other shards
   std::map<Admission::Ticket, ServerConnection*> borrowers_;  // that wait for borrow()
   Admission::Ticket last_borrower_ = 0;
   std::map<std::uint64_t, ServerConnection*> connections_;
@@ -128,7 +129,6 @@ class ShardServer {
   std::uint64_t not_logged_ = 0;
   runtime::BufferGauge buffers_;
   std::vector<std::uint64_t> wait_for_room_;  // connections, by number
-  runtime::Mutex large_response_;
   std::vector<ServerConnectionRef> to_send_;
   std::vector<ServerConnectionRef> sending_;  // empty but in send_in_turn()
   runtime::TimerId watch_timer_ = runtime::kNoTimer;

@@ -168,6 +168,22 @@ std::set<std::int32_t> leaders_of(const metadata::MetadataImage& image, const Me
   return leaders;
 }
 
+// Of the response, before and after its encoding.
+std::uint64_t estimate_memory(const metadata::MetadataImage& image, const MetadataRequest& request, bool all) {
+  constexpr std::uint64_t kRowBytes = 200;
+  std::uint64_t rows = 0;
+  if (all) {
+    for (const auto& [name, topic] : image.topics().by_name()) rows += 1 + topic->partitions.size();
+    return rows * kRowBytes;
+  }
+  for (const auto& asked : *request.topics) {
+    const auto* topic = asked.name && asked.topic_id.is_zero() ? image.topics().find(asked.name->get())
+                                                               : image.topics().find(TopicId{asked.topic_id});
+    rows += 1 + (topic == nullptr ? 0 : topic->partitions.size());
+  }
+  return rows * kRowBytes;
+}
+
 }  // namespace
 
 Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequest& request, const Access& access,
@@ -178,8 +194,7 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
     std::set<std::int32_t> leaders = leaders_of(*ctx.here.image(), request, all);
     if (co_await watch->wait_for_failover(std::move(leaders))) co_await settled_everywhere(ctx.here, kSettleLimit);
   }
-  auto building =
-      co_await begin_describing(ctx, all ? ctx.here.image()->topics().by_name().size() : request.topics->size());
+  if (!co_await ctx.request.reserve_response(estimate_memory(*ctx.here.image(), request, all))) co_return std::nullopt;
   const auto image = ctx.here.image();
   if (!all) {
     const ErrorCode error = check_topics(request, ctx.version());
@@ -220,7 +235,6 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
     co_await runtime::maybe_yield();
   }
   if (creates && !absent.empty()) {
-    building.reset();
     for (auto& name : absent) topic_creator.create(std::move(name), on_behalf_of_client(ctx, ctx.version()));
     co_await wait_for_controller(ctx);
     describe_created(ctx, out);

@@ -157,7 +157,8 @@ DescribeConfigsResponse describe_configs(const DescribeConfigsRequest& request, 
 // Consoles and exporters describe all topics at once, and this shard's followers must keep fetching meanwhile.
 Answer<DescribeConfigsResponse> handle_describe_configs(RequestContext& ctx, const DescribeConfigsRequest& request,
                                                         const Access& access) {
-  const auto building = co_await begin_describing(ctx, request.resources.size());
+  constexpr std::uint64_t kBytesOfATopic = 20'000;  // before and after its encoding
+  if (!co_await ctx.request.reserve_response(request.resources.size() * kBytesOfATopic)) co_return std::nullopt;
   const ConfigSource source = config_source(ctx);
   const config::NodeConfig node = current_config(source);
   DescribeConfigsResponse out;

@@ -75,15 +75,6 @@ using security::Audit;
       topic_names, [&](std::string_view topic) { return access.allows_topic(AclOperation::kDescribe, topic); });
 }
 
-// Request::begin_large_response() for a response that describes this many topics or other resources. A small one does
-// not wait behind the large ones.
-[[nodiscard]] inline runtime::Task<std::optional<runtime::Mutex::Hold>> begin_describing(RequestContext& ctx,
-                                                                                         std::size_t resources) {
-  constexpr std::size_t kMaxSmallResources = 16;
-  if (resources <= kMaxSmallResources) co_return std::nullopt;
-  co_return co_await ctx.request.begin_large_response();
-}
-
 // A response with only its top-level error code set.
 template <typename Request>
 [[nodiscard]] Request::Response reject_request(const Request& /*request*/, protocol::ErrorCode error) {

@@ -72,7 +72,7 @@ Task<void> EchoSink::handle(std::unique_ptr<Request> request) {
   }
   if (body.starts_with("enqueue after ")) co_await runtime::sleep_for(argument(body, "enqueue after "));
   if (body.starts_with("build ")) {
-    const auto hold = co_await request->begin_large_response();
+    if (!co_await request->reserve_response(1U << 20U)) co_return;
     co_await runtime::sleep_for(std::chrono::milliseconds(1));
     handled.emplace_back("built");
     co_return request->respond(frame_with(*request, std::string(std::stoul(body.substr(6)), 'a')));

@@ -95,10 +95,10 @@ class Request {
   // When the frame was complete.
   [[nodiscard]] runtime::MonotonicTime received_at() const { return admitted_.received_at; }
 
-  // For a handler that yields while it builds a response far larger than its request. A shard builds one of those at a
-  // time, and only while the buffers have room, since admission sees the size of neither. Keep the result until the
-  // response is complete, but not while waiting for another node.
-  [[nodiscard]] runtime::Task<runtime::Mutex::Hold> begin_large_response();
+  // For a handler that is about to build a response far larger than its request, in about `bytes` of memory. Waits
+  // until the node has that, and keeps it until the Request is destroyed. At most once. False if the connection has
+  // closed meanwhile, so that nobody needs the response.
+  [[nodiscard]] runtime::Task<bool> reserve_response(std::uint64_t bytes);
 
   // The first stage is done: the connection's next request may start without overtaking this one. Answering implies it.
   void enqueued();
@@ -117,6 +117,7 @@ class Request {
   Slice frame_;
   protocol::RequestHeader header_;
   Bytes body_;
+  std::uint64_t reserved_response_bytes_ = 0;
   bool enqueued_ = false;
   bool answered_ = false;
 };

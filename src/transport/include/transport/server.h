@@ -29,7 +29,8 @@ struct ListenerOptions;
 struct ServerOptions {
   std::uint32_t max_frame_bytes = 104'857'600;  // socket.request.max.bytes
   // Memory for frames, on each shard: of all clients; before authentication; of privileged listeners. A larger frame
-  // takes the memory of several shards. A quarter more is there for small frames.
+  // takes a part of every shard's. A quarter more is there for small frames, and half as much again as all shards have
+  // for clients is there for large responses that are being built.
   std::uint64_t request_bytes = 256U << 20U;
   std::uint64_t unauthenticated_bytes = 4U << 20U;
   std::uint64_t privileged_bytes = 64U << 20U;
@@ -122,6 +123,7 @@ struct ServerCounts {
   std::map<RequestKind, RequestTimes> request_times = {};
 };
 
+class ResponseMemory;
 class ShardServer;
 
 // Made, started and stopped on shard 0; its parts live on all shards.
@@ -177,6 +179,7 @@ class Server {
   runtime::MonotonicTime warn_at_;  // the earliest time of the next warning about evictions
   runtime::MonotonicTime warn_of_limit_at_;
   std::vector<std::shared_ptr<Accepting>> listeners_;
+  std::unique_ptr<ResponseMemory> response_memory_;
   std::vector<std::unique_ptr<ShardServer>> parts_;
 };
 
