@@ -2,10 +2,10 @@
 // replica.fetch.max.in.flight, so that more shards do not spread the same records over more requests.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <chrono>
-#include <map>
-#include <mutex>
+#include <cstddef>
 
 #include <base/ids.h>
 #include <runtime/clock.h>
@@ -15,15 +15,13 @@ namespace dohle::replication {
 // One for the node. Any shard may use it.
 class BusySessions {
  public:
-  // The reference stays valid.
   [[nodiscard]] std::atomic<int>& with(BrokerId leader) {
-    const std::scoped_lock lock(mutex_);
-    return by_leader_[leader];
+    return by_leader_[static_cast<std::size_t>(leader.value()) % by_leader_.size()];
   }
 
  private:
-  std::mutex mutex_;
-  std::map<BrokerId, std::atomic<int>> by_leader_;
+  // Fixed, so that it needs no lock. Two leaders with the same index only get shallower pipelines.
+  std::array<std::atomic<int>, 251> by_leader_{};
 };
 
 // One for each session.
