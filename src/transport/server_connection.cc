@@ -1,6 +1,7 @@
 #include "server_connection.h"
 
 #include <algorithm>
+#include <coroutine>
 
 #include <base/check.h>
 #include <base/log.h>
@@ -27,6 +28,11 @@ std::unique_ptr<runtime::Connection> with_tls(ShardServer& server, std::unique_p
                                                               .pacer = &server.pacer(),
                                                               .file_reader = file_reader});
 }
+
+// Like maybe_yield(), even if the turn has time left.
+struct BehindLongTasks : std::suspend_always {
+  static void await_suspend(std::coroutine_handle<> waiter) { runtime::MaybeYield::await_suspend(waiter); }
+};
 
 }  // namespace
 
@@ -241,10 +247,13 @@ Task<ShardServer*> ServerConnection::run() {
       co_await runtime::maybe_yield();
       continue;
     }
+    const bool has_used_turn = runtime::is_turn_over();
     while (must_wait(*wait) && !is_closed_) {
       release_blocking_poll();
       co_await changed_.wait();
     }
+    // Thousands of such connections would fill the run queue, and every step of a heartbeat would wait for all of them.
+    if (has_used_turn || counted_waiting_) co_await BehindLongTasks{};
     last_active_ = server_->now();
   }
 }
