@@ -7,6 +7,7 @@
 #include <base/log.h>
 #include <base/reader.h>
 #include <protocol/api_table.h>
+#include <protocol/messages/broker_heartbeat_request.h>
 #include <protocol/messages/fetch_request.h>
 #include <runtime/sync.h>
 #include <runtime/turn.h>
@@ -27,6 +28,11 @@ std::unique_ptr<runtime::Connection> with_tls(ShardServer& server, std::unique_p
                                               tls::TlsOptions{.now_ms = server.shard().clock().wall_ms(),
                                                               .pacer = &server.pacer(),
                                                               .file_reader = file_reader});
+}
+
+bool is_broker_heartbeat(Bytes frame) {
+  return frame.size() >= sizeof(std::int16_t) &&
+         load_be<std::int16_t>(frame.data()) == protocol::BrokerHeartbeatRequest::kApiKey;
 }
 
 // Like maybe_yield(), even if the turn has time left.
@@ -141,6 +147,8 @@ bool ServerConnection::may_start() const {
 }
 
 bool ServerConnection::has_room() {
+  // Its response is tiny, and a broker that misses its heartbeats is fenced.
+  if (privileged_ && frame_ && is_broker_heartbeat(frame_->bytes())) return true;
   const bool has_answers = answers_.open() + sending_count_ > 0;
   if (has_answers ? server_->has_room_beside_answers() : server_->has_room()) return true;
   if (!std::exchange(waiting_for_room_, true)) server_->wait_for_room(*this);
@@ -253,7 +261,7 @@ Task<ShardServer*> ServerConnection::run() {
       co_await changed_.wait();
     }
     // Thousands of such connections would fill the run queue, and every step of a heartbeat would wait for all of them.
-    if (has_used_turn || counted_waiting_) co_await BehindLongTasks{};
+    if (!privileged_ && (has_used_turn || counted_waiting_)) co_await BehindLongTasks{};
     last_active_ = server_->now();
   }
 }
