@@ -24,7 +24,7 @@ thread_local EventLoop* this_loop = nullptr;
 // Answers leave at the end of a turn, so that whoever comes first waits for all that are taken with it.
 constexpr int kEventsPerPoll = 16;
 constexpr Duration kTimeSlice = std::chrono::milliseconds(2);
-// What a task may use even if it begins at the end of a slice.
+// The time that a task may use even if it begins at the end of a slice.
 constexpr Duration kMinTaskTime = std::chrono::milliseconds(1);
 // A timer that is so late tells that the thread was stopped, by its disk or its host. What came meanwhile, a heartbeat
 // perhaps, is read first, for so many turns at most. Or it has too much to do: then timers must not wait each time.

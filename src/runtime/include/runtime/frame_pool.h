@@ -11,7 +11,7 @@ class FramePool {
   [[nodiscard]] static void* allocate(std::size_t bytes);
   static void release(void* frame, std::size_t bytes) noexcept;
 
-  // What a thread keeps at most. Requests for many partitions have hundreds of frames of one size at a time.
+  // Limits for each thread. A request for many partitions uses hundreds of frames of one size at a time.
   static constexpr std::size_t kLargestFrame = 4096;
   static constexpr std::size_t kKeptBytesOfASize = 512U << 10U;
 };
