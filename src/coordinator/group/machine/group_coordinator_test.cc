@@ -150,6 +150,26 @@ TEST_P(OverShards, OffsetsOfManyGroupsSurviveARestart) {
   ASSERT_EQ(described.size(), 2U);
 }
 
+TEST(RepeatedPartition, GetsOneRecordWithItsLastOffset) {
+  Node node(1);
+  const auto records = [&] { return node.writer_of("g").log_end(node.router->partition_for("g")).value(); };
+  auto request = commit_request("g", 9);
+  request.topics.push_back(commit_request("g", 8, 1).topics[0]);
+  request.topics.push_back(commit_request("g", 7).topics[0]);
+  ASSERT_EQ(commit(node, request), ErrorCode::kNone);
+  EXPECT_EQ(records(), 2);
+  EXPECT_EQ(fetch(node, "g").topics.at(0).partitions.at(0).committed_offset, 7);
+
+  protocol::OffsetDeleteRequest deletion;
+  deletion.group_id = "g";
+  deletion.topics.emplace_back().name = "orders";
+  deletion.topics[0].partitions.resize(3);
+  const auto response = node.shards.run(
+      0, [&] { return node.router->call(deletion.group_id, &GroupCoordinator::delete_offsets, context(), deletion); });
+  EXPECT_EQ(response.topics.at(0).partitions.size(), 3U);
+  EXPECT_EQ(records(), 3);
+}
+
 // A group with more offsets than one batch can hold, even as tombstones.
 class LargeGroup : public testing::Test {
  protected:

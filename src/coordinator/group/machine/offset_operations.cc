@@ -1,5 +1,7 @@
 // OffsetCommit, OffsetFetch, OffsetDelete, and the expiry of offsets.
 #include <limits>
+#include <map>
+#include <set>
 
 #include <coordinator/group/java_string.h>
 
@@ -30,12 +32,16 @@ ErrorCode for_transactions(ErrorCode error, std::int16_t api_version) {
              : error;
 }
 
+using PartitionName = std::pair<std::string_view, std::int32_t>;
+
 // What a request commits, in a transaction or not; `committed` holds what all of it have in common. One partition that
-// is not the member's refuses all.
+// is not the member's refuses all. A repeated partition gets one record, with its last offset.
 template <typename Response, typename Request>
 Decision<Response> add_offsets(Turn& turn, const Request& request, CommittedOffset committed, const GroupConfig& config,
                                const PartitionCheck& check) {
   Response response;
+  Records records;
+  std::map<PartitionName, std::size_t> indexes;
   for (const auto& topic : request.topics) {
     auto& topic_out = response.topics.emplace_back();
     topic_out.name = Text(topic.name.get());
@@ -54,9 +60,12 @@ Decision<Response> add_offsets(Turn& turn, const Request& request, CommittedOffs
       committed.offset = partition.committed_offset;
       committed.leader_epoch = partition.committed_leader_epoch;
       committed.metadata = metadata;
-      turn.add(offset_record(request.group_id, topic.name, partition.partition_index, committed));
+      const auto [at, is_new] = indexes.try_emplace({topic.name.get(), partition.partition_index}, records.size());
+      if (is_new) records.emplace_back();
+      records[at->second] = offset_record(request.group_id, topic.name, partition.partition_index, committed);
     }
   }
+  for (auto& record : records) turn.add(std::move(record));
   return response;
 }
 
@@ -186,6 +195,7 @@ Decision<protocol::OffsetDeleteResponse> GroupMachine::delete_offsets(Turn& turn
   const std::string_view group_id = request.group_id;
   turn.may_split();
   protocol::OffsetDeleteResponse response;
+  std::set<PartitionName> deleted;
   for (const auto& topic : request.topics) {
     auto& topic_out = response.topics.emplace_back();
     topic_out.name = Text(topic.name.get());
@@ -197,7 +207,8 @@ Decision<protocol::OffsetDeleteResponse> GroupMachine::delete_offsets(Turn& turn
         out.error_code = number(ErrorCode::kGroupSubscribedToTopic);
       } else if (offsets_.find(group_id, topic.name, partition.partition_index) != nullptr ||
                  offsets_.has_pending(group_id, topic.name, partition.partition_index)) {
-        turn.add(offset_tombstone(group_id, topic.name, partition.partition_index));
+        const bool is_new = deleted.emplace(topic.name.get(), partition.partition_index).second;
+        if (is_new) turn.add(offset_tombstone(group_id, topic.name, partition.partition_index));
       }
     }
   }
