@@ -47,7 +47,9 @@ class Application:
     def produce(self, rng):
         producer = Producer(self.settings)
         if self.fault == 'password':
-            eventually(lambda: (producer.poll(0.1), len(self.errors) >= 3 or self.log_in_again())[1])
+            # A login is reported after three failures at one broker, and each attempt goes to a random broker.
+            attempts = 2 * self.cluster.brokers + 1
+            eventually(lambda: (producer.poll(0.1), len(self.errors) >= attempts or self.log_in_again())[1])
             return
         bad = {'no_key': {'key': None}, 'too_large': {'value': 'x' * 3000}, 'future': {'timestamp': 2**42}}
         # The last record is always good.
