@@ -18,7 +18,7 @@ Request::Request(ServerConnectionRef connection, Admitted admitted, Slice frame,
 Request::~Request() {
   if (!answered_) close_connection("a request was abandoned");
   connection_->release({static_cast<Pool>(admitted_.pool), admitted_.bytes});
-  if (reserved_response_bytes_ > 0) runtime::spawn(connection_->server().release_response(reserved_response_bytes_));
+  if (has_reserved_response()) runtime::spawn(connection_->server().release_response(reserved_response_bytes_));
 }
 
 ConnectionContext& Request::connection() const { return *connection_; }

@@ -35,11 +35,6 @@ bool is_broker_heartbeat(Bytes frame) {
          load_be<std::int16_t>(frame.data()) == protocol::BrokerHeartbeatRequest::kApiKey;
 }
 
-// Like maybe_yield(), even if the turn has time left.
-struct BehindLongTasks : std::suspend_always {
-  static void await_suspend(std::coroutine_handle<> waiter) { runtime::MaybeYield::await_suspend(waiter); }
-};
-
 }  // namespace
 
 void attribute_turn_to(const protocol::RequestHeader& header) {
@@ -261,7 +256,7 @@ Task<ShardServer*> ServerConnection::run() {
       co_await changed_.wait();
     }
     // Thousands of such connections would fill the run queue, and every step of a heartbeat would wait for all of them.
-    if (!privileged_ && (has_used_turn || counted_waiting_)) co_await BehindLongTasks{};
+    if (!privileged_ && (has_used_turn || counted_waiting_)) co_await runtime::next_turn();
     last_active_ = server_->now();
   }
 }

@@ -158,15 +158,13 @@ DescribeConfigsResponse describe_configs(const DescribeConfigsRequest& request, 
 Answer<DescribeConfigsResponse> handle_describe_configs(RequestContext& ctx, const DescribeConfigsRequest& request,
                                                         const Access& access) {
   constexpr std::uint64_t kBytesOfATopic = 20'000;  // before and after its encoding
-  // So few need no reservation. Without one, thousands of suspended requests could each hold a response.
-  constexpr std::size_t kMaxResourcesWithoutYield = 13;
   if (!co_await ctx.request.reserve_response(request.resources.size() * kBytesOfATopic)) co_return std::nullopt;
   const ConfigSource source = config_source(ctx);
   const config::NodeConfig node = current_config(source);
   DescribeConfigsResponse out;
   for (const auto& resource : request.resources) {
     out.results.push_back(describe_resource(request, resource, source, node, access));
-    if (request.resources.size() > kMaxResourcesWithoutYield) co_await runtime::maybe_yield();
+    if (ctx.request.has_reserved_response()) co_await runtime::maybe_yield();
   }
   co_return out;
 }

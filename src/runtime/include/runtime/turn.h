@@ -17,12 +17,14 @@ namespace dohle::runtime {
 
 class [[nodiscard]] MaybeYield {
  public:
+  explicit MaybeYield(bool yields) : yields_(yields) {}
+
   [[nodiscard]] bool await_ready() const noexcept { return !yields_; }
   static void await_suspend(std::coroutine_handle<> waiter);
   bool await_resume() const noexcept { return yields_; }
 
  private:
-  bool yields_ = is_turn_over();
+  bool yields_;
 };
 
 // `co_await maybe_yield()` does nothing while the turn has time left. Otherwise the caller resumes after the next poll,
@@ -30,7 +32,9 @@ class [[nodiscard]] MaybeYield {
 // tasks that started later may have overtaken it.
 //
 // yield() in sync.h only moves the caller to the end of the run queue, to collect a batch or to leave a call stack.
-inline MaybeYield maybe_yield() { return {}; }
+inline MaybeYield maybe_yield() { return MaybeYield(is_turn_over()); }
+// Like maybe_yield(), even if the turn has time left.
+inline MaybeYield next_turn() { return MaybeYield(true); }
 
 // Attributes the running task to a request, for the log line about a long turn. The attribution ends when the task
 // suspends, except in maybe_yield(), and extends to the work that it posts to other shards. `api` must be static;

@@ -99,6 +99,8 @@ class Request {
   // until the node has that, and keeps it until the Request is destroyed. At most once. False if the connection has
   // closed meanwhile, so that nobody needs the response.
   [[nodiscard]] runtime::Task<bool> reserve_response(std::uint64_t bytes);
+  // A small response gets no reservation. Its handler must not yield, or thousands of requests could each hold one.
+  [[nodiscard]] bool has_reserved_response() const { return reserved_response_bytes_ > 0; }
 
   // The first stage is done: the connection's next request may start without overtaking this one. Answering implies it.
   void enqueued();
