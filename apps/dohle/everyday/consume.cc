@@ -20,23 +20,24 @@ namespace {
 
 OptionParser consume_parser() {
   constexpr std::string_view kFormats = "auto|text|hex|integer|float";
-  OptionParser parser("Prints the records of a topic up to its end, decoded with their schemas. It joins no group.",
-                      {{"tail", Takes::kLong, "N", "Only the newest N records that match."},
-                       {"since", Takes::kText, "TIME", "From a time such as 1h, 2027-01-31 or 2027-01-31T09:30:00Z."},
-                       {"until", Takes::kText, "TIME", "Only records before this time."},
-                       {"partition", Takes::kInt, "N", "Only this partition. May be repeated.", true},
-                       {"offset", Takes::kLong, "N", "From this offset."},
-                       {"max-messages", Takes::kLong, "N", "Stop after N records."},
-                       {"follow", Takes::kNothing, "", "Wait for new records at the end."},
-                       {"filter", Takes::kText, "CONDITION", "Only matching records, such as 'value.total > 100'."},
-                       {"uncommitted", Takes::kNothing, "", "Include open and aborted transactions."},
-                       {"keys", Takes::kNothing, "", "Print the key and a tab before each value."},
-                       {"verbose", Takes::kNothing, "", "Print the time, partition, offset, key, value and headers."},
-                       {"json", Takes::kNothing, "", "Print whole records as JSON, which `dohle produce` reads."},
-                       {"raw", Takes::kNothing, "", "Do not use the Schema Registry."},
-                       {"key-format", Takes::kText, kFormats, "How to read keys."},
-                       {"value-format", Takes::kText, kFormats, "How to read values."}},
-                      connection_options({"bootstrap-server", "registry"}));
+  OptionParser parser(
+      "Prints the records of a topic up to its end, decoded with their schemas. It joins no group.",
+      {{"tail", Takes::kLong, "N", "Only the newest N records that match."},
+       {"since", Takes::kText, "TIME", "From a time such as 1h, 2027-01-31 or 2027-01-31T09:30:00Z."},
+       {"until", Takes::kText, "TIME", "Only records before this time."},
+       {"partition", Takes::kInt, "N", "Only this partition. May be repeated.", true},
+       {"offset", Takes::kLong, "N", "From this offset."},
+       {"max-messages", Takes::kLong, "N", "Stop after N records."},
+       {"follow", Takes::kNothing, "", "Wait for new records at the end."},
+       {"filter", Takes::kText, "CONDITION", "Only matching records, such as 'key = \"anna\"' or 'value.total > 100'."},
+       {"uncommitted", Takes::kNothing, "", "Include open and aborted transactions."},
+       {"keys", Takes::kNothing, "", "Print the key and a tab before each value."},
+       {"verbose", Takes::kNothing, "", "Print the time, partition, offset, key, value and headers."},
+       {"json", Takes::kNothing, "", "Print whole records as JSON, which `dohle produce` reads."},
+       {"raw", Takes::kNothing, "", "Do not use the Schema Registry."},
+       {"key-format", Takes::kText, kFormats, "How to read keys."},
+       {"value-format", Takes::kText, kFormats, "How to read values."}},
+      connection_options({"bootstrap-server", "registry"}));
   return parser.with_forms("consume", {{.operands = "TOPIC"}});
 }
 

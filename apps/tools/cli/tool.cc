@@ -291,7 +291,9 @@ Checked<int> with_clients(const client::Properties& properties, const std::funct
 }
 
 Checked<int> with_admin(const client::Properties& properties, const std::function<Task<int>(client::Admin&)>& work) {
-  return with_cluster(properties, [&](Session session) -> Task<int> {
+  client::Properties named = properties;
+  named.try_emplace("client.id", "adminclient-1");  // as in Kafka's tools
+  return with_cluster(named, [&](Session session) -> Task<int> {
     client::Admin admin(session.cluster);
     runtime::Executor& executor = session.shards.at(0).executor();
     const auto silence =

@@ -14,6 +14,7 @@
 #include <runtime/clock.h>
 
 #include "cli/admin_calls.h"
+#include "cli/invocation.h"
 #include "cli/table.h"
 #include "groups/group_json.h"
 
@@ -111,6 +112,17 @@ void DeletionReport::print(std::string_view type) const {
 
 void print_error(std::string_view message) { fmt::print("\nError: {}\n", message); }
 
+Checked<> check_reset_time(const ParsedOptions& options) {
+  if (invocation().has_kafka_name) return {};
+  if (const auto text = options.text("by-duration"); text && !parse_duration_ms(*text)) {
+    return complain(fmt::format("--by-duration {} is not an ISO 8601 duration, such as PT10M, PT1H or P1D.", *text));
+  }
+  if (const auto text = options.text("to-datetime"); text && !parse_datetime_ms(*text)) {
+    return complain(fmt::format("--to-datetime {} is not a time such as 2027-01-31T09:30:00.000Z.", *text));
+  }
+  return {};
+}
+
 std::string quoted_list(const Names& names) {
   return join(names, ", ", [](const std::string& name) { return "'" + name + "'"; });
 }
@@ -142,6 +154,7 @@ Checked<int> run_group_command(const ParsedOptions& options, std::string_view ty
                                const std::function<Task<Checked<int>>(Admin&, const ResetPlan&)>& execute) {
   DOHLE_TRY(check_json_option(options));
   DOHLE_TRY(forbid(options, "json", {"times", "topology"}));
+  DOHLE_TRY(check_reset_time(options));
   const auto report = [&](std::string_view reason) {
     if (options.has("json")) return exit_with(reason);
     print_error(fmt::format("Executing {} group command failed due to {}", type, reason));

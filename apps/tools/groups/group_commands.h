@@ -36,6 +36,8 @@ struct DeletionReport {
 
 // On standard output, like Kafka's tools.
 void print_error(std::string_view message);
+// Rejects an invalid --by-duration or --to-datetime with an example, except under the name of Kafka's tool.
+[[nodiscard]] Checked<> check_reset_time(const ParsedOptions& options);
 // "'a', 'b'"
 [[nodiscard]] std::string quoted_list(const std::vector<std::string>& names);
 // The names in the comma-separated `text`, spelled as in `valid`; case is ignored. `one_list` and `what` name the list

@@ -9,6 +9,7 @@
 #include <runtime/live/system.h>
 
 #include "cli/admin_calls.h"
+#include "groups/group_commands.h"
 #include "groups/group_members.h"
 #include "groups/group_queries.h"
 #include "groups/streams_group_view.h"
@@ -72,6 +73,7 @@ Checked<> check(const ParsedOptions& options) {
 }
 
 Checked<Job> job_of(const ParsedOptions& options, std::int64_t now_ms) {
+  DOHLE_TRY(group_tool::check_reset_time(options));
   Job job{options};
   if (const auto text = options.text("to-datetime")) {
     job.at_ms = parse_datetime_ms(*text);

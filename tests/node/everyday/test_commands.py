@@ -169,6 +169,18 @@ def test_suggestions(terminal, new_topic):
         assert f'id you mean {meant}?' in terminal.failure(f'dohle {line}')
 
 
+@pytest.mark.parametrize(
+    'command',
+    [
+        'consumer-groups --reset-offsets --group g --all-topics --execute',
+        'streams-application-reset --application-id g',
+    ],
+)
+def test_invalid_reset_time_fails_with_an_example(terminal, command):
+    assert 'PT10M' in terminal.failure(f'dohle {command} --by-duration 10m')
+    assert 'T09:30:00.000Z' in terminal.failure(f'dohle {command} --to-datetime yesterday')
+
+
 def test_each_command_completes_the_options_of_its_help(terminal):
     commands = terminal.run("dohle completion -- ''").split()
     assert sorted(commands) == sorted(re.findall(r'^  (\S+)', terminal.run('dohle --help'), re.MULTILINE))
