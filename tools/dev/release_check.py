@@ -43,8 +43,10 @@ def read_runs() -> list[Run]:
 
 def record(run: Run) -> None:
     new = RECORD.with_suffix('.new')
-    new.write_text(json.dumps([dataclasses.asdict(each) for each in (*read_runs(), run)], indent=2))
-    new.replace(RECORD)
+    with RECORD.with_suffix('.lock').open('w') as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        new.write_text(json.dumps([dataclasses.asdict(each) for each in (*read_runs(), run)], indent=2))
+        new.replace(RECORD)
 
 
 def execute(tier: str, log: pathlib.Path) -> int:
@@ -75,12 +77,12 @@ def execute(tier: str, log: pathlib.Path) -> int:
 def run_tiers(tiers: list[str], is_forced: bool) -> None:
     FOLDER.mkdir(parents=True, exist_ok=True)
     settings = release_record.settings_in(os.environ)
-    with (FOLDER / 'lock').open('w') as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            sys.exit('Another `make release-check` is running in this checkout.')
-        for tier in tiers:
+    for tier in tiers:
+        with (FOLDER / f'{tier}.lock').open('w') as lock:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                sys.exit(f'Another `make release-check` is running {tier} in this checkout.')
             before, log = read_tree(), FOLDER / f'{tier}.log'
             if is_forced or release_record.must_run(read_runs(), tier, before, settings):
                 warning = '; the tree has uncommitted changes, so a pass will not count' if before.is_dirty else ''

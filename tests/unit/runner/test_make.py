@@ -55,6 +55,13 @@ def test_release_check_resumes_after_a_failure_and_an_interruption(shell, interr
     assert shell('make release-check')[2] == TIERS
 
 
+def test_only_another_tier_can_run_at_the_same_time(shell):
+    _, output, ran = shell('make release-check TIER=soak ON_soak="make release-check TIER=seeds"')
+    assert ran == ['soak', 'seeds'] and re.findall(r'(?m)^(\w+) .* passed on', output) == ['seeds', 'soak']
+    _, output, ran = shell('make release-check TIER=soak ON_soak="make release-check TIER=soak"')
+    assert ran == ['soak'] and 'soak: FAILED' in output
+
+
 @pytest.mark.parametrize(
     ('line', 'note'),
     [
