@@ -3,7 +3,7 @@
 
 // The build takes the version of the program, the packages and the libraries from these lines.
 #define DOHLE_VERSION_MAJOR 1
-#define DOHLE_VERSION_MINOR 2
+#define DOHLE_VERSION_MINOR 3
 #define DOHLE_VERSION_PATCH 0
 
 // Everything lies in dohle, and there in an inline namespace: programs write dohle::Producer, and a future version with
