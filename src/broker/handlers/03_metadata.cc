@@ -55,15 +55,6 @@ ResponseTopic refuse(ErrorCode error, std::optional<std::string_view> name, Uuid
   return out;
 }
 
-// Kafka answers UNKNOWN_TOPIC_OR_PARTITION to the first who names a topic, and some clients fail at that. What may not
-// be created keeps this error here too.
-void describe_created(const RequestContext& ctx, MetadataResponse& out) {
-  for (auto& row : out.topics) {
-    if (row.error_code != number(ErrorCode::kUnknownTopicOrPartition) || !row.name) continue;
-    if (const auto* topic = ctx.here.image()->topics().find(row.name->get())) row = describe(ctx, *topic);
-  }
-}
-
 // The controller answers to a change when all that it decided before is committed and known to every shard: also to one
 // of nothing.
 runtime::Task<void> wait_for_controller(RequestContext& ctx) {
@@ -112,6 +103,23 @@ Wanted collect(const metadata::MetadataImage& image, const MetadataRequest& requ
     }
   }
   return wanted;
+}
+
+// Returns whether any creation was started.
+runtime::Task<bool> create_absent_topics(RequestContext& ctx, const MetadataRequest& request, const Access& access,
+                                         AutoTopicCreator& topic_creator) {
+  const auto image = ctx.here.image();
+  const Wanted wanted = collect(*image, request);
+  bool is_creating = false;
+  for (const auto& name : wanted.names) {
+    if (image->topics().find(name) == nullptr && access.allows_topic(AclOperation::kDescribe, name, Audit::kSilent) &&
+        may_create_topic(access, name) && is_valid_topic_name(name)) {
+      topic_creator.create(name, on_behalf_of_client(ctx, ctx.version()));
+      is_creating = true;
+    }
+    co_await runtime::maybe_yield();
+  }
+  co_return is_creating;
 }
 
 // Why the topics cannot be what was meant. Ids are not taken before version 12; from there on rows with neither name
@@ -194,13 +202,17 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
     std::set<std::int32_t> leaders = leaders_of(*ctx.here.image(), request, all);
     if (co_await watch->wait_for_failover(std::move(leaders))) co_await settled_everywhere(ctx.here, kSettleLimit);
   }
-  if (!co_await ctx.request.reserve_response(estimate_memory(*ctx.here.image(), request, all))) co_return std::nullopt;
-  const auto image = ctx.here.image();
   if (!all) {
     const ErrorCode error = check_topics(request, ctx.version());
     if (error != ErrorCode::kNone) co_return refuse_all(request, error);
   }
+  // Kafka responds with UNKNOWN_TOPIC_OR_PARTITION while it creates a topic, and some clients fail at that. The wait
+  // precedes the reservation, so that an unreachable controller does not delay other large responses.
+  const bool creates = !all && request.allow_auto_topic_creation && ctx.broker.settings().auto_create_topics;
+  if (creates && co_await create_absent_topics(ctx, request, access, topic_creator)) co_await wait_for_controller(ctx);
+  if (!co_await ctx.request.reserve_response(estimate_memory(*ctx.here.image(), request, all))) co_return std::nullopt;
 
+  const auto image = ctx.here.image();
   MetadataResponse out;
   out.cluster_id = Text(ctx.broker.cluster_id());
   add_brokers(ctx, *image, out);
@@ -216,28 +228,20 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
 
   const Wanted wanted = collect(*image, request);
   for (const Uuid& id : wanted.unknown_ids) out.topics.push_back(refuse(ErrorCode::kUnknownTopicId, std::nullopt, id));
-  std::vector<std::string> absent;
-  const bool creates = request.allow_auto_topic_creation && ctx.broker.settings().auto_create_topics;
   for (const auto& name : wanted.names) {
     const auto* topic = image->topics().find(name);
     if (!access.allows_topic(AclOperation::kDescribe, name)) {
       out.topics.push_back(hidden_topic(name, wanted.by_id ? topic : nullptr));
     } else if (topic != nullptr) {
       out.topics.push_back(describe(ctx, *topic));
-    } else if (creates && !may_create_topic(access, name)) {
+    } else if (creates && !may_create_topic(access, name, Audit::kSilent)) {
       out.topics.push_back(refuse(ErrorCode::kTopicAuthorizationFailed, name));
     } else if (!is_valid_topic_name(name)) {
       out.topics.push_back(refuse(ErrorCode::kInvalidTopicException, name));
     } else {
       out.topics.push_back(refuse(ErrorCode::kUnknownTopicOrPartition, name));
-      absent.push_back(name);
     }
     co_await runtime::maybe_yield();
-  }
-  if (creates && !absent.empty()) {
-    for (auto& name : absent) topic_creator.create(std::move(name), on_behalf_of_client(ctx, ctx.version()));
-    co_await wait_for_controller(ctx);
-    describe_created(ctx, out);
   }
   add_authorized_operations(request, access, out);
   co_return out;

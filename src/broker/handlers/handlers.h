@@ -65,9 +65,9 @@ using security::Audit;
   return {ctx.authorizer, connection.principal, connection.peer().host, request_name};
 }
 
-[[nodiscard]] inline bool may_create_topic(const Access& access, std::string_view name) {
+[[nodiscard]] inline bool may_create_topic(const Access& access, std::string_view name, Audit audit = Audit::kLog) {
   return access.allows_cluster(AclOperation::kCreate, Audit::kSilent) ||
-         access.allows_topic(AclOperation::kCreate, name);
+         access.allows_topic(AclOperation::kCreate, name, audit);
 }
 
 [[nodiscard]] bool may_describe_all(const Access& access, const auto& topic_names) {
