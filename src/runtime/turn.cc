@@ -17,6 +17,8 @@ TurnExecutor& current_turn_executor() {
 
 bool is_turn_over() { return current_turn_executor().is_turn_over(); }
 
+MaybeYield yield_if_backlogged() { return MaybeYield(current_turn_executor().is_backlogged()); }
+
 void MaybeYield::await_suspend(std::coroutine_handle<> waiter) { current_turn_executor().resume_next_turn(waiter); }
 
 void attribute_turn(std::string_view api, std::string_view client_id) {

@@ -12,6 +12,7 @@ namespace dohle::runtime {
 class TurnExecutor : public Executor {
  public:
   [[nodiscard]] virtual bool is_turn_over() = 0;
+  [[nodiscard]] virtual bool is_backlogged() = 0;
   virtual void resume_next_turn(std::coroutine_handle<> handle) = 0;
   [[nodiscard]] TurnMeter& meter() { return meter_; }
 

@@ -240,24 +240,22 @@ Task<ShardServer*> ServerConnection::run() {
       end(wait.error());
       co_return nullptr;
     }
-    if (*wait == Wait::kBytes) {
-      co_await connection_->readable();
-      if (ShardServer* const target = try_to_leave()) co_return target;
-      continue;
-    }
-    input_.keep_pending();
+    if (*wait != Wait::kBytes) input_.keep_pending();
     if (*wait == Wait::kYield) {
       co_await runtime::maybe_yield();
       continue;
     }
-    const bool has_used_turn = runtime::is_turn_over();
-    while (must_wait(*wait) && !is_closed_) {
-      release_blocking_poll();
-      co_await changed_.wait();
+    if (*wait == Wait::kBytes) {
+      co_await connection_->readable();
+      if (ShardServer* const target = try_to_leave()) co_return target;
+    } else {
+      while (must_wait(*wait) && !is_closed_) {
+        release_blocking_poll();
+        co_await changed_.wait();
+      }
+      last_active_ = server_->now();
     }
-    // Thousands of such connections would fill the run queue, and every step of a heartbeat would wait for all of them.
-    if (!privileged_ && (has_used_turn || counted_waiting_)) co_await runtime::next_turn();
-    last_active_ = server_->now();
+    if (!privileged_ && !is_replica) co_await runtime::yield_if_backlogged();
   }
 }
 

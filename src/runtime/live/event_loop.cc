@@ -26,6 +26,8 @@ constexpr int kEventsPerPoll = 16;
 constexpr Duration kTimeSlice = std::chrono::milliseconds(2);
 // The time that a task may use even if it begins at the end of a slice.
 constexpr Duration kMinTaskTime = std::chrono::milliseconds(1);
+// An ordinary peak of requests is served within fewer turns.
+constexpr std::uint64_t kTurnsUntilBacklog = 8;
 // A timer that is so late tells that the thread was stopped, by its disk or its host. What came meanwhile, a heartbeat
 // perhaps, is read first, for so many turns at most. Or it has too much to do: then timers must not wait each time.
 constexpr Duration kStopped = std::chrono::milliseconds(100);
@@ -144,6 +146,8 @@ void EventLoop::begin_slice() { slice_end_ = meter().task_began() + kTimeSlice; 
 
 bool EventLoop::is_turn_over() { return clock_->now() >= std::max(slice_end_, meter().task_began() + kMinTaskTime); }
 
+bool EventLoop::is_backlogged() { return unfinished_turns_ >= kTurnsUntilBacklog; }
+
 bool EventLoop::end_task() {
   const MonotonicTime now = clock_->now();
   meter().end_task(now);
@@ -169,6 +173,7 @@ void EventLoop::run_queued() {
       has_time = end_task();
     }
   }
+  unfinished_turns_ = has_queued() ? unfinished_turns_ + 1 : 0;
 }
 
 void EventLoop::run_yielded(std::size_t count) {

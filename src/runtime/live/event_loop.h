@@ -57,6 +57,7 @@ class EventLoop final : public TurnExecutor {
   TimerId start_timer(Duration after, Work work) override;
   void cancel_timer(TimerId id) override { timers_.cancel(id); }
   [[nodiscard]] bool is_turn_over() override;
+  [[nodiscard]] bool is_backlogged() override;
   void resume_next_turn(std::coroutine_handle<> handle) override { yielded_.push_back({handle, meter().attribution()}); }
 
   // Runs until stop(), in the calling thread, which becomes this shard's.
@@ -163,6 +164,7 @@ class EventLoop final : public TurnExecutor {
   std::deque<Work> posted_;
   std::deque<Yielded> yielded_;
   MonotonicTime slice_end_;
+  std::uint64_t unfinished_turns_ = 0;  // since the run queue was last empty
   TimerHeap timers_;
   Gathering gathering_;
   int turns_behind_ = 0;     // since a timer was due that is late

@@ -216,6 +216,33 @@ TEST_P(Live, AFullRunQueueDoesNotStarveALongLoop) {
   EXPECT_GE(shards.run([&] { return count_slices_beside_a_full_queue(&shards.at(0).clock()); }), 5);
 }
 
+struct Burst {
+  int served = 0;
+  Gate gate;
+};
+
+Task<void> serve_long_request(Burst* burst) {
+  const auto pass = burst->gate.enter();
+  co_await yield();
+  co_await yield_if_backlogged();
+  while (!is_turn_over()) {
+  }
+  ++burst->served;
+}
+
+// Returns how many of 200 long requests, which are ready at once, precede the end of a chain of short tasks.
+Task<int> count_requests_before_short_tasks() {
+  EXPECT_FALSE(co_await yield_if_backlogged());
+  Burst burst;
+  for (int request = 0; request < 200; ++request) spawn(serve_long_request(&burst));
+  for (int step = 0; step < 10; ++step) co_await yield();
+  const int served = burst.served;
+  co_await burst.gate.wait_empty();
+  co_return served;
+}
+
+TEST_P(Live, ShortTasksOvertakeABacklogOfNewWork) { EXPECT_LE(shards.run(&count_requests_before_short_tasks), 50); }
+
 // Returns how many of many short tasks were told to yield.
 Task<int> count_yields_of_short_tasks(const Clock* clock) {
   int yields = 0;

@@ -22,6 +22,7 @@ class MemoryExecutor final : public TurnExecutor, public MemoryRunnable {
   TimerId start_timer(Duration after, Work work) override;
   void cancel_timer(TimerId id) override;
   [[nodiscard]] bool is_turn_over() override;
+  [[nodiscard]] bool is_backlogged() override;
   void resume_next_turn(std::coroutine_handle<> handle) override;
 
   void run_one(Random& random) override;

@@ -76,6 +76,8 @@ bool MemoryExecutor::is_turn_over() {
   return checks_in_task_ == kChecksPerTurn;
 }
 
+bool MemoryExecutor::is_backlogged() { return DOHLE_ODD("runtime.backlogged"); }
+
 // Time advances only while nothing is ready, so only a delay lets timers, disks and peers act during a yield.
 void MemoryExecutor::resume_next_turn(std::coroutine_handle<> handle) {
   Work resume = [this, handle] {

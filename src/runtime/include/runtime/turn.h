@@ -33,8 +33,11 @@ class [[nodiscard]] MaybeYield {
 //
 // yield() in sync.h only moves the caller to the end of the run queue, to collect a batch or to leave a call stack.
 inline MaybeYield maybe_yield() { return MaybeYield(is_turn_over()); }
-// Like maybe_yield(), even if the turn has time left.
-inline MaybeYield next_turn() { return MaybeYield(true); }
+
+// For a task that is about to start new work, of which thousands may be ready at once. If the run queue has not been
+// empty for many turns, the caller resumes behind the tasks that have yielded. That keeps the queue short, so that
+// work with many small steps, such as a heartbeat, does not wait for all of them at each step.
+MaybeYield yield_if_backlogged();
 
 // Attributes the running task to a request, for the log line about a long turn. The attribution ends when the task
 // suspends, except in maybe_yield(), and extends to the work that it posts to other shards. `api` must be static;
