@@ -9,8 +9,8 @@ from fixtures import ROOT
 RELEASE_1_0 = 'cdfe87b4'
 RELEASE_1_1 = 'd5c2adf8'
 RELEASE_1_2 = 'bf68623c'
-# Up to release 1.2, the first controller stores its own value for all brokers.
-OLD_CONTROLLER_SETTINGS = {'min.insync.replicas': 2}
+# Up to release 1.2, the controller's own values apply instead of the brokers'.
+OLD_CONTROLLER_SETTINGS = {'min.insync.replicas': 2, 'default.replication.factor': 3}
 # Later releases must open the stored data of these commits.
 PROMISED = ['4775288', '9bcd7c80', RELEASE_1_0, RELEASE_1_1, RELEASE_1_2]
 COMMITS = os.environ.get('DOHLE_FROM', '').split() or PROMISED
