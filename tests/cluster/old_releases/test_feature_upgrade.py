@@ -77,7 +77,8 @@ def test_weaker_stored_value_is_a_problem_until_the_reported_command_runs():
             return 'weakens durability' in request(f'{console.url}/api/v1/clusters/local/overview').text
 
         eventually(console_reports_it)
-        assert failure_of(cluster.run, 'doctor').count('durability_weakened') == 2
+        # Each node reports its conditions with its next fetch of the metadata log.
+        eventually(lambda: failure_of(cluster.run, 'doctor'), lambda text: text.count('durability_weakened') == 2)
         assert 'weakens durability' in failure_of(cluster.run, 'doctor', '--migration')
 
         commands = set(
