@@ -4,12 +4,13 @@
 #include <utility>
 
 #include <base/log.h>
+#include <base/properties.h>
+#include <base/settings_file.h>
 #include <broker/config/properties.h>
 #include <broker/config/server_config.h>
 #include <fmt/format.h>
 #include <runtime/live/system.h>
 #include <storage/meta_properties.h>
-#include <base/properties.h>
 
 #include "dohle/command.h"
 #include "dohle/environment.h"
@@ -94,6 +95,7 @@ Result<broker::config::ServerConfig> read_server_config(const Arguments& argumen
   DOHLE_ASSIGN(const std::string text, read_text_file(arguments.front()));
   auto properties = parse_java_properties(text);
   if (!properties) return fail(properties.error().code, arguments.front() + ": " + properties.error().message);
+  if (const auto warning = misread_utf8_warning(text)) log::warn("config", "{}: {}", arguments.front(), *warning);
   DOHLE_TRY(apply_overrides(*properties, std::span(arguments).subspan(1)));
   auto resolved = resolve_variables(std::move(*properties));
   if (!resolved) return fail(resolved.error().code, arguments.front() + ": " + resolved.error().message);

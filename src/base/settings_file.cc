@@ -7,6 +7,7 @@
 #include <base/text_encoding.h>
 #include <base/trim.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace dohle {
 namespace {
@@ -48,6 +49,20 @@ std::string utf8_or_latin1(std::string_view bytes) {
   std::string text;
   for (const char c : bytes) append_utf8(text, static_cast<unsigned char>(c));
   return text;
+}
+
+std::optional<std::string> misread_utf8_warning(std::string_view bytes) {
+  const PropertyMap as_read = parse_java_properties(bytes).value_or(PropertyMap());
+  std::vector<std::string> keys;
+  for (const auto& [key, value] : parse_java_properties(bytes, PropertiesEncoding::kUtf8).value_or(PropertyMap())) {
+    const auto read = as_read.find(key);
+    if (read != as_read.end() && read->second != value && looks_like_utf8(value)) keys.push_back(key);
+  }
+  if (keys.empty()) return std::nullopt;
+  return fmt::format(
+      "The file is read as Latin-1, as in Java, but has UTF-8 text in {}. Write characters other than ASCII as "
+      "\\uXXXX.",
+      fmt::join(keys, ", "));
 }
 
 Result<PropertyMap> parse_settings_file(std::string_view bytes, std::vector<std::string>* replaced) {

@@ -30,6 +30,13 @@ TEST(SettingsFileTest, ALatin1LineLeavesTheOthersInUtf8) {
   EXPECT_EQ(replaced, std::vector<std::string>{"a"});
 }
 
+TEST(SettingsFileTest, WarnsOnlyOfUtf8ThatIsReadAsLatin1) {
+  const std::string warning = misread_utf8_warning("a=주문\nb=plain\nc=gr\xF6\xDF\nd=größ\n").value_or("");
+  EXPECT_TRUE(warning.contains("UTF-8 text in a, d.")) << warning;
+  for (const char* text : {"# 주문\na=1", "a=\\uc8fc", "a=gr\xF6\xDF", "\xEF\xBB\xBFz=주문", "a=\\u12"})
+    EXPECT_EQ(misread_utf8_warning(text), std::nullopt) << text;
+}
+
 TEST(SettingsFileTest, AcceptsWhatJavaAccepts) {
   EXPECT_EQ(parse_settings_file("[default]\npassword=\xE4\xF6\xFC").value().at("password"), "äöü");
   EXPECT_FALSE(parse_settings_file("[a]\nread.only=true\n[b]\nread.only=false"));

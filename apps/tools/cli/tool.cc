@@ -5,10 +5,12 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <set>
 
 #include <base/ascii.h>
 #include <base/log.h>
 #include <base/properties.h>
+#include <base/settings_file.h>
 #include <base/text_encoding.h>
 #include <client/unused_settings.h>
 #include <fmt/core.h>
@@ -220,6 +222,10 @@ Checked<client::Properties> unresolved_properties(const ParsedOptions& options, 
   const auto path = options.text(file_option);
   if (!path) return client::Properties{};
   DOHLE_ASSIGN(const auto text, load_text(*path));
+  // A tool reads its file again after it has looked for a profile.
+  static std::set<std::string> warned_paths;
+  if (const auto warning = misread_utf8_warning(text); warning && warned_paths.insert(*path).second)
+    fmt::print(stderr, "Warning: {}: {}\n", *path, *warning);
   return with_context(parse_java_properties(text), *path);
 }
 

@@ -1,6 +1,7 @@
 // dohle doctor --config: what Dohle makes of a Kafka node's properties file and environment.
 #include <algorithm>
 #include <cstdio>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include <base/log.h>
 #include <base/log_text.h>
 #include <base/properties.h>
+#include <base/settings_file.h>
 #include <broker/config/properties.h>
 #include <broker/config/server_config.h>
 #include <broker/security_review.h>
@@ -64,10 +66,12 @@ Result<ConfigDoctorArguments> read_config_doctor_arguments(const Arguments& argu
   return out;
 }
 
-Result<broker::config::ServerConfig> read_node_config(const ConfigDoctorArguments& given, runtime::FileSystem& files) {
+Result<broker::config::ServerConfig> read_node_config(const ConfigDoctorArguments& given, runtime::FileSystem& files,
+                                                      std::vector<std::string>& warnings) {
   const auto text = runtime::read_file(files, given.path);
   if (!text) return fail(text.error().code, fmt::format("cannot read {}: {}", given.path, text.error().message));
   DOHLE_ASSIGN(auto properties, parse_java_properties(*text));
+  if (auto warning = misread_utf8_warning(*text)) warnings.push_back(std::move(*warning));
   for (const std::string& setting : given.overrides) DOHLE_TRY(broker::config::apply_override(properties, setting));
   DOHLE_ASSIGN(auto resolved, resolve_variables(std::move(properties)));
   return broker::config::ServerConfig::from(std::move(resolved));
@@ -105,10 +109,10 @@ runtime::Task<int> add_security_review(runtime::Shards& shards, const broker::co
 ConfigReport review_node_config(const ConfigDoctorArguments& given) {
   ConfigReport report;
   const auto files = runtime::make_system_files();
-  if (const auto config = read_node_config(given, *files)) {
+  if (const auto config = read_node_config(given, *files, report.warnings)) {
     runtime::LiveShards shards;
     shards.run([&] { return add_security_review(shards, *config, report); });
-    report.warnings = config->warnings();
+    std::ranges::copy(config->warnings(), std::back_inserter(report.warnings));
   } else {
     report.stops.push_back(config.error().message);
     report.not_checked.emplace_back("everything else in the file and the environment; correct the file, and repeat");

@@ -1,4 +1,5 @@
 // dohle doctor --bootstrap-server: says in a sentence why a client cannot use a cluster.
+#include <limits>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,6 +13,7 @@
 #include <protocol/health_report.h>
 #include <protocol/messages/describe_delegation_token_request.h>
 #include <protocol/messages/describe_quorum_request.h>
+#include <protocol/messages/end_txn_request.h>
 #include <protocol/messages/heartbeat_request.h>
 #include <protocol/messages/metadata_request.h>
 #include <protocol/messages/sasl_handshake_request.h>
@@ -188,6 +190,17 @@ Task<Verdict> check_group(client::Admin& admin, const std::string& name) {
   co_return reply ? Verdict() : "The group's coordinator is not available: " + reply.error().message;
 }
 
+// Ending the transaction of a producer id that does not exist needs Write, and changes nothing. Every broker
+// authorizes the request before it checks whether it is the coordinator.
+Task<Verdict> check_transactional_id(Cluster& cluster, const std::string& id) {
+  protocol::EndTxnRequest request{.transactional_id = id, .producer_id = std::numeric_limits<std::int64_t>::max()};
+  const auto reply = co_await cluster.send_any(std::move(request));
+  if (!reply) co_return reply.error().message;
+  if (protocol::error_code_from(reply->body.error_code) == ErrorCode::kTransactionalIdAuthorizationFailed)
+    co_return missing_acl("Write", "transactional-id", id);
+  co_return std::nullopt;
+}
+
 // Those that the client may describe.
 Task<void> add_delegation_tokens(client::Admin& admin, std::vector<Expiry>& expiries) {
   protocol::DescribeDelegationTokenRequest request{.owners = std::nullopt};
@@ -202,13 +215,11 @@ Task<void> add_delegation_tokens(client::Admin& admin, std::vector<Expiry>& expi
 
 // Prints the problems that the quorum's leader knows of. Returns whether a broker is degraded, or a
 // stored setting weakens durability.
-Task<bool> report_node_problems(client::Admin& admin) {
+Task<client::Answer<bool>> report_node_problems(client::Admin& admin) {
   protocol::UnknownTags with_health;
   protocol::add_health_reports(with_health);
-  const auto quorum = co_await admin.describe_quorum(std::move(with_health));
-  // Most clients may not describe the cluster, and the verdict is about the client.
-  if (!quorum) co_return false;
-  const auto reports = protocol::read_health_reports(quorum->body.unknown_tags);
+  DOHLE_CO_ASSIGN(const auto quorum, co_await admin.describe_quorum(std::move(with_health)));
+  const auto reports = protocol::read_health_reports(quorum.body.unknown_tags);
   if (!reports) {
     fmt::print(
         "The nodes' conditions are unknown, because the active controller does not report them, as in Apache Kafka. "
@@ -225,6 +236,13 @@ Task<bool> report_node_problems(client::Admin& admin) {
   co_return is_degraded;
 }
 
+// Most clients may not describe the cluster, which does not change the verdict about the client.
+std::string unknown_health_remark(const KafkaError& error) {
+  return fmt::format(" The nodes' health is unknown: {}", error.code == ErrorCode::kClusterAuthorizationFailed
+                                                              ? "this user lacks Describe on the cluster."
+                                                              : error.message);
+}
+
 Task<int> diagnose_connection(client::Admin& admin, const Properties& properties, const ParsedOptions& options) {
   Verdict verdict = co_await check_bootstrap(admin.cluster(), properties);
   if (!verdict && options.has("migration")) co_return co_await diagnose_migration(admin);
@@ -233,10 +251,13 @@ Task<int> diagnose_connection(client::Admin& admin, const Properties& properties
   if (!verdict && options.has("tiered-storage"))
     co_return co_await diagnose_tiered_storage(admin, options.text("topic"));
   bool is_degraded = false;
+  std::string remark;
   if (!verdict) {
     const auto silent = co_await find_silent_brokers(admin);
     if (silent) {
-      is_degraded = co_await report_node_problems(admin);
+      const auto has_problems = co_await report_node_problems(admin);
+      if (!has_problems) remark = unknown_health_remark(has_problems.error());
+      is_degraded = has_problems.value_or(false);
       verdict = co_await check_advertised(admin.cluster(), properties, *silent, is_degraded);
     } else {
       verdict = silent.error().message;
@@ -245,13 +266,17 @@ Task<int> diagnose_connection(client::Admin& admin, const Properties& properties
   if (!verdict && options.has("topic"))
     verdict = co_await check_topic(admin, *options.text("topic"), options.has("group"));
   if (!verdict && options.has("group")) verdict = co_await check_group(admin, *options.text("group"));
+  const std::string transactional_id(setting_text(properties, "transactional.id"));
+  if (!verdict && !transactional_id.empty())
+    verdict = co_await check_transactional_id(admin.cluster(), transactional_id);
   std::vector<Expiry> expiries = current_expiries();
   if (!verdict) co_await add_delegation_tokens(admin, expiries);
   print_expiries(std::move(expiries), admin.cluster().shard().clock().wall_ms());
   const bool has_checked_acls = options.has("topic") || options.has("group");
-  fmt::print("{}\n", verdict.value_or(fmt::format(
-                         "This client can connect to every broker{}.",
-                         has_checked_acls ? ", and has the ACLs it needs" : "; --topic and --group check its ACLs")));
+  fmt::print("{}\n",
+             verdict.value_or(fmt::format(
+                 "This client can connect to every broker{}.{}",
+                 has_checked_acls ? ", and has the ACLs it needs" : "; --topic and --group check its ACLs", remark)));
   co_return verdict || is_degraded ? 1 : 0;
 }
 
@@ -262,7 +287,8 @@ int run_connection_doctor(const Arguments& arguments) {
       "This tool diagnoses why a client cannot connect to a cluster, or use a topic or group.",
       {{"bootstrap-server", Takes::kText, "server(s) to use for bootstrapping",
         "REQUIRED: The client's bootstrap.servers."},
-       {"command-config", Takes::kText, "properties file", "The client's settings."},
+       {"command-config", Takes::kText, "properties file",
+        "The client's settings. The ACL for its transactional.id is checked too."},
        {"topic", Takes::kText, "topic", "Check the ACLs for producing to it or, with --group, for consuming it."},
        {"group", Takes::kText, "consumer group", "Check the ACLs for joining it."},
        {"migration", Takes::kNothing, "",

@@ -4,10 +4,13 @@ import functools
 import json
 import re
 
+import dohle
 import pytest
+from confluent_kafka import Producer
 from deployment import acls
 from deployment.traffic import GROUP, ORDERS
 from fixtures import eventually
+from fixtures.probes import failure_of
 
 pytestmark = pytest.mark.builds('dohle_streams_library')
 
@@ -52,6 +55,28 @@ def test_a_team_manages_its_topic_and_group(production):
     assert not production.committed_offsets(group)
     run('topics', '--delete', '--topic', topic)
     eventually(lambda: not production.partitions(topic))
+
+
+def test_doctor_checks_a_transactional_id_without_ending_its_transaction(production):
+    cluster, topic = production.cluster, production.create_topic('receipts')
+    user = production.add_user('영수증', acls.producer(topic))
+    settings = {'transactional.id': 'receipts-1'}
+    doctor = [dohle.binary(), 'doctor', '--bootstrap-server', cluster.bootstrap_servers, '--topic', topic]
+    doctor += ['--command-config', cluster.properties_file(cluster.java_config(user) | settings)]
+    assert 'needs Write on the transactional-id receipts-1' in failure_of(cluster.sandbox.run, doctor)
+
+    production.grant(user, acls.producer(topic, 'receipts-1'))
+    producer = Producer(cluster.client_config(user) | settings)
+    producer.init_transactions()
+    producer.begin_transaction()
+    producer.produce(topic, '하나')
+    producer.flush()
+    verdict = cluster.sandbox.run(doctor)
+    assert 'has the ACLs it needs' in verdict
+    assert 'health is unknown: this user lacks Describe on the cluster' in verdict
+    producer.commit_transaction()
+    eventually(lambda: production.values(topic) == ['하나'])
+    production.delete_topic(topic)
 
 
 def test_an_auditor_describes_the_cluster(production):

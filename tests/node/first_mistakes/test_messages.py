@@ -60,6 +60,17 @@ def test_controller_port_is_named(running):
     running.run('bin/kafka-metadata-quorum.sh --bootstrap-controller localhost:9093 describe --status').succeeds()
 
 
+def test_utf8_in_a_properties_file_is_reported(dohle):
+    dohle.configure('server', 'super.users=User:관리자')
+    dohle.run('bin/dohle.sh doctor --config config/server.properties').prints('UTF-8 text in super.users')
+    dohle.run('bin/kafka-server-start.sh config/server.properties').fails('UTF-8 text in super.users')
+    dohle.run(FORMAT).succeeds()
+    dohle.run(START).succeeds()
+    dohle.configure('client', 'client.id=주문')
+    listed = dohle.run('bin/kafka-topics.sh --list --bootstrap-server localhost:9092 --command-config config/client.properties')
+    assert listed.succeeds().output.count('UTF-8 text in client.id') == 1
+
+
 def test_advice_after_a_second_format_adds_a_directory(dohle):
     dohle.run(FORMAT).succeeds()
     dohle.configure('server', 'log.dirs=data,second')

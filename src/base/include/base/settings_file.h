@@ -2,6 +2,7 @@
 // Kafka's own files are Latin-1, and are read with parse_java_properties().
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,9 @@ namespace dohle {
 
 // `bytes` if they are UTF-8, and otherwise their meaning in Latin-1.
 [[nodiscard]] std::string utf8_or_latin1(std::string_view bytes);
+
+// For one of Kafka's own files: a warning that names the settings whose text is UTF-8, which is read as Latin-1.
+[[nodiscard]] std::optional<std::string> misread_utf8_warning(std::string_view bytes);
 
 // Whether `key` ends with `name`, apart from case, characters other than ASCII letters and digits, and one typing
 // error. It recognizes a misspelt or misplaced setting.
