@@ -18,11 +18,12 @@ from fixtures.outcomes import WAIT_S
 from fixtures.probes import failure_of, metric, partitions, retried, wait_until_in_sync
 
 PAGE = 'RUNBOOKS.md'
-SECTIONS = LOST_QUORUM, BACKUP, TRUNCATION, LAG, STALLS, DESCRIPTORS, CRASH = (
+SECTIONS = LOST_QUORUM, BACKUP, TRUNCATION, LAG, STUCK, STALLS, DESCRIPTORS, CRASH = (
     'The quorum is lost',
     'Restoring disks',
     'Committed records were truncated',
     'Consumer lag and rebalance storms',
+    'A consumer is stuck on a record',
     'A shard is saturated or stalls',
     'File descriptors and kernel limits',
     'After a crash',
@@ -158,6 +159,42 @@ def test_lagging_group_is_described_and_reset(cluster):
         assert 'Stable' in page.run('--state')
         member.stop()
         assert re.search(r'orders +0 +10\b', retried(page.run, '--reset-offsets'))
+
+
+def test_stuck_group_skips_one_record(cluster):
+    consume = ['console-consumer', '--topic', 'orders', '--group', 'shop', '--from-beginning', '--max-messages']
+    cluster.run(*consume, 3)
+    with runbook(cluster, STUCK) as page:
+        assert re.search(r'orders +0 +3 +10 +7 ', page.run('--describe'))
+        assert '"key3"' in page.run('skipped.json')
+        retried(page.run, '--reset-offsets')
+    assert cluster.run(*consume, 1) == '4\n'
+
+
+def topics_page(cluster, heading):
+    return Section('TOPICS.md', heading, cluster.sandbox, {'localhost:9092': cluster.bootstrap_servers})
+
+
+@pytest.mark.requires('jq')
+def test_largest_topic_is_found_and_its_records_are_deleted(cluster):
+    with topics_page(cluster, 'Free disk space') as page:
+        page.run('kafka-log-dirs.sh')
+        assert re.fullmatch(r'[1-9]\d+ orders\n0 idle\n', page.run('jq'))
+        page.run('echo')
+        page.run('kafka-delete-records.sh')
+    assert cluster.run('get-offsets', '--topic', 'orders', '--time', 'earliest') == 'orders:0:5\n'
+
+
+def test_topic_gets_more_partitions_and_replicas(cluster):
+    cluster.run('topics', '--create', '--topic', 'single', '--replication-factor', 1)
+    wait_until_in_sync(cluster, 'single')
+    with topics_page(cluster, 'Add partitions or replicas') as page:
+        page.run('--alter', {'orders': 'single'})
+        page.run('--set-replication-factor', {'orders': 'single'})
+    eventually(
+        lambda: cluster.run('topics', '--describe', '--topic', 'single'),
+        lambda text: len(re.findall(r'Isr: \d,\d,\d', text)) == 12,
+    )
 
 
 def stall_during_requests(node):
