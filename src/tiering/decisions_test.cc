@@ -119,14 +119,14 @@ TEST_F(TieringTest, SnapshotHoldsTheStateAndNotTheHistory) {
 #ifndef DOHLE_SANITIZED
 TEST_F(TieringTest, MillionSegmentsTakeLessThan300MiB) {
   constexpr std::int64_t kSegments = 100'000;
-  const std::size_t before = used_heap_bytes();
+  const UsedHeap used;
   for (std::int64_t i = 0; i < kSegments; ++i) {
     RemoteSegment segment = start_copy(i * 10, (i * 10) + 10);
     segment.custom_metadata.assign(128, 'x');  // the most that Kafka allows by default
     move_to(segment, kCopyFinished);
   }
-  EXPECT_LT((used_heap_bytes() - before) * (1'000'000 / kSegments), 300U << 20U);
-  EXPECT_GT(used_heap_bytes() - before, kSegments * 128U);
+  EXPECT_LT(used.bytes() * (1'000'000 / kSegments), 300U << 20U);
+  EXPECT_GT(used.bytes(), kSegments * 128U);
 }
 #endif
 

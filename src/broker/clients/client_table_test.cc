@@ -68,16 +68,16 @@ TEST(ClientTable, MillionClientIdsStayWithin16MiB) {
   runtime::SeededRandom random(1);
   std::vector<CountedConnection> connections(10'000);
   for (CountedConnection& connection : connections) connection.reconnect("User:a");
-  const std::size_t before = used_heap_bytes();
+  const UsedHeap used;
   ClientTable table(ClientTable::kBrokerBytes, 0);
   for (int i = 0; i < kIds; ++i) {
     const std::string id = std::to_string(i) + std::string(random.below(i < kIds / 2 ? 20 : 1000), 'x');
     table.record(connections[random.below(connections.size())], id, {.name = "flooded"}, i);
     if (i % 5000 != 0) continue;
     table.record(connections[0], "steady", {.name = "orders"}, i);
-    ASSERT_LE(used_heap_bytes(), before + (16U << 20U));
+    ASSERT_LE(used.bytes(), 16U << 20U);
   }
-  EXPECT_GT(used_heap_bytes(), before + (8U << 20U));
+  EXPECT_GT(used.bytes(), 8U << 20U);
   const auto report = table.report(kIds);
   EXPECT_GT(report.overflow, kIds * 9 / 10);
   EXPECT_EQ(report.overflow + std::ssize(report.clients), kIds + 1);
