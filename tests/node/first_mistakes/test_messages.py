@@ -67,7 +67,9 @@ def test_utf8_in_a_properties_file_is_reported(dohle):
     dohle.run(FORMAT).succeeds()
     dohle.run(START).succeeds()
     dohle.configure('client', 'client.id=주문')
-    listed = dohle.run('bin/kafka-topics.sh --list --bootstrap-server localhost:9092 --command-config config/client.properties')
+    listed = dohle.run(
+        'bin/kafka-topics.sh --list --bootstrap-server localhost:9092 --command-config config/client.properties'
+    )
     assert listed.succeeds().output.count('UTF-8 text in client.id') == 1
 
 
