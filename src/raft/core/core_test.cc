@@ -151,6 +151,20 @@ TEST(LeaderProgress, OldEpochsAreNotCommittedByCounting) {
   EXPECT_EQ(progress.observers(3).size(), 1U);
 }
 
+TEST(LeaderProgress, ReplacedVoterIsNoObserver) {
+  const ReplicaKey leader{1, Uuid{7, 1}};
+  const ReplicaKey lost{2, Uuid{7, 2}};
+  const ReplicaKey replacement{2, Uuid{8, 2}};
+  LeaderProgress progress(leader, VoterSet({{.key = leader}, {.key = lost}}), Offset(10), 0, 3000);
+  for (const ReplicaKey& key : {lost, replacement, ReplicaKey{3, Uuid{7, 3}}})
+    progress.update_replica(key, Offset(10), Offset(10), 1);
+  progress.update_voters(VoterSet({{.key = leader}}), 2);
+  EXPECT_EQ(progress.observers(2).size(), 3U);
+  progress.update_voters(VoterSet({{.key = leader}, {.key = replacement}}), 3);
+  ASSERT_EQ(progress.observers(3).size(), 1U);
+  EXPECT_EQ(progress.observers(3).front().key.id, 3);
+}
+
 TEST(LeaderProgress, InventedReplicasAreBounded) {
   const VoterSet voters({{.key = {1, Uuid{7, 1}}}});
   LeaderProgress progress({1, Uuid{7, 1}}, voters, Offset(10), 0, 3000);

@@ -42,7 +42,8 @@ void LeaderProgress::adopt_voters(const VoterSet& voters) {
       old.erase(at);
     } else if (const auto watched = observers_.find(info.key); watched != observers_.end()) {
       progress = std::move(watched->second);
-      observers_.erase(watched);
+      // This includes the voter that it replaces, whose disk was lost. One that still runs returns with its next fetch.
+      std::erase_if(observers_, [id](const auto& entry) { return entry.first.id == id; });
     }
     progress.key = info.key;
     progress.endpoints = info.endpoints;
