@@ -190,6 +190,7 @@ def test_topic_gets_more_partitions_and_replicas(cluster):
     wait_until_in_sync(cluster, 'single')
     with topics_page(cluster, 'Add partitions or replicas') as page:
         page.run('--alter', {'orders': 'single'})
+        eventually(lambda: all(len(partitions(node.addresses['PLAINTEXT'], 'single')) == 12 for node in cluster.nodes))
         page.run('--set-replication-factor', {'orders': 'single'})
     eventually(
         lambda: cluster.run('topics', '--describe', '--topic', 'single'),
