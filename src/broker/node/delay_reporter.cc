@@ -62,8 +62,9 @@ runtime::Task<void> DelayReporter::run() {
   while (!stop_.stopped()) {
     metadata::DelayReport report = measure(paused_for);
     const runtime::MonotonicTime now = parts_.clock.now();
-    if (may_be_cut_off(report, published_.verdicts.limits))
+    if (may_be_cut_off(report, published_.verdicts.limits)) {
       parts_.broker.broker().session().note_possible_demotion(now);
+    }
     const bool has_peers = parts_.quorum.metadata(0).image()->cluster().brokers.size() > 1;
     if (has_peers && !is_sending_ && now >= next_report_at_ && parts_.lifecycle.controller_has_calls()) {
       runtime::spawn(send(std::move(report)));
