@@ -1,5 +1,5 @@
-// BrokerSession: whether the controller may have taken this broker for dead since it last heard of it. A process that
-// stood still, or that nobody reaches, goes on believing what it led. Read from any shard.
+// BrokerSession: whether the controller may have fenced or demoted this broker without its metadata showing it. A
+// process that was paused or cut off still has the metadata in which it leads. Read from any shard.
 #pragma once
 
 #include <atomic>
