@@ -170,15 +170,13 @@ Task<Answer<std::vector<OffsetRow>>> offset_rows(Admin& admin, const DescribedGr
   for (const auto& [partition, offset] : committed) {
     if (!assigned.contains(partition)) rows.push_back({.group = group.id, .partition = partition});
   }
-  std::map<TopicPartition, std::int64_t> wanted;
-  for (const OffsetRow& row : rows) wanted[row.partition] = client::kLatestTimestamp;
-  const auto ends = co_await admin.list_offsets(std::move(wanted));
+  const PartitionOffsets ends = co_await available_log_ends(admin, to_vector(rows, &OffsetRow::partition));
   for (OffsetRow& row : rows) {
     if (const auto found = committed.find(row.partition); found != committed.end()) {
       row.offset = found->second.offset;
       if (found->second.leader_epoch >= 0) row.leader_epoch = found->second.leader_epoch;
     }
-    if (const auto end = ends.find(row.partition); end != ends.end() && end->second) row.log_end = end->second->offset;
+    if (const auto* end = find_or_null(ends, row.partition)) row.log_end = *end;
   }
   co_return rows;
 }
@@ -221,8 +219,9 @@ Task<int> remove(Admin& admin, Names names) {
   co_return 0;
 }
 
-Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& options, std::string group,
-                                           const ResetPlan& file_plan) {
+// Returns nothing if the reset is rejected, after printing the reason.
+Task<Answer<std::optional<PartitionOffsets>>> reset_group(Admin& admin, const ParsedOptions& options, std::string group,
+                                                          const ResetPlan& file_plan) {
   const auto described = co_await describe_group(admin, group);
   if (!described && described.error().code != ErrorCode::kGroupIdNotFound) {
     co_return std::unexpected(described.error());
@@ -231,7 +230,7 @@ Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& op
   if (described && described->state != "Empty" && described->state != "Dead") {
     group_tool::print_error(fmt::format("Assignments can only be reset if the group '{}' is inactive, but the current state is {}.",
                             group, described->state));
-    co_return PartitionOffsets{};
+    co_return std::nullopt;
   }
   Partitions partitions;
   if (options.has("all-topics")) {
@@ -245,20 +244,23 @@ Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& op
 
 Task<Answer<int>> reset(Admin& admin, const ParsedOptions& options, Names names, const ResetPlan& file_plan) {
   ResetPlan plan;
+  int exit_code = 0;
   for (const std::string& name : names) {
     const auto offsets = co_await reset_group(admin, options, name, file_plan);
     if (!offsets && offsets.error().code == ErrorCode::kInvalidRequest) {
       fmt::print(stderr, "{}\n{}", offsets.error().message, parser().usage());
       co_return 1;
     }
-    DOHLE_CO_ASSIGN(plan[name], offsets);
+    DOHLE_CO_TRY(offsets);
+    plan[name] = offsets->value_or(PartitionOffsets());
+    if (!offsets->has_value()) exit_code = group_tool::failed_reset_code();
   }
   if (options.has("export")) {
     fmt::print("{}\n", reset_csv(plan, options.all("group").size() == 1));
   } else {
     fmt::print("{}", reset_text(plan));
   }
-  co_return 0;
+  co_return exit_code;
 }
 
 Task<Answer<int>> act_on_groups(Admin& admin, const ParsedOptions& options, const ResetPlan& file_plan) {

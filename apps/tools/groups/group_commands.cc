@@ -112,12 +112,16 @@ void DeletionReport::print(std::string_view type) const {
 
 void print_error(std::string_view message) { fmt::print("\nError: {}\n", message); }
 
+int failed_reset_code(int kafka_code) { return invocation().has_kafka_name ? kafka_code : 1; }
+
 Checked<> check_reset_time(const ParsedOptions& options) {
   if (invocation().has_kafka_name) return {};
-  if (const auto text = options.text("by-duration"); text && !parse_duration_ms(*text)) {
-    return complain(fmt::format("--by-duration {} is not an ISO 8601 duration, such as PT10M, PT1H or P1D.", *text));
+  // Kafka's tools accept a negative duration, which skips the whole backlog.
+  if (const auto text = options.text("by-duration"); text && parse_duration_ms(*text).value_or(-1) < 0) {
+    return complain(
+        fmt::format("--by-duration {} is not a positive ISO 8601 duration, such as PT10M, PT1H or P1D.", *text));
   }
-  if (const auto text = options.text("to-datetime"); text && !parse_datetime_ms(*text)) {
+  if (const auto text = options.text("to-datetime"); text && !parse_datetime_ms(*text, Calendar::kStrict)) {
     return complain(fmt::format("--to-datetime {} is not a time such as 2027-01-31T09:30:00.000Z.", *text));
   }
   return {};
@@ -158,7 +162,7 @@ Checked<int> run_group_command(const ParsedOptions& options, std::string_view ty
   const auto report = [&](std::string_view reason) {
     if (options.has("json")) return exit_with(reason);
     print_error(fmt::format("Executing {} group command failed due to {}", type, reason));
-    return failure_code;
+    return options.has("reset-offsets") ? failed_reset_code(failure_code) : failure_code;
   };
   std::expected<ResetPlan, std::string> file_plan;
   if (const auto path = options.text("from-file")) {

@@ -15,7 +15,7 @@ namespace dohle::app::group_tool {
 // The options that all three tools have, and `own`. `type` is "consumer", "share" or "streams".
 [[nodiscard]] OptionParser parser_for(std::string_view type, const std::vector<Option>& own);
 // Checks the values of the reset options, and runs `execute` with the offsets of --from-file. Returns its exit code, or
-// prints its failure and returns `failure_code`.
+// prints its failure and returns `failure_code`, which is that of Kafka's tool, or failed_reset_code().
 [[nodiscard]] Checked<int> run_group_command(
     const ParsedOptions& options, std::string_view type, int failure_code,
     const std::function<Task<Checked<int>>(Admin&, const ResetPlan&)>& execute);
@@ -36,6 +36,8 @@ struct DeletionReport {
 
 // On standard output, like Kafka's tools.
 void print_error(std::string_view message);
+// The exit code after a reset has failed: 1, but `kafka_code` under the name of Kafka's tool.
+[[nodiscard]] int failed_reset_code(int kafka_code = 0);
 // Rejects an invalid --by-duration or --to-datetime with an example, except under the name of Kafka's tool.
 [[nodiscard]] Checked<> check_reset_time(const ParsedOptions& options);
 // "'a', 'b'"

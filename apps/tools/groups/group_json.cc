@@ -71,12 +71,10 @@ Task<Answer<Json>> group_offsets_json(Admin& admin, bool is_share, const std::st
     DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, id));
     for (const auto& [partition, offset] : committed) offsets[partition].start_offset = offset.offset;
   }
-  PartitionOffsets wanted;
-  for (const auto& [partition, offset] : offsets) wanted[partition] = client::kLatestTimestamp;
-  const auto ends = co_await admin.list_offsets(std::move(wanted));
+  const PartitionOffsets ends = co_await available_log_ends(admin, map_keys(offsets));
   Json rows = Json::array();
   for (const auto& [partition, offset] : offsets) {
-    const std::int64_t end = find_or(ends, partition).value_or(client::ListedOffset()).offset;
+    const std::int64_t end = find_or(ends, partition, -1);
     const bool has_distance = !is_share && end >= 0 && offset.start_offset >= 0;
     Json row = topic_partition_json(partition);
     row.add("offset", null_if_negative(offset.start_offset)).add("end_offset", null_if_negative(end));

@@ -190,6 +190,20 @@ Task<Answer<>> commit_offsets(Admin& admin, std::string group, PartitionOffsets 
   co_return Answer<>{};
 }
 
+Task<PartitionOffsets> available_log_ends(Admin& admin, Partitions partitions) {
+  PartitionOffsets ends;
+  if (!co_await admin.refresh_metadata(map_keys(client::by_topic(partitions)))) co_return ends;
+  PartitionOffsets wanted;
+  for (const auto& partition : partitions) {
+    const auto* info = admin.cluster().metadata().partition(partition.topic, partition.partition);
+    if (info != nullptr && info->leader != client::kNoNode) wanted[partition] = client::kLatestTimestamp;
+  }
+  for (const auto& [partition, listed] : co_await admin.list_offsets(std::move(wanted))) {
+    if (listed) ends[partition] = listed->offset;
+  }
+  co_return ends;
+}
+
 Task<Answer<PartitionOffsets>> offsets_at(Admin& admin, Partitions partitions, std::int64_t timestamp) {
   PartitionOffsets wanted;
   for (const auto& partition : partitions) wanted[partition] = timestamp;

@@ -28,6 +28,8 @@ using PartitionOffsets = std::map<TopicPartition, std::int64_t>;
 [[nodiscard]] Task<Answer<client::Offsets>> committed_offsets(Admin& admin, std::string group);
 // Fails with the first failure of a partition.
 [[nodiscard]] Task<Answer<>> commit_offsets(Admin& admin, std::string group, PartitionOffsets offsets);
+// The log end offsets that are available now. It does not wait for a partition that was deleted or has no leader.
+[[nodiscard]] Task<PartitionOffsets> available_log_ends(Admin& admin, Partitions partitions);
 // Offsets at one time; fails with the first failure of a partition.
 [[nodiscard]] Task<Answer<PartitionOffsets>> offsets_at(Admin& admin, Partitions partitions, std::int64_t timestamp);
 // The same, but the log end where no record is that new. `warning` is then printed with the partition and the topic.

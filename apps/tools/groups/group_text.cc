@@ -148,7 +148,7 @@ std::expected<ResetPlan, std::string> parse_reset_csv(std::string_view text, con
   return out;
 }
 
-std::optional<std::int64_t> parse_datetime_ms(std::string_view text) {
+std::optional<std::int64_t> parse_datetime_ms(std::string_view text, Calendar calendar) {
   using namespace std::chrono;
   static const JavaRegex kDateTime =
       JavaRegex::compile(R"((\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)\.(\d{3})(?:Z|([+-])(\d\d):?(\d\d)?)?)").value();
@@ -156,10 +156,12 @@ std::optional<std::int64_t> parse_datetime_ms(std::string_view text) {
   const JavaRegex::Groups parts = kDateTime.match(text).value_or(JavaRegex::Groups());
   const auto part = [&parts](Group group) { return dohle::parse_number<int>(parts[group].value_or("")).value_or(0); };
   if (parts.empty() || part(kMonth) < 1 || part(kMonth) > 12 || part(kDay) < 1) return std::nullopt;
-  const sys_days date = year(part(kYear)) / part(kMonth) / part(kDay);
+  const year_month_day date = year(part(kYear)) / part(kMonth) / part(kDay);
+  const bool is_in_range = date.ok() && part(kHour) < 24 && part(kMinute) < 60 && part(kSecond) < 60;
+  if (calendar == Calendar::kStrict && !is_in_range) return std::nullopt;
   const seconds time = hours(part(kHour)) + minutes(part(kMinute)) + seconds(part(kSecond));
   const minutes zone = (hours(part(kZoneHour)) + minutes(part(kZoneMinute))) * (parts[kZoneSign] == "-" ? -1 : 1);
-  return (date.time_since_epoch() + time - zone + milliseconds(part(kMillisecond))).count();
+  return (sys_days(date).time_since_epoch() + time - zone + milliseconds(part(kMillisecond))).count();
 }
 
 }  // namespace dohle::app

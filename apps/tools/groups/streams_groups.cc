@@ -224,8 +224,9 @@ Task<Answer<Partitions>> named_inputs(Admin& admin, const ParsedOptions& options
   co_return Partitions{};
 }
 
-Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& options, std::string group,
-                                           const ResetPlan& file_plan) {
+// Returns nothing if the reset is rejected, after printing the reason.
+Task<Answer<std::optional<PartitionOffsets>>> reset_group(Admin& admin, const ParsedOptions& options, std::string group,
+                                                          const ResetPlan& file_plan) {
   const auto view = co_await describe_streams_group(admin, group);
   if (!view && (view.error().code != ErrorCode::kGroupIdNotFound || options.has("all-input-topics"))) {
     co_return std::unexpected(view.error());
@@ -234,14 +235,15 @@ Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& op
   if (view && !view->group().members.empty()) {
     print_error(fmt::format("Assignments can only be reset if the group '{}' is inactive, but the current state is {}.",
                             group, view->group().group_state.get()));
-    co_return PartitionOffsets{};
+    co_return std::nullopt;
   }
   auto inputs = options.has("all-input-topics") ? committed_inputs(admin, *view) : named_inputs(admin, options, group);
   DOHLE_CO_ASSIGN(const auto partitions, co_await std::move(inputs));
-  auto offsets = co_await group_tool::reset_offsets(admin, options, group, partitions, file_plan);
+  DOHLE_CO_ASSIGN(auto offsets, co_await group_tool::reset_offsets(admin, options, group, partitions, file_plan));
   // A mistyped input topic must not cost the application its state.
-  const bool was_rejected = partitions.empty() && options.has("input-topic");
-  if (!offsets || !view || was_rejected || !options.has("execute")) co_return offsets;
+  const bool has_wrong_input = partitions.empty() && options.has("input-topic");
+  if (has_wrong_input && offsets.empty()) co_return std::nullopt;
+  if (!view || has_wrong_input || !options.has("execute")) co_return offsets;
   Names topics =
       options.has("delete-all-internal-topics") ? deletable_topics(*view) : options.all("delete-internal-topic");
   if (const auto done = co_await delete_topics(admin, std::move(topics)); !done) {
@@ -254,19 +256,22 @@ Task<Answer<PartitionOffsets>> reset_group(Admin& admin, const ParsedOptions& op
 
 Task<Checked<int>> reset(Admin& admin, const ParsedOptions& options, Names groups, const ResetPlan& file_plan) {
   ResetPlan plan;
+  int exit_code = 0;
   for (const std::string& group : groups) {
-    DOHLE_CO_ASSIGN(plan[group], co_await reset_group(admin, options, group, file_plan));
+    DOHLE_CO_ASSIGN(const auto offsets, co_await reset_group(admin, options, group, file_plan));
+    plan[group] = offsets.value_or(PartitionOffsets());
+    if (!offsets) exit_code = group_tool::failed_reset_code();
   }
   if (options.has("export")) {
     fmt::print("{}\n", reset_csv(plan, options.all("group").size() == 1));
-    co_return 0;
+    co_return exit_code;
   }
   TextTable table({{"GROUP", 30}, {"TOPIC", 30}, {"PARTITION", 10}, {"NEW-OFFSET", 15}});
   for (const auto& [group, offsets] : plan) {
     for (const auto& [partition, offset] : offsets) table.add(group, partition.topic, partition.partition, offset);
   }
   fmt::print("\n{}", plan.empty() ? "" : table.text());
-  co_return 0;
+  co_return exit_code;
 }
 
 Task<Checked<int>> execute(Admin& admin, const ParsedOptions& options, const Names& states,

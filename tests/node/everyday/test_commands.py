@@ -1,5 +1,6 @@
 """Profiles, --json, schemas, connectors, suggestions and completion."""
 
+import contextlib
 import http.server
 import os
 import pathlib
@@ -9,6 +10,7 @@ import subprocess
 import threading
 
 import pytest
+from confluent_kafka import Consumer
 from fixtures import eventually
 
 pytestmark = pytest.mark.no_shards
@@ -178,7 +180,38 @@ def test_suggestions(terminal, new_topic):
 )
 def test_invalid_reset_time_fails_with_an_example(terminal, command):
     assert 'PT10M' in terminal.failure(f'dohle {command} --by-duration 10m')
+    assert 'PT10M' in terminal.failure(f'dohle {command} --by-duration PT-10M')
     assert 'T09:30:00.000Z' in terminal.failure(f'dohle {command} --to-datetime yesterday')
+    assert 'T09:30:00.000Z' in terminal.failure(f'dohle {command} --to-datetime 2027-02-31T09:30:00.000')
+
+
+@pytest.fixture
+def subscribed_topic(platform, new_topic):
+    """The group of the same name has a member, which keeps its assignment."""
+    topic = new_topic()
+    settings = {'group.id': topic, 'topic.metadata.refresh.interval.ms': 600_000}
+    with contextlib.closing(Consumer(platform.client_config() | settings)) as consumer:
+        consumer.subscribe([topic])
+        eventually(lambda: consumer.poll(0.1) is None and consumer.assignment())
+        consumer.pause(consumer.assignment())
+        yield topic
+
+
+def test_failed_reset_exits_with_1_except_under_the_name_of_kafkas_tool(terminal, subscribed_topic):
+    for group, topic, reason in (subscribed_topic, subscribed_topic, 'is inactive'), ('idle', 'absent:0', 'not exist'):
+        reset = f'--reset-offsets --group {group} --topic {topic} --to-earliest --execute'
+        own = terminal.attempt(f'dohle consumer-groups {reset}')
+        assert own.returncode == 1 and reason in own.stdout
+        assert terminal.run(f'DOHLE_PROFILE=prod {SCRIPTS}/kafka-consumer-groups.sh {reset}') == own.stdout
+
+
+def test_description_does_not_wait_for_a_deleted_topic(terminal, subscribed_topic):
+    terminal.run(f'dohle topics --delete --topic {subscribed_topic}')
+    # A tool that waits would exceed the time limit of the command.
+    describe = f'dohle consumer-groups --describe --group {subscribed_topic} --timeout 3600000'
+    assert re.search(rf'{subscribed_topic} +0 +- +- +- +rdkafka', terminal.run(describe))
+    [group] = terminal.json(describe)
+    assert [(row['topic'], row['end_offset']) for row in group['offsets']] == [(subscribed_topic, None)]
 
 
 def test_each_command_completes_the_options_of_its_help(terminal):
