@@ -2,43 +2,17 @@
 
 import json
 import re
-import subprocess
 
-import dohle
 import pytest
 from fixtures import eventually, eventually_equal, requires
-from fixtures.manual import page_text
 from fixtures.probes import retried
 
 from .machine import Machine, connect
+from .recipes import recipe, run_block, settings_of_node
 
 pytestmark = pytest.mark.long
 
 AS_SHOP = '--bootstrap-server $BROKERS --command-config shop.properties'
-
-
-def recipe(heading):
-    """The machines, the file name if any, and the text of each code block below a heading such as `## A cluster`."""
-    level = len(heading.split()[0])
-    section = re.split(rf'\n#{{2,{level}}} ', page_text('OPERATIONS.md').split(f'\n{heading}\n')[1])[0]
-    blocks = re.findall(r'(?ms)^```\w+\n# On ([a-z ]+)(?:: (\S+))?\n(.*?)^```$', section)
-    assert 2 * len(blocks) == section.count('```'), 'Each block must begin with the machines that it is for'
-    return blocks
-
-
-def settings_of_node(text, number, shards):
-    *own, shared = text.split('\n', 3)
-    return '\n'.join([*(line.replace('1', str(number)) for line in own), shared, f'shards={shards}\n'])
-
-
-def run_block(machine, text):
-    output = machine.run(re.sub(r'(?m)^(apt|systemctl) .*', '', text))
-    assert not re.search(r'(?m)^Error', output)
-    for name in re.findall(r'(?m)^systemctl (?:enable --now|restart|start) (\S+)$', text):
-        machine.start(name)
-    if backup := machine.services.get('dohle-backup'):
-        backup.wait_until(lambda: ' consistent' in backup.log)
-    return output
 
 
 class Site:
@@ -72,14 +46,9 @@ class Site:
 
 
 @pytest.fixture(scope='module')
-@requires('unshare', 'nsenter', 'setpriv', 'runuser', 'useradd', 'ip', 'curl', 'openssl', 'prometheus', 'promtool')
-def site(shards):
-    command = ['unshare', '--net', '--mount', 'ip', 'link', 'add', 'zones', 'type', 'bridge']
-    attempt = subprocess.run(command, capture_output=True, text=True, check=False)
-    if attempt.returncode != 0:
-        pytest.skip(f'networks of its own: {attempt.stderr.strip()}')
-    with dohle.Sandbox() as sandbox:
-        yield Site(sandbox, shards)
+@requires('prometheus', 'promtool')
+def site(namespaces, shards):
+    return Site(namespaces, shards)
 
 
 def test_record_is_consumed_and_restored(site):
