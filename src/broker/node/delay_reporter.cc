@@ -25,18 +25,6 @@ constexpr std::chrono::seconds kCatchUpStallAftermath{30};
 constexpr runtime::Duration kMinNoticedPause = 2 * metadata::kDelayReportInterval;
 // The shards repeat the signal of a drain every 100 ms.
 constexpr std::chrono::milliseconds kDrainSignalLifetime{400};
-// After this, a broker that is cut off has lost its session, or has learned of its demotion from the controller.
-constexpr std::chrono::seconds kMaxUnnoticedIsolation{10};
-
-// Whether the peers that have stopped responding could get this broker demoted for silence. True a little before they
-// can. A response from the controller proves nothing, because that may be cut off with this broker.
-bool may_be_cut_off(const metadata::DelayReport& report, metadata::DemotionLimits limits) {
-  const auto silent_peers = std::ranges::count_if(report.peers, [limits](const auto& peer) {
-    const runtime::Duration waiting = peer.second.round_trip.waiting;
-    return waiting >= limits.silence() - limits.stall && waiting < kMaxUnnoticedIsolation;
-  });
-  return limits.is_enabled() && silent_peers >= 2;
-}
 
 }  // namespace
 
@@ -62,7 +50,7 @@ runtime::Task<void> DelayReporter::run() {
   while (!stop_.stopped()) {
     metadata::DelayReport report = measure(paused_for);
     const runtime::MonotonicTime now = parts_.clock.now();
-    if (may_be_cut_off(report, published_.verdicts.limits)) {
+    if (metadata::may_be_losing_leadership(report, published_.verdicts.limits)) {
       parts_.broker.broker().session().note_possible_demotion(now);
     }
     const bool has_peers = parts_.quorum.metadata(0).image()->cluster().brokers.size() > 1;

@@ -190,7 +190,11 @@ ProducerIdentity TransactionMachine::end_with_epochs_kept(Turn& turn, const Tran
     return {.error = ended.error};
   }
   const auto done = request.commit ? TransactionStatus::kCompleteCommit : TransactionStatus::kCompleteAbort;
-  return refuse(known.status == done ? ErrorCode::kNone : ErrorCode::kInvalidTxnState);
+  if (known.status != done) return refuse(ErrorCode::kInvalidTxnState);
+  // This is a retry, unless another coordinator has replaced this one and opened the producer's next transaction, which
+  // has the same epoch. Only a replicated write rules that out.
+  change(turn, std::string(request.transactional_id), known);
+  return {};
 }
 
 ProducerIdentity TransactionMachine::decide(Turn& turn, const std::string& transactional_id, Transaction next,

@@ -196,6 +196,23 @@ TEST_F(TransactionTest, OlderClientsKeepTheirEpoch) {
   }
 }
 
+TEST_F(TransactionTest, ACoordinatorThatCannotReplicateConfirmsNoEndOfAnOlderClient) {
+  for (const bool commit : {true, false}) {
+    const Producer producer = start_producer("a");
+    ASSERT_EQ(add("a", producer, 0, kKept), ErrorCode::kNone);
+    ASSERT_EQ(end("a", producer, commit, kKept).first, ErrorCode::kNone);
+    settle();
+    const std::size_t marker_count = markers.written.size();
+    writer.hold_commits(true);
+    EXPECT_EQ(end("a", producer, commit, kKept).first, ErrorCode::kCoordinatorNotAvailable);
+    writer.hold_commits(false);
+    EXPECT_EQ(end("a", producer, commit, kKept).first, ErrorCode::kNone);
+    move();
+    EXPECT_EQ(state("a"), commit ? "CompleteCommit" : "CompleteAbort");
+    EXPECT_EQ(markers.written.size(), marker_count);
+  }
+}
+
 TEST_F(TransactionTest, ANewProducerShutsTheOldOneOut) {
   const Producer old = start_producer("a");
   ASSERT_EQ(add("a", old), ErrorCode::kNone);
