@@ -90,8 +90,12 @@ Task<void> ConsumerMembership::run() {
 
 Task<Answer<Reply<protocol::ConsumerGroupHeartbeatResponse>>> ConsumerMembership::ask(
     protocol::ConsumerGroupHeartbeatRequest request) {
+  const std::uint64_t life = state_.life();
+  DOHLE_CO_ASSIGN(const std::int32_t coordinator, co_await cluster_.coordinator(CoordinatorType::kGroup, group_id_));
+  // The farewell may have overtaken this lookup. A join after it would add a member that never heartbeats.
+  if (request.member_epoch >= 0 && state_.life() != life) co_return failure(ErrorCode::kUnknownMemberId);
   const std::int16_t min_version = request.subscribed_topic_regex ? 1 : 0;
-  auto reply = co_await send_to_group(cluster_, group_id_, std::move(request), {.min_version = min_version});
+  auto reply = co_await cluster_.send(coordinator, std::move(request), {.min_version = min_version});
   if (reply) DOHLE_CO_TRY(outcome_of(reply->body));
   co_return reply;
 }

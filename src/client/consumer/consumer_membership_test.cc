@@ -268,6 +268,30 @@ TEST_F(ConsumerMembershipTest, LeavesWhenPollIsNotCalledAndComesBack) {
   });
 }
 
+TEST_F(ConsumerMembershipTest, DoesNotJoinAfterItHasLeft) {
+  shards_.run(0, [&]() -> Task<void> {
+    ScriptedCluster brokers(shards_.at(0), 2, 2);
+    // Only the first lookup is slow, so that the farewell finds the coordinator through the other broker.
+    runtime::Duration lookup_delay = std::chrono::seconds(1);
+    for (const std::int32_t id : {1, 2}) {
+      script(brokers.broker(id));
+      brokers.broker(id).delay(protocol::FindCoordinatorRequest::kApiKey,
+                               [&] { return std::exchange(lookup_delay, {}); });
+    }
+    Cluster cluster(shards_.at(0), brokers.client_config());
+    EXPECT_TRUE(co_await cluster.refresh_metadata(Strings{"t"}));
+    Consumer consumer(cluster, config_);
+    consumer.subscribe({"t"});
+    EXPECT_TRUE(co_await consumer.poll(100));
+    co_await consumer.unsubscribe();
+    co_await runtime::sleep_for(std::chrono::seconds(5));
+    EXPECT_EQ(joins_, 0);
+    co_await consumer.close();
+    co_await cluster.close();
+    co_await brokers.stop();
+  });
+}
+
 TEST_F(ConsumerMembershipTest, AStaticMemberKeepsItsPlace) {
   config_.group_instance_id = "one";
   with_consumer([&](Consumer& consumer, ScriptedCluster&) -> Task<void> {
