@@ -82,6 +82,10 @@ def unformatted_cluster(*, static_quorum=True, settings=None, **layout):
         for node in cluster.nodes:
             # A new controller of Kafka 4.1 or later stores its own value for all brokers.
             node.settings.setdefault('min.insync.replicas', cluster.nodes[0].settings['min.insync.replicas'])
+            # Kafka takes this default from the controller alone.
+            node.settings.setdefault(
+                'default.replication.factor', cluster.nodes[0].settings['default.replication.factor']
+            )
             for directory in node.log_dirs:
                 shutil.rmtree(directory)
             if static_quorum:

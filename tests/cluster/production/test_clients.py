@@ -85,8 +85,9 @@ def test_counts_match_three_kinds_of_clients_across_a_leader_change(production, 
 
     found = listing(production, '--topic', topic)
     assert found['complete'] and [broker['coverage'] for broker in found['brokers']] == ['watching'] * 3
-    traffic = uses(found, 'write', 'read')
-    assert len(traffic) == 6  # The followers are not among them.
+    # The console reads a record to measure the age of a group's lag.
+    traffic = {key: use for key, use in uses(found, 'write', 'read').items() if use['client_id'] != 'dohle-console'}
+    assert len(traffic) == 6, list(traffic)  # The followers are not among them.
     for user, software, rounds in (java, 'apache-kafka-java', 1), (librdkafka, 'confluent', 2), (ours, 'dohle', 2):
         written, read = traffic[user, 'write', topic], traffic[user, 'read', topic]
         assert written['bytes'] == pytest.approx(rounds * RECORDS * RECORD_BYTES, rel=0.05)

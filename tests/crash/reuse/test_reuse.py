@@ -233,6 +233,7 @@ def test_replica_truncates_a_reused_file(reusable_files, shards):
         'broker.session.timeout.ms': 3000,
         'broker.heartbeat.interval.ms': 500,
         'replica.fetch.wait.max.ms': 50,
+        'replica.fetch.max.in.flight': 1,  # each pending fetch may take records to a frozen follower
     }
     with dohle.Cluster(controllers=1, shards=shards, settings=settings) as cluster:
         brokers = cluster.nodes[:3]
@@ -249,7 +250,7 @@ def test_replica_truncates_a_reused_file(reusable_files, shards):
                 load.flush()
                 for node in followers:
                     node.pause()
-                for _ in range(3):  # a pending fetch may take the first records
+                for _ in range(3):
                     before = len(load.acknowledged[0])
                     load.send(2, partitions=[0])
                     load.flush()
