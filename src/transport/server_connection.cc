@@ -246,7 +246,9 @@ Task<ShardServer*> ServerConnection::run() {
       continue;
     }
     if (*wait == Wait::kBytes) {
+      is_awaiting_bytes_ = true;
       co_await connection_->readable();
+      is_awaiting_bytes_ = false;
       if (ShardServer* const target = try_to_leave()) co_return target;
     } else {
       while (must_wait(*wait) && !is_closed_) {
@@ -346,11 +348,13 @@ void ServerConnection::add_counts(ServerCounts& counts) const {
   counts.queued_responses += answers_.open() - running_ + sending_count_;
 }
 
-// A frame that others wait for has to come with so many bytes in each contended_timeout.
+// A frame that others wait for has to come with so many bytes in each contended_timeout. The peer is not to blame while
+// this connection waits for its turn on a busy shard.
 bool ServerConnection::holds_others_up(runtime::MonotonicTime now) {
   constexpr std::size_t kLeastProgress = 16U << 10U;
   const std::size_t got = input_.splitter().body_bytes();
-  if (!server_->is_contended(charge_->pool, charge_->bytes) || got >= progress_bytes_ + kLeastProgress) {
+  if (!is_awaiting_bytes_ || !server_->is_contended(charge_->pool, charge_->bytes) ||
+      got >= progress_bytes_ + kLeastProgress) {
     progress_bytes_ = got;
     progress_at_ = now;
   }
@@ -363,7 +367,7 @@ void ServerConnection::check_time(runtime::MonotonicTime now) {
   if (authenticate_by_ && !authenticated_ && !is_closed_ && now > *authenticate_by_) {
     report_failure("the client did not authenticate in time");
     close();
-  } else if (input_.splitter().in_frame() && !waiting_for_memory_ && silent > options.body_timeout) {
+  } else if (input_.splitter().in_frame() && is_awaiting_bytes_ && silent > options.body_timeout) {
     close("timed out in the middle of a request");
   } else if (input_.splitter().in_body() && holds_others_up(now)) {
     close("sends a request too slowly, with others waiting for its memory");

@@ -120,6 +120,7 @@ class ServerConnection final : public ConnectionContext,
   bool sending_ = false;
   runtime::MonotonicTime sending_since_;  // the answers that are being written
   bool waiting_for_room_ = false;
+  bool is_awaiting_bytes_ = false;  // from the peer, and not waiting for memory or for its turn
   bool counted_waiting_ = false;    // the frame that is next
   std::size_t progress_bytes_ = 0;  // of the body, at progress_at_
   runtime::MonotonicTime progress_at_;

@@ -108,6 +108,9 @@ def answers_that_nobody_takes(least_peak_mib=0):
                 reader = NODE.connect(receive_buffer=4096)
                 readers.append(reader)
                 reader.send(ask * 16)
+            until = time.monotonic() + PATIENCE_S
+            while memory.most_mib() < least_peak_mib and time.monotonic() < until:
+                time.sleep(0.1)
             # The first of these waits while the shard serves the readers' requests, which takes up to 1 ms for each.
             note = within_the_limit(memory, max(NODE.serves(timeout=60) for _ in range(5)), most_s=45)
             assert memory.most_mib() >= least_peak_mib, f'the responses did not fill the buffers: {note}'
