@@ -259,7 +259,9 @@ class Process:
 
     def _end(self, how: signal.Signals) -> int:
         if self._child:
+            if how != signal.SIGKILL:
+                # Not afterwards: it could cancel the stop with which LeakSanitizer attaches at exit, which then hangs.
+                self._child.send_signal(signal.SIGCONT)
             self._child.send_signal(how)
-            self._child.send_signal(signal.SIGCONT)
         self.is_paused = False
         return self.wait()
