@@ -77,6 +77,14 @@ bool InSyncSet::counts(BrokerId broker) const {
   return is_in_sync(broker) || (proposed_ && contains(*proposed_, broker));
 }
 
+std::vector<BrokerId> InSyncSet::electable_followers() const {
+  std::vector<BrokerId> electable;
+  for (const Follower& follower : followers_) {
+    if (counts(follower.id)) electable.push_back(follower.id);
+  }
+  return electable;
+}
+
 void InSyncSet::on_append(Offset before, runtime::MonotonicTime now) {
   for (Follower& follower : followers_) {
     if (follower.end == before) follower.caught_up_at = now;

@@ -67,6 +67,31 @@ ReadOutcome deferred_outcome(BrokerShard& shard, replication::Partition& partiti
   return out;
 }
 
+// Clients that are ahead of a leader's log. Another leader may have their offsets, so they get OFFSET_OUT_OF_RANGE only
+// if the followers confirm the leadership.
+class ReadsAhead {
+ public:
+  // `position` is that of the read's outcome, which is OFFSET_OUT_OF_RANGE.
+  void add_if_ahead(std::size_t position, const replication::Partition& partition, const ReadItem& item) {
+    if (item.read.follower || item.is_repair || !partition.is_leader()) return;
+    if (item.read.from <= partition.log().log_end()) return;
+    positions_.push_back(position);
+    claims_.emplace_back(partition);
+  }
+  [[nodiscard]] bool empty() const { return positions_.empty(); }
+
+  runtime::Task<void> redirect_unconfirmed(BrokerShard& shard, std::vector<ReadOutcome>& outcomes) {
+    const std::vector<bool> confirmed = co_await shard.leadership_check().confirm(std::move(claims_));
+    for (std::size_t i = 0; i < positions_.size(); ++i) {
+      if (!confirmed[i]) outcomes[positions_[i]].error = protocol::ErrorCode::kNotLeaderOrFollower;
+    }
+  }
+
+ private:
+  std::vector<std::size_t> positions_;
+  std::vector<replication::LeadershipClaim> claims_;
+};
+
 // A follower that runs an older Kafka release rejects a response with more than segment.bytes (KAFKA-17375).
 void limit_to_segment(BrokerShard& shard, replication::Partition& partition, replication::ReadRequest& read) {
   if (!read.follower || partition.has_failed()) return;
@@ -187,6 +212,7 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
   ReadBudget again = budget;
   again.waits_for_flush = false;
   std::vector<PendingFlush> flushes;
+  ReadsAhead ahead;
   std::size_t downloads = 0;
   std::uint64_t throttled_bytes = 0;
   bool has_read_remote = false;
@@ -237,6 +263,9 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
           flushes.push_back({(*found)->shared_from_this(), *end});
       }
       outcomes.push_back(outcome_of(shard, **found, item, request.max_bytes, std::move(read)));
+      if (outcomes.back().error == protocol::ErrorCode::kOffsetOutOfRange) {
+        ahead.add_if_ahead(outcomes.size() - 1, **found, item);
+      }
     }
     const auto bytes = outcomes.back().bytes;
     outcomes.back().is_throttled = is_limited && !outcomes.back().at_end;
@@ -244,7 +273,10 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
     if (bytes > 0) first = false;
     budget.bytes -= static_cast<std::uint32_t>(std::min<std::uint64_t>(bytes, budget.bytes));
   }
-  if (flushes.empty()) co_return outcomes;
+  if (flushes.empty()) {
+    if (!ahead.empty()) co_await ahead.redirect_unconfirmed(shard, outcomes);
+    co_return outcomes;
+  }
   outcomes.clear();
   co_await wait_for_flushes(&shard.shard().clock(), std::move(flushes));
   co_return co_await read_partitions(shard, items, again);

@@ -50,9 +50,6 @@ runtime::Task<void> DelayReporter::run() {
   while (!stop_.stopped()) {
     metadata::DelayReport report = measure(paused_for);
     const runtime::MonotonicTime now = parts_.clock.now();
-    if (metadata::may_be_losing_leadership(report, published_.verdicts.limits)) {
-      parts_.broker.broker().session().note_possible_demotion(now);
-    }
     const bool has_peers = parts_.quorum.metadata(0).image()->cluster().brokers.size() > 1;
     if (has_peers && !is_sending_ && now >= next_report_at_ && parts_.lifecycle.controller_has_calls()) {
       runtime::spawn(send(std::move(report)));
@@ -131,12 +128,6 @@ void DelayReporter::publish() {
   replication::DemotionView view{.verdicts = verdicts_.value_or(metadata::DemotionVerdicts{.limits = limits_}),
                                  .participants = parts_.quorum.broker_watch().participants()};
   if (view == published_) return;
-  Broker& broker = parts_.broker.broker();
-  const std::int32_t self = broker.id().value();
-  // Only at its start: a demoted broker goes on leading the partitions that have no other replica.
-  if (view.verdicts.demotions.contains(self) && !published_.verdicts.demotions.contains(self)) {
-    broker.session().note_possible_demotion(parts_.clock.now());
-  }
   metadata::log_demotions(published_.verdicts.demotions, view.verdicts.demotions);
   published_ = std::move(view);
   parts_.broker.set_demotions(published_);

@@ -73,6 +73,7 @@ runtime::Task<void> PartitionServices::close() {
   if (tiering_) co_await tiering_->stop();
   co_await replicas_.stop();
   co_await topic_creator_.close();
+  co_await here_.leadership_check().close();
   co_await replicas_.drain();
   resting_partitions_.close();
   co_await replicas_.close();

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -46,20 +47,25 @@ ErrorCode code_of(const Error& error) {
   return protocol::error_code_of(error, protocol::ErrorFamily::kPartition);
 }
 
-// While this broker stood still the producer may have gone on elsewhere. What it sends now is not out of order, which
-// would end it, but with the wrong leader.
-bool is_for_another_leader(BrokerShard& shard, const Error& error) {
-  return error.code == Errc::kOutOfOrderSequence && shard.broker().session().may_be_over(shard.shard().clock().now());
+// The producer may have continued with another leader. OUT_OF_ORDER_SEQUENCE_NUMBER would stop it.
+runtime::Task<AppendOutcome> reject_as_leader(BrokerShard& shard, replication::LeadershipClaim claim,
+                                              AppendOutcome rejection) {
+  const std::vector<bool> confirmed = co_await shard.leadership_check().confirm({std::move(claim)});
+  co_return confirmed.front() ? std::move(rejection) : refuse(ErrorCode::kNotLeaderOrFollower);
 }
 
-AppendOutcome refuse(BrokerShard& shard, storage::AppendFailure failure, Offset log_start) {
-  if (is_for_another_leader(shard, failure.error)) return refuse(ErrorCode::kNotLeaderOrFollower);
+runtime::ValueTask<AppendOutcome> refuse(BrokerShard& shard, const replication::Partition& partition,
+                                         storage::AppendFailure failure) {
   AppendOutcome out = refuse(code_of(failure.error));
-  if (tells_log_start(out.error)) out.log_start = log_start;
+  if (tells_log_start(out.error)) out.log_start = partition.log().log_start();
   // In Kafka only what the validation of records says is told.
   if (!failure.record_errors.empty()) out.error_message = std::move(failure.error.message);
   out.record_errors = std::move(failure.record_errors);
-  return out;
+  if (out.error != ErrorCode::kOutOfOrderSequenceNumber) return out;
+  if (!partition.is_leader() || shard.broker().session().may_be_over(shard.shard().clock().now())) {
+    return refuse(ErrorCode::kNotLeaderOrFollower);
+  }
+  return reject_as_leader(shard, replication::LeadershipClaim(partition), std::move(out));
 }
 
 // What a batch may cost before other requests: about the time of a small fsync.
@@ -99,7 +105,7 @@ bool waits_for_replicas(BrokerShard& shard, const AppendItem& item, const replic
 
 runtime::ValueTask<AppendOutcome> answer(BrokerShard& shard, const AppendItem& item, replication::Partition& partition,
                                          Appended appended) {
-  if (!appended) return refuse(shard, std::move(appended).error(), partition.log().log_start());
+  if (!appended) return refuse(shard, partition, std::move(appended).error());
   if (!appended->duplicate) shard.metrics().appended(item.id.topic, appended->record_count, appended->bytes);
   AppendOutcome out;
   out.base_offset = appended->first_offset;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <metadata/publisher.h>
+#include <replication/leadership_check.h>
 #include <replication/shard_replicas.h>
 #include <runtime/shard.h>
 
@@ -33,6 +34,7 @@ class BrokerShard final : public replication::ShardReplicas {
 
   [[nodiscard]] Broker& broker() { return broker_; }
   [[nodiscard]] ShardMetrics& metrics() { return metrics_; }
+  [[nodiscard]] replication::LeadershipCheck& leadership_check() { return leadership_check_; }
   [[nodiscard]] const ShardSettings& settings() const { return settings_; }
   void set_settings(const ShardSettings& settings) { settings_ = settings; }
   // Runs `work(SenderConnections&)` on the shard that knows `sender`, and returns its result.
@@ -46,6 +48,7 @@ class BrokerShard final : public replication::ShardReplicas {
   ShardMetrics metrics_;
   ShardSettings settings_;
   SenderConnections sender_connections_;
+  replication::LeadershipCheck leadership_check_{*this};
 };
 
 }  // namespace dohle::broker

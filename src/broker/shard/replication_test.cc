@@ -262,20 +262,6 @@ TEST_P(Replication, ALeaderThatSleptDoesNotTakeClientsForMad) {
   EXPECT_EQ(world.produce_in_order(1, "t", 5), ErrorCode::kOutOfOrderSequenceNumber);
 }
 
-TEST_P(Replication, ALeaderThatMayBeDemotedRedirectsClientsThatAreAheadOfIt) {
-  ReplicaWorld world(2, shards());
-  world.create_topic("t", {1, 2}, configs(1));
-  ASSERT_EQ(world.produce_in_order(1, "t", 0), ErrorCode::kNone);
-  world.session(1).heard(world.now(), world.now());
-  world.session(1).note_possible_demotion(world.now());
-  EXPECT_EQ(world.produce_in_order(1, "t", 5), ErrorCode::kNotLeaderOrFollower);
-  EXPECT_EQ(world.fetch(1, "t", 9).error, ErrorCode::kNotLeaderOrFollower);
-  EXPECT_EQ(world.produce_in_order(1, "t", 1), ErrorCode::kNone);
-  world.advance(seconds(5));
-  EXPECT_EQ(world.produce_in_order(1, "t", 5), ErrorCode::kOutOfOrderSequenceNumber);
-  EXPECT_EQ(world.fetch(1, "t", 9).error, ErrorCode::kOffsetOutOfRange);
-}
-
 // KIP-392.
 TEST_P(Replication, ReadersAreSentToTheirRack) {
   ReplicaWorld world(3, shards(),

@@ -157,19 +157,6 @@ std::optional<DelayReport> read_delay_report(const protocol::UnknownTags& tags) 
   return report;
 }
 
-// A response from the controller proves nothing, because that may be cut off with this broker.
-bool may_be_losing_leadership(const DelayReport& report, DemotionLimits limits) {
-  // After this, a broker that is cut off has lost its session, or has learned of its demotion from the controller.
-  constexpr std::chrono::seconds kMaxUnnoticedIsolation{10};
-  if (report.is_draining) return true;
-  // A peer counts a little before it could witness this broker's silence.
-  const auto silent_peers = std::ranges::count_if(report.peers, [&](const auto& peer) {
-    const runtime::Duration waiting = peer.second.round_trip.waiting;
-    return waiting >= limits.silence() - limits.stall && waiting < kMaxUnnoticedIsolation;
-  });
-  return limits.is_enabled() && silent_peers >= (report.peers.size() == 1 ? 1 : 2);
-}
-
 void add_demotion_verdicts(protocol::UnknownTags& tags, const DemotionVerdicts& verdicts) {
   protocol::Writer writer;
   write_nanoseconds(writer, verdicts.limits.stall);

@@ -92,10 +92,6 @@ struct DelayReport {
   friend bool operator==(const DelayReport&, const DelayReport&) = default;
 };
 
-// Whether the broker that measured `report` may be replaced as leader before its metadata shows it: its handover is
-// under way, or it could be demoted or fenced because its peers do not reach it.
-[[nodiscard]] bool may_be_losing_leadership(const DelayReport& report, DemotionLimits limits);
-
 // The response to a report.
 struct DemotionVerdicts {
   DemotionLimits limits;  // the most lenient of all brokers'

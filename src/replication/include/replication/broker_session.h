@@ -23,17 +23,13 @@ class BrokerSession {
   }
   // False before the first heartbeat: then this broker leads nothing.
   [[nodiscard]] bool may_be_over(runtime::MonotonicTime now) const {
-    return has_run_out(now) || now < doubtful_until_.load(std::memory_order_relaxed) || now < demoted_until_.load() ||
-           was_paused(now);
+    return has_run_out(now) || now < doubtful_until_.load(std::memory_order_relaxed) || was_paused(now);
   }
-
-  // This broker may be losing its leaderships within its session, and the cause also delays its metadata.
-  void note_possible_demotion(runtime::MonotonicTime now) { demoted_until_ = now + kAftermath; }
 
   // Call it at short intervals. A pause of `max_pause` can cost this broker its leaderships within its session; none
   // means that no broker is demoted.
   void note_awake(runtime::MonotonicTime now, std::optional<runtime::Duration> max_pause) {
-    if (has_overslept(now)) paused_until_ = now + kAftermath;
+    if (has_overslept(now)) paused_until_ = now + kPauseAftermath;
     awake_by_ = max_pause ? now + *max_pause : runtime::MonotonicTime{};
   }
   // Whether such a pause has just ended, so that the metadata may not have the new leaders yet. It is true from the
@@ -43,7 +39,7 @@ class BrokerSession {
   }
 
  private:
-  static constexpr std::chrono::seconds kAftermath{5};  // for the metadata to catch up
+  static constexpr std::chrono::seconds kPauseAftermath{5};
 
   [[nodiscard]] bool has_overslept(runtime::MonotonicTime now) const {
     const runtime::MonotonicTime due = awake_by_;
@@ -59,7 +55,6 @@ class BrokerSession {
   std::atomic<runtime::MonotonicTime> doubtful_until_{};
   std::atomic<runtime::MonotonicTime> awake_by_{};
   std::atomic<runtime::MonotonicTime> paused_until_{};
-  std::atomic<runtime::MonotonicTime> demoted_until_{};
 };
 
 }  // namespace dohle::replication

@@ -133,6 +133,8 @@ class InSyncSet {
   [[nodiscard]] bool is_in_sync(BrokerId broker) const;
   [[nodiscard]] std::size_t replica_count() const { return followers_.size() + 1; }
   [[nodiscard]] std::size_t isr_size() const { return isr_.size(); }
+  // The followers that the controller may have in the ISR: its members, and those of the open proposal.
+  [[nodiscard]] std::vector<BrokerId> electable_followers() const;
   // Every follower in sync has told under this epoch what it holds.
   [[nodiscard]] bool has_heard_all() const;
   // The follower's log end as of its last fetch; none when it has not fetched under this epoch.

@@ -1,0 +1,105 @@
+// Clients that are ahead of a leader's log get an error that resets or stops them only if that broker still leads.
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <protocol/messages/fetch_request.h>
+#include <runtime/random.h>
+
+#include "replica_world.h"
+
+namespace dohle::broker {
+namespace {
+
+using protocol::ErrorCode;
+using std::chrono::seconds;
+
+// The parameter is the number of shards.
+class LeadershipCheckTest : public ::testing::TestWithParam<std::size_t> {};
+INSTANTIATE_TEST_SUITE_P(Shards, LeadershipCheckTest, ::testing::Values(1, 4));
+
+// The errors, by topic, of one Fetch from broker 1.
+std::map<std::string, ErrorCode> fetch_all_at(ReplicaWorld& world, const std::map<std::string, std::int64_t>& offsets) {
+  protocol::FetchRequest request;
+  request.max_wait_ms = 0;
+  for (const auto& [name, offset] : offsets) {
+    auto& topic = request.topics.emplace_back();
+    topic.topic = name;
+    auto& partition = topic.partitions.emplace_back();
+    partition.fetch_offset = offset;
+    partition.partition_max_bytes = 1000;
+  }
+  std::map<std::string, ErrorCode> errors;
+  const auto response = world.call(1, request, NodeWorld::kFetchVersion);
+  for (const auto& topic : response.responses) {
+    errors[topic.topic.str()] = protocol::error_code_from(topic.partitions.at(0).error_code);
+  }
+  return errors;
+}
+
+TEST_P(LeadershipCheckTest, AReplacedLeaderRedirectsClientsWithinItsSession) {
+  ReplicaWorld world(3, GetParam());
+  world.create_topic("t", {1, 2, 3});
+  ASSERT_EQ(world.produce_in_order(1, "t", 0), ErrorCode::kNone);
+  world.session(1).heard(world.now(), world.now());
+  world.cut_off(1, true);
+  world.give_up(1);
+  ASSERT_EQ(world.produce_in_order(2, "t", 1), ErrorCode::kNone);
+  ASSERT_FALSE(world.session(1).may_be_over(world.now()));
+  EXPECT_EQ(world.fetch(1, "t", 2).error, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(world.produce_in_order(1, "t", 2), ErrorCode::kNotLeaderOrFollower);
+}
+
+TEST_P(LeadershipCheckTest, AnUnreachableFollowerBlocksTheErrorsOnlyWhileItIsInTheIsr) {
+  ReplicaWorld world(3, GetParam());
+  world.create_topic("t", {1, 2, 3});
+  ASSERT_EQ(world.produce_in_order(1, "t", 0), ErrorCode::kNone);
+  EXPECT_EQ(world.fetch(1, "t", 9).error, ErrorCode::kOffsetOutOfRange);
+  world.world().fabric().cut_link("broker-3", "broker-1", seconds(60));
+  const auto began = world.now();
+  EXPECT_EQ(world.fetch(1, "t", 9).error, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_LT(world.now() - began, seconds(3));
+  EXPECT_EQ(world.produce_in_order(1, "t", 5), ErrorCode::kNotLeaderOrFollower);
+  world.give_up(3);
+  EXPECT_EQ(world.fetch(1, "t", 9).error, ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(world.produce_in_order(1, "t", 5), ErrorCode::kOutOfOrderSequenceNumber);
+}
+
+TEST_P(LeadershipCheckTest, EachPartitionOfAFetchDependsOnlyOnItsOwnFollowers) {
+  constexpr std::int32_t kSilentBroker = 4;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    SCOPED_TRACE(seed);
+    ReplicaWorld world(4, GetParam(), {}, seed);
+    runtime::SeededRandom random(seed);
+    std::map<std::string, std::int64_t> offsets;
+    for (int i = 0; i < 12; ++i) {
+      std::vector<std::int32_t> replicas{1};
+      for (std::int32_t broker = 2; broker <= kSilentBroker; ++broker) {
+        if (random.below(2) == 0) replicas.push_back(broker);
+      }
+      const std::string name = "t" + std::to_string(i);
+      world.create_topic(name, replicas);
+      offsets[name] = random.below(4) == 0 ? 0 : 5;
+    }
+    world.cut_off(1, true);
+    world.world().fabric().cut_link("broker-4", "broker-1", seconds(60));
+    std::map<std::string, ErrorCode> expected;
+    for (const auto& [name, offset] : offsets) {
+      const metadata::PartitionRegistration before = world.partition(name);
+      const bool is_replaced = before.replicas.size() > 1 && random.below(3) == 0;
+      if (is_replaced) world.elect(name, before.replicas.back());
+      const bool is_in_doubt = is_replaced || before.is_replica(kSilentBroker);
+      const ErrorCode when_ahead = is_in_doubt ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kOffsetOutOfRange;
+      expected[name] = offset == 0 ? ErrorCode::kNone : when_ahead;
+    }
+    EXPECT_EQ(fetch_all_at(world, offsets), expected);
+  }
+}
+
+}  // namespace
+}  // namespace dohle::broker
