@@ -6,6 +6,9 @@
 #include <map>
 #include <utility>
 
+#include <fmt/ranges.h>
+
+#include <base/collections.h>
 #include <base/log.h>
 #include <protocol/error_code.h>
 #include <runtime/start_all.h>
@@ -21,8 +24,9 @@ std::map<BrokerId, protocol::OffsetForLeaderEpochRequest> requests_for(const std
                                                                        BrokerId self) {
   std::map<BrokerId, protocol::OffsetForLeaderEpochRequest> requests;
   for (const LeadershipClaim& claim : claims) {
-    for (const BrokerId successor : claim.successors) {
-      auto& request = requests[successor];
+    if (claim.quorum == 0) continue;
+    for (const BrokerId witness : claim.witnesses) {
+      auto& request = requests[witness];
       request.replica_id = self.value();
       if (request.topics.empty() || request.topics.back().topic.get() != claim.partition.topic) {
         request.topics.emplace_back().topic = Text(claim.partition.topic);
@@ -38,6 +42,13 @@ std::map<BrokerId, protocol::OffsetForLeaderEpochRequest> requests_for(const std
 
 }  // namespace
 
+LeadershipClaim::LeadershipClaim(const Partition& leader)
+    : partition(leader.name()),
+      epoch(leader.leader_epoch()),
+      witnesses(leader.in_sync().electable_followers()),
+      quorum(std::min(witnesses.size(), leader.in_sync().replica_count() -
+                                            leader.in_sync().needed(leader.log().config().min_insync_replicas))) {}
+
 runtime::Task<std::vector<bool>> LeadershipCheck::confirm(std::vector<LeadershipClaim> claims) {
   const auto pass = gate_.enter();
   std::map<BrokerId, std::size_t> call_of;
@@ -50,8 +61,13 @@ runtime::Task<std::vector<bool>> LeadershipCheck::confirm(std::vector<Leadership
   std::vector<bool> confirmed;
   confirmed.reserve(claims.size());
   for (const LeadershipClaim& claim : claims) {
-    confirmed.push_back(std::ranges::all_of(
-        claim.successors, [&](BrokerId broker) { return accepted[call_of.at(broker)].contains(claim.partition); }));
+    std::vector<std::int32_t> missing;
+    for (const BrokerId witness : claim.witnesses) {
+      const std::size_t* call = find_or_null(call_of, witness);
+      if (call == nullptr || !accepted[*call].contains(claim.partition)) missing.push_back(witness.value());
+    }
+    confirmed.push_back(claim.witnesses.size() - missing.size() >= claim.quorum);
+    if (!confirmed.back()) warn_about(claim, missing);
   }
   co_return confirmed;
 }
@@ -62,16 +78,7 @@ runtime::Task<std::set<TopicPartition>> LeadershipCheck::ask(BrokerId broker,
   const auto peer = peers_.to(broker.value());
   if (peer == nullptr) co_return accepted;
   const auto reply = co_await peer->call(request, kLeadershipCheckTimeout);
-  if (!reply) {
-    if (const auto now = here_.shard().clock().now(); now >= next_warning_at_) {
-      next_warning_at_ = now + kUnconfirmedWarningInterval;
-      log::warn("broker",
-                "Broker {} did not confirm that this broker still leads {}: {}. Clients that are ahead of the log get "
-                "NOT_LEADER_OR_FOLLOWER until it does or leaves the ISR.",
-                broker.value(), request.topics.front().topic.get(), reply.error().message);
-    }
-    co_return accepted;
-  }
+  if (!reply) co_return accepted;
   for (const auto& topic : reply->message.topics) {
     for (const auto& row : topic.partitions) {
       if (row.error_code == number(protocol::ErrorCode::kFencedLeaderEpoch)) continue;
@@ -79,6 +86,16 @@ runtime::Task<std::set<TopicPartition>> LeadershipCheck::ask(BrokerId broker,
     }
   }
   co_return accepted;
+}
+
+void LeadershipCheck::warn_about(const LeadershipClaim& claim, const std::vector<std::int32_t>& missing) {
+  const runtime::MonotonicTime now = here_.shard().clock().now();
+  if (now < next_warning_at_) return;
+  next_warning_at_ = now + kUnconfirmedWarningInterval;
+  log::warn("broker",
+            "Cannot confirm that this broker still leads {}-{}: the brokers {} are unreachable or know a newer leader "
+            "epoch. Clients that are ahead of its log get NOT_LEADER_OR_FOLLOWER.",
+            claim.partition.topic, claim.partition.partition, missing);
 }
 
 runtime::Task<void> LeadershipCheck::close() {

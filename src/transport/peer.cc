@@ -11,10 +11,15 @@ using runtime::Task;
 Task<Result<>> Peer::ready(runtime::Duration timeout) {
   if (is_connected()) co_return Result<>{};
   const auto self = shared_from_this();
+  const std::uint64_t failures_before = last_failure_.number;
   const auto hold = co_await connecting_.lock();
   if (is_connected()) co_return Result<>{};
   if (closing_.stopped()) co_return no_longer();
-  co_return co_await connect(timeout);
+  // Otherwise the timeouts of all callers that wait for a silent node would add up.
+  if (last_failure_.number != failures_before && timeout <= last_failure_.timeout) co_return fail(last_failure_.error);
+  auto connected = co_await connect(timeout);
+  if (!connected) last_failure_ = {.number = last_failure_.number + 1, .timeout = timeout, .error = connected.error()};
+  co_return connected;
 }
 
 std::unexpected<Error> Peer::no_longer() const {

@@ -5,6 +5,7 @@
 #include <protocol/messages/api_versions_request.h>
 #include <protocol/messages/heartbeat_request.h>
 #include <runtime/memory/memory_shards.h>
+#include <runtime/start_all.h>
 #include <transport/server.h>
 
 namespace dohle::transport {
@@ -72,9 +73,9 @@ class PeerTest : public testing::Test {
   std::string ask() {
     return shards.run(0, [this] { return ask_on(peer); });
   }
-  static runtime::Task<std::string> ask_on(std::shared_ptr<Peer> peer) {
+  static runtime::Task<std::string> ask_on(std::shared_ptr<Peer> peer, seconds timeout = seconds(5)) {
     const HeartbeatRequest request;
-    const auto reply = co_await peer->call(request, seconds(5));
+    const auto reply = co_await peer->call(request, timeout);
     co_return reply ? std::to_string(reply->message.throttle_time_ms) : std::string(to_string(reply.error().code));
   }
 
@@ -123,6 +124,29 @@ TEST_F(PeerTest, AnEndDoesNotWaitForWhoSaysNothing) {
   shards.run_until([&answer] { return answer.has_value(); });
   EXPECT_EQ(*answer, to_string(Errc::kClosed));
   EXPECT_LT(shards.clock().now() - begin, std::chrono::milliseconds(100));
+}
+
+TEST_F(PeerTest, CallersShareAFailedAttemptUnlessTheyHaveALongerTimeout) {
+  start();
+  shards.fabric().set_reach("localhost", runtime::Reach::kSilent);
+  const auto begin = shards.clock().now();
+  const auto scope = shards.enter(0);
+  const auto ask_all = [](std::shared_ptr<Peer> asked, std::vector<std::string>* out) -> runtime::Task<void> {
+    std::vector<runtime::Task<std::string>> calls;
+    calls.reserve(21);
+    for (int i = 0; i < 20; ++i) calls.push_back(ask_on(asked));
+    calls.push_back(ask_on(asked, seconds(8)));
+    *out = co_await runtime::start_all(std::move(calls));
+  };
+  std::vector<std::string> results;
+  runtime::spawn(ask_all(peer, &results));
+  shards.run_until_idle();
+  shards.fabric().set_reach("localhost", runtime::Reach::kOpen);
+  shards.run_until([&results] { return !results.empty(); });
+  std::vector<std::string> expected(20, std::string(to_string(Errc::kTimedOut)));
+  expected.emplace_back("3");
+  EXPECT_EQ(results, expected);
+  EXPECT_LT(shards.clock().now() - begin, seconds(6));
 }
 
 TEST_F(PeerTest, SilenceIsNoEvidence) {

@@ -1,6 +1,7 @@
 // Clients that are ahead of a leader's log get an error that resets or stops them only if that broker still leads.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -70,6 +71,16 @@ TEST_P(LeadershipCheckTest, AnUnreachableFollowerBlocksTheErrorsOnlyWhileItIsInT
   EXPECT_EQ(world.produce_in_order(1, "t", 5), ErrorCode::kOutOfOrderSequenceNumber);
 }
 
+TEST_P(LeadershipCheckTest, OneUnreachableFollowerDoesNotBlockTheErrorsIfCommitsNeedTwoReplicas) {
+  ReplicaWorld world(3, GetParam());
+  world.create_topic("t", {1, 2, 3}, {{"min.insync.replicas", "2"}});
+  ASSERT_EQ(world.produce_in_order(1, "t", 0), ErrorCode::kNone);
+  world.world().fabric().cut_link("broker-3", "broker-1", seconds(60));
+  EXPECT_EQ(world.fetch(1, "t", 9).error, ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(world.produce_in_order(1, "t", 5), ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_TRUE(world.partition("t").is_in_sync(3));
+}
+
 TEST_P(LeadershipCheckTest, EachPartitionOfAFetchDependsOnlyOnItsOwnFollowers) {
   constexpr std::int32_t kSilentBroker = 4;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
@@ -77,13 +88,15 @@ TEST_P(LeadershipCheckTest, EachPartitionOfAFetchDependsOnlyOnItsOwnFollowers) {
     ReplicaWorld world(4, GetParam(), {}, seed);
     runtime::SeededRandom random(seed);
     std::map<std::string, std::int64_t> offsets;
-    for (int i = 0; i < 12; ++i) {
+    std::map<std::string, std::size_t> min_isrs;
+    for (int i = 0; i < 20; ++i) {
       std::vector<std::int32_t> replicas{1};
       for (std::int32_t broker = 2; broker <= kSilentBroker; ++broker) {
         if (random.below(2) == 0) replicas.push_back(broker);
       }
       const std::string name = "t" + std::to_string(i);
-      world.create_topic(name, replicas);
+      min_isrs[name] = 1 + random.below(3);
+      world.create_topic(name, replicas, {{"min.insync.replicas", std::to_string(min_isrs[name])}});
       offsets[name] = random.below(4) == 0 ? 0 : 5;
     }
     world.cut_off(1, true);
@@ -93,7 +106,10 @@ TEST_P(LeadershipCheckTest, EachPartitionOfAFetchDependsOnlyOnItsOwnFollowers) {
       const metadata::PartitionRegistration before = world.partition(name);
       const bool is_replaced = before.replicas.size() > 1 && random.below(3) == 0;
       if (is_replaced) world.elect(name, before.replicas.back());
-      const bool is_in_doubt = is_replaced || before.is_replica(kSilentBroker);
+      // Whether the replicas that may know another leader are enough to commit a record.
+      const std::size_t replicas = before.replicas.size();
+      const std::size_t dissenters = is_replaced ? replicas - 1 : (before.is_replica(kSilentBroker) ? 1U : 0U);
+      const bool is_in_doubt = dissenters >= std::min(min_isrs[name], replicas);
       const ErrorCode when_ahead = is_in_doubt ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kOffsetOutOfRange;
       expected[name] = offset == 0 ? ErrorCode::kNone : when_ahead;
     }

@@ -2,6 +2,7 @@
 // be replaced without knowing it, so a client that is ahead of its log may be right. One for each shard.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <set>
 #include <vector>
@@ -19,12 +20,14 @@ namespace dohle::replication {
 
 // A leadership as this broker saw it when it served a request.
 struct LeadershipClaim {
-  explicit LeadershipClaim(const Partition& leader)
-      : partition(leader.name()), epoch(leader.leader_epoch()), successors(leader.in_sync().electable_followers()) {}
+  explicit LeadershipClaim(const Partition& leader);
 
   TopicPartition partition;
   LeaderEpoch epoch;
-  std::vector<BrokerId> successors;
+  std::vector<BrokerId> witnesses;  // the followers that could be elected
+  // If this many witnesses know no newer epoch, no other leader has committed a record: either they are all of them, or
+  // fewer than min.insync.replicas replicas remain.
+  std::size_t quorum;
 };
 
 class LeadershipCheck {
@@ -32,8 +35,8 @@ class LeadershipCheck {
   // `here` outlives the object.
   explicit LeadershipCheck(ShardReplicas& here) : here_(here), peers_(here, "leadership") {}
 
-  // For each claim, whether all of its successors respond, and know no newer leader epoch. If so, none of them had
-  // begun to lead when this was called. It sends one request to each broker, and takes at most two seconds.
+  // For each claim, whether its quorum of witnesses responds and knows no newer leader epoch. It sends one request to
+  // each broker, and takes at most two seconds.
   [[nodiscard]] runtime::Task<std::vector<bool>> confirm(std::vector<LeadershipClaim> claims);
   // Fails the pending checks. Await it before destruction.
   [[nodiscard]] runtime::Task<void> close();
@@ -42,6 +45,7 @@ class LeadershipCheck {
   // Returns the partitions whose epoch `broker` does not contradict; none if it does not respond.
   [[nodiscard]] runtime::Task<std::set<TopicPartition>> ask(BrokerId broker,
                                                             protocol::OffsetForLeaderEpochRequest request);
+  void warn_about(const LeadershipClaim& claim, const std::vector<std::int32_t>& missing);
 
   ShardReplicas& here_;
   BrokerPeers peers_;

@@ -24,8 +24,8 @@ class Peer : public std::enable_shared_from_this<Peer> {
 
   [[nodiscard]] const runtime::Endpoint& endpoint() const { return endpoint_; }
 
-  // Connects if there is no connection. Callers that come meanwhile wait for the same one. The errors are those of
-  // ClientConnection::connect and ask_api_versions.
+  // Connects if there is no connection. Callers that come meanwhile share that attempt, and its failure unless they
+  // have a longer timeout. The errors are those of ClientConnection::connect and ask_api_versions.
   [[nodiscard]] runtime::Task<Result<>> ready(runtime::Duration timeout);
   // What the other side serves, after ready().
   [[nodiscard]] const ApiVersions& versions() const { return versions_; }
@@ -55,6 +55,12 @@ class Peer : public std::enable_shared_from_this<Peer> {
   [[nodiscard]] runtime::Task<void> close();
 
  private:
+  struct FailedAttempt {
+    std::uint64_t number = 0;  // counts the failures
+    runtime::Duration timeout{0};
+    Error error;
+  };
+
   [[nodiscard]] bool is_connected() const { return connection_ != nullptr && !connection_->is_closed(); }
   [[nodiscard]] runtime::Task<Result<>> connect(runtime::Duration timeout);
   [[nodiscard]] std::unexpected<Error> no_longer() const;
@@ -68,6 +74,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
   std::shared_ptr<ClientConnection> making_;  // its versions are being asked
   ApiVersions versions_;
   runtime::Mutex connecting_;
+  FailedAttempt last_failure_;
   runtime::StopSource closing_;
   std::string logged_failure_;
   bool reached_ = false;
