@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 #include <runtime/clock.h>
 
+#include "cli/invocation.h"
 #include "cli/tool.h"
 #include "groups/group_commands.h"
 #include "groups/group_json.h"
@@ -235,6 +236,10 @@ Task<Answer<std::optional<PartitionOffsets>>> reset_group(Admin& admin, const Pa
   Partitions partitions;
   if (options.has("all-topics")) {
     DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, group));
+    if (!described && committed.empty() && !invocation().has_kafka_name) {
+      group_tool::print_error(fmt::format("Consumer group '{}' does not exist, so it has no topics to reset.", group));
+      co_return std::nullopt;
+    }
     for (const auto& [partition, offset] : committed) partitions.push_back(partition);
   } else {
     DOHLE_CO_ASSIGN(partitions, co_await partitions_of(admin, options.all("topic")));

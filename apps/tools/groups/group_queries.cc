@@ -218,7 +218,8 @@ Task<Answer<PartitionOffsets>> offsets_at(Admin& admin, Partitions partitions, s
 
 Task<Answer<PartitionOffsets>> offsets_at_time(Admin& admin, Partitions partitions, std::int64_t timestamp_ms,
                                                std::string_view warning) {
-  DOHLE_CO_ASSIGN(auto out, co_await offsets_at(admin, std::move(partitions), timestamp_ms));
+  // ListOffsets gives negative timestamps other meanings.
+  DOHLE_CO_ASSIGN(auto out, co_await offsets_at(admin, std::move(partitions), std::max<std::int64_t>(timestamp_ms, 0)));
   Partitions empty;
   for (const auto& [partition, offset] : out) {
     if (offset >= 0) continue;

@@ -157,7 +157,8 @@ std::optional<std::int64_t> parse_datetime_ms(std::string_view text, Calendar ca
   const auto part = [&parts](Group group) { return dohle::parse_number<int>(parts[group].value_or("")).value_or(0); };
   if (parts.empty() || part(kMonth) < 1 || part(kMonth) > 12 || part(kDay) < 1) return std::nullopt;
   const year_month_day date = year(part(kYear)) / part(kMonth) / part(kDay);
-  const bool is_in_range = date.ok() && part(kHour) < 24 && part(kMinute) < 60 && part(kSecond) < 60;
+  const bool is_in_range = date.ok() && part(kHour) < 24 && part(kMinute) < 60 && part(kSecond) < 60 &&
+                           part(kZoneHour) < 24 && part(kZoneMinute) < 60;
   if (calendar == Calendar::kStrict && !is_in_range) return std::nullopt;
   const seconds time = hours(part(kHour)) + minutes(part(kMinute)) + seconds(part(kSecond));
   const minutes zone = (hours(part(kZoneHour)) + minutes(part(kZoneMinute))) * (parts[kZoneSign] == "-" ? -1 : 1);

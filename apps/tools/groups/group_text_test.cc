@@ -74,6 +74,8 @@ TEST(GroupText, OnlyALenientCalendarCarriesOver) {
       {"2027-02-29T00:00:00.000", "2027-03-01T00:00:00.000"},
       {"2027-01-01T25:00:00.000", "2027-01-02T01:00:00.000"},
       {"2027-01-01T00:60:00.000", "2027-01-01T01:00:00.000"},
+      {"2027-01-02T00:00:00.000+24:00", "2027-01-01T00:00:00.000"},
+      {"2027-01-01T01:00:00.000+00:60", "2027-01-01T00:00:00.000"},
       {"2027-01-01T00:00:60.000", "2027-01-01T00:01:00.000"}};
   for (const auto& [impossible, real] : kSameTimes) {
     EXPECT_EQ(parse_datetime_ms(impossible, Calendar::kStrict), std::nullopt) << impossible;

@@ -205,6 +205,19 @@ def test_failed_reset_exits_with_1_except_under_the_name_of_kafkas_tool(terminal
         assert terminal.run(f'DOHLE_PROFILE=prod {SCRIPTS}/kafka-consumer-groups.sh {reset}') == own.stdout
 
 
+def test_reset_of_all_topics_of_a_mistyped_group_fails(terminal):
+    own = terminal.attempt('dohle consumer-groups --reset-offsets --group typo --all-topics --to-earliest --execute')
+    assert own.returncode == 1 and "'typo' does not exist" in own.stdout
+
+
+@pytest.mark.parametrize('time', ['--to-datetime 1969-12-31T23:59:59.999Z', '--by-duration P36500D'])
+def test_reset_to_a_time_before_1970_goes_to_the_first_record(terminal, new_topic, time):
+    topic = new_topic()
+    terminal.run(f'seq 3 | dohle produce {topic}')
+    plan = terminal.run(f'dohle consumer-groups --reset-offsets --group idle --topic {topic} {time} --export --dry-run')
+    assert plan.split() == [f'{topic},0,0']
+
+
 def test_description_does_not_wait_for_a_deleted_topic(terminal, subscribed_topic):
     terminal.run(f'dohle topics --delete --topic {subscribed_topic}')
     # A tool that waits would exceed the time limit of the command.
