@@ -24,7 +24,6 @@ std::map<BrokerId, protocol::OffsetForLeaderEpochRequest> requests_for(const std
                                                                        BrokerId self) {
   std::map<BrokerId, protocol::OffsetForLeaderEpochRequest> requests;
   for (const LeadershipClaim& claim : claims) {
-    if (claim.quorum == 0) continue;
     for (const BrokerId witness : claim.witnesses) {
       auto& request = requests[witness];
       request.replica_id = self.value();
@@ -40,62 +39,73 @@ std::map<BrokerId, protocol::OffsetForLeaderEpochRequest> requests_for(const std
   return requests;
 }
 
+// One witness is required even if commits need every replica, because min.insync.replicas may have been lowered since.
+std::size_t quorum_of(const Partition& leader, std::size_t witnesses) {
+  const InSyncSet& replicas = leader.in_sync();
+  const std::size_t spare = replicas.replica_count() - replicas.needed(leader.log().config().min_insync_replicas);
+  return std::min(witnesses, std::max<std::size_t>(spare, 1));
+}
+
 }  // namespace
 
 LeadershipClaim::LeadershipClaim(const Partition& leader)
     : partition(leader.name()),
       epoch(leader.leader_epoch()),
       witnesses(leader.in_sync().electable_followers()),
-      quorum(std::min(witnesses.size(), leader.in_sync().replica_count() -
-                                            leader.in_sync().needed(leader.log().config().min_insync_replicas))) {}
+      quorum(quorum_of(leader, witnesses.size())) {}
 
 runtime::Task<std::vector<bool>> LeadershipCheck::confirm(std::vector<LeadershipClaim> claims) {
   const auto pass = gate_.enter();
   std::map<BrokerId, std::size_t> call_of;
-  std::vector<runtime::Task<std::set<TopicPartition>>> calls;
+  std::vector<runtime::Task<Testimony>> calls;
   for (auto& [broker, request] : requests_for(claims, here_.broker().id())) {
     call_of[broker] = calls.size();
     calls.push_back(ask(broker, std::move(request)));
   }
-  const auto accepted = co_await runtime::start_all(std::move(calls));
+  const std::vector<Testimony> testimonies = co_await runtime::start_all(std::move(calls));
   std::vector<bool> confirmed;
   confirmed.reserve(claims.size());
   for (const LeadershipClaim& claim : claims) {
-    std::vector<std::int32_t> missing;
+    std::vector<std::int32_t> unreachable;
+    bool is_replaced = false;
     for (const BrokerId witness : claim.witnesses) {
-      const std::size_t* call = find_or_null(call_of, witness);
-      if (call == nullptr || !accepted[*call].contains(claim.partition)) missing.push_back(witness.value());
+      const bool* knows_newer_epoch = find_or_null(testimonies[call_of.at(witness)], claim.partition);
+      if (knows_newer_epoch == nullptr) {
+        unreachable.push_back(witness.value());
+      } else if (*knows_newer_epoch) {
+        is_replaced = true;
+      }
     }
-    confirmed.push_back(claim.witnesses.size() - missing.size() >= claim.quorum);
-    if (!confirmed.back()) warn_about(claim, missing);
+    const bool has_quorum = claim.witnesses.size() - unreachable.size() >= claim.quorum;
+    if (!has_quorum && !is_replaced) warn_about(claim, unreachable);
+    confirmed.push_back(has_quorum && !is_replaced);
   }
   co_return confirmed;
 }
 
-runtime::Task<std::set<TopicPartition>> LeadershipCheck::ask(BrokerId broker,
-                                                             protocol::OffsetForLeaderEpochRequest request) {
-  std::set<TopicPartition> accepted;
+runtime::Task<LeadershipCheck::Testimony> LeadershipCheck::ask(BrokerId broker,
+                                                               protocol::OffsetForLeaderEpochRequest request) {
+  Testimony testimony;
   const auto peer = peers_.to(broker.value());
-  if (peer == nullptr) co_return accepted;
+  if (peer == nullptr) co_return testimony;
   const auto reply = co_await peer->call(request, kLeadershipCheckTimeout);
-  if (!reply) co_return accepted;
+  if (!reply) co_return testimony;
   for (const auto& topic : reply->message.topics) {
     for (const auto& row : topic.partitions) {
-      if (row.error_code == number(protocol::ErrorCode::kFencedLeaderEpoch)) continue;
-      accepted.insert({topic.topic.str(), row.partition});
+      testimony[{topic.topic.str(), row.partition}] = row.error_code == number(protocol::ErrorCode::kFencedLeaderEpoch);
     }
   }
-  co_return accepted;
+  co_return testimony;
 }
 
-void LeadershipCheck::warn_about(const LeadershipClaim& claim, const std::vector<std::int32_t>& missing) {
+void LeadershipCheck::warn_about(const LeadershipClaim& claim, const std::vector<std::int32_t>& unreachable) {
   const runtime::MonotonicTime now = here_.shard().clock().now();
   if (now < next_warning_at_) return;
   next_warning_at_ = now + kUnconfirmedWarningInterval;
   log::warn("broker",
-            "Cannot confirm that this broker still leads {}-{}: the brokers {} are unreachable or know a newer leader "
-            "epoch. Clients that are ahead of its log get NOT_LEADER_OR_FOLLOWER.",
-            claim.partition.topic, claim.partition.partition, missing);
+            "Cannot confirm that this broker still leads {}-{}, because the brokers {} are unreachable. Clients that "
+            "are ahead of its log get NOT_LEADER_OR_FOLLOWER.",
+            claim.partition.topic, claim.partition.partition, unreachable);
 }
 
 runtime::Task<void> LeadershipCheck::close() {

@@ -18,8 +18,16 @@ struct Item {
   LeaderEpoch epoch;
 };
 
+bool is_outdated(const metadata::MetadataImage& image, const Item& item) {
+  const auto* registration = image.topics().find(item.id);
+  return registration != nullptr && item.current_leader_epoch != kNoLeaderEpoch &&
+         item.current_leader_epoch < LeaderEpoch(registration->leader_epoch);
+}
+
 runtime::Task<RowResult<storage::EpochEndOffset>> find_end(BrokerShard& shard, Item item) {
   const auto partition = shard.replica_of(item.id);
+  // A replaced leader must learn that also from a broker whose replica has moved away (replication::LeadershipCheck).
+  if (!partition && is_outdated(*shard.image(), item)) co_return std::unexpected(ErrorCode::kFencedLeaderEpoch);
   if (!partition) co_return std::unexpected(partition.error());
   if (auto leader = (*partition)->check_leader(item.current_leader_epoch); !leader) {
     co_return std::unexpected(protocol::error_code_of(leader.error(), protocol::ErrorFamily::kPartition));

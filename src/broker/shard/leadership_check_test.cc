@@ -1,7 +1,6 @@
 // Clients that are ahead of a leader's log get an error that resets or stops them only if that broker still leads.
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -56,6 +55,23 @@ TEST_P(LeadershipCheckTest, AReplacedLeaderRedirectsClientsWithinItsSession) {
   EXPECT_EQ(world.produce_in_order(1, "t", 2), ErrorCode::kNotLeaderOrFollower);
 }
 
+TEST_P(LeadershipCheckTest, AReplacedLeaderRedirectsClientsAfterItsFollowersWereReassigned) {
+  for (const std::vector<std::int32_t>& target : {std::vector{2, 4}, std::vector{4}}) {
+    ReplicaWorld world(4, GetParam());
+    world.create_topic("t", {1, 2, 3}, {{"min.insync.replicas", "2"}});
+    ASSERT_EQ(world.produce_in_order(1, "t", 0), ErrorCode::kNone);
+    world.cut_off(1, true);
+    world.give_up(1);
+    world.assign("t", {2, 3, 4});
+    world.run_until([&] { return world.partition("t").is_in_sync(4); });
+    world.elect("t", target.front());
+    world.assign("t", target);
+    ASSERT_EQ(world.produce_in_order(target.front(), "t", 1), ErrorCode::kNone);
+    EXPECT_EQ(world.fetch(1, "t", 2).error, ErrorCode::kNotLeaderOrFollower);
+    EXPECT_EQ(world.produce_in_order(1, "t", 2), ErrorCode::kNotLeaderOrFollower);
+  }
+}
+
 TEST_P(LeadershipCheckTest, AnUnreachableFollowerBlocksTheErrorsOnlyWhileItIsInTheIsr) {
   ReplicaWorld world(3, GetParam());
   world.create_topic("t", {1, 2, 3});
@@ -106,10 +122,8 @@ TEST_P(LeadershipCheckTest, EachPartitionOfAFetchDependsOnlyOnItsOwnFollowers) {
       const metadata::PartitionRegistration before = world.partition(name);
       const bool is_replaced = before.replicas.size() > 1 && random.below(3) == 0;
       if (is_replaced) world.elect(name, before.replicas.back());
-      // Whether the replicas that may know another leader are enough to commit a record.
-      const std::size_t replicas = before.replicas.size();
-      const std::size_t dissenters = is_replaced ? replicas - 1 : (before.is_replica(kSilentBroker) ? 1U : 0U);
-      const bool is_in_doubt = dissenters >= std::min(min_isrs[name], replicas);
+      const bool needs_silent_broker = min_isrs[name] == 1 || before.replicas.size() == 2;
+      const bool is_in_doubt = is_replaced || (before.is_replica(kSilentBroker) && needs_silent_broker);
       const ErrorCode when_ahead = is_in_doubt ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kOffsetOutOfRange;
       expected[name] = offset == 0 ? ErrorCode::kNone : when_ahead;
     }

@@ -467,8 +467,12 @@ void ReplicaWorld::delete_topic(const std::string& topic) {
 }
 
 void ReplicaWorld::assign(const std::string& topic, const std::vector<std::int32_t>& replicas) {
-  change(topic, [&replicas](auto& record) {
+  auto isr = partition(topic).isr;
+  const bool shrinks =
+      std::erase_if(isr, [&](std::int32_t id) { return std::ranges::find(replicas, id) == replicas.end(); }) > 0;
+  change(topic, [&](auto& record) {
     record.replicas = replicas;
+    if (shrinks) record.isr = isr;
     record.directories = std::vector<Uuid>(replicas.size(), metadata::kDirectoryUnassigned);
   });
   world_.run_until_idle();

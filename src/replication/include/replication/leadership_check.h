@@ -4,7 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <set>
+#include <map>
 #include <vector>
 
 #include <base/ids.h>
@@ -26,7 +26,7 @@ struct LeadershipClaim {
   LeaderEpoch epoch;
   std::vector<BrokerId> witnesses;  // the followers that could be elected
   // If this many witnesses know no newer epoch, no other leader has committed a record: either they are all of them, or
-  // fewer than min.insync.replicas replicas remain.
+  // fewer than min.insync.replicas replicas remain. It is 0 only if there is no witness.
   std::size_t quorum;
 };
 
@@ -35,17 +35,18 @@ class LeadershipCheck {
   // `here` outlives the object.
   explicit LeadershipCheck(ShardReplicas& here) : here_(here), peers_(here, "leadership") {}
 
-  // For each claim, whether its quorum of witnesses responds and knows no newer leader epoch. It sends one request to
-  // each broker, and takes at most two seconds.
+  // For each claim, whether its quorum of witnesses responds and none knows a newer leader epoch. It sends one request
+  // to each broker, and takes at most two seconds.
   [[nodiscard]] runtime::Task<std::vector<bool>> confirm(std::vector<LeadershipClaim> claims);
   // Fails the pending checks. Await it before destruction.
   [[nodiscard]] runtime::Task<void> close();
 
  private:
-  // Returns the partitions whose epoch `broker` does not contradict; none if it does not respond.
-  [[nodiscard]] runtime::Task<std::set<TopicPartition>> ask(BrokerId broker,
-                                                            protocol::OffsetForLeaderEpochRequest request);
-  void warn_about(const LeadershipClaim& claim, const std::vector<std::int32_t>& missing);
+  // For each partition, whether a broker knows a newer epoch. Empty if that broker did not respond.
+  using Testimony = std::map<TopicPartition, bool>;
+
+  [[nodiscard]] runtime::Task<Testimony> ask(BrokerId broker, protocol::OffsetForLeaderEpochRequest request);
+  void warn_about(const LeadershipClaim& claim, const std::vector<std::int32_t>& unreachable);
 
   ShardReplicas& here_;
   BrokerPeers peers_;
