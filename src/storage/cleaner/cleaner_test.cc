@@ -118,12 +118,12 @@ class CompactedLife {
   void start() {
     LogManagerConfig manager;
     manager.log_dirs = directories;
-    manager.cleaner.backoff_ms = 1000;
+    manager.cleaner.backoff_ms = backoff_ms;
     manager.cleaner.buffer_bytes = buffer_bytes;
     manager.cleaner.buffer_load_factor = load_factor;
     manager.flush_check_interval_ms = 500;
     manager.recovery_checkpoint_interval_ms = 2000;
-    manager.journal_bytes = seed % 2 == 0 ? 0 : CommitJournal::kLeastFileBytes;
+    manager.journal_bytes = seed % 2 == 0 ? 0 : journal_bytes;
     world.start(manager, {.config_for = [this](const std::string&) { return config; }});
     {
       const auto scope = world.shards.enter(0);
@@ -197,6 +197,8 @@ class CompactedLife {
   std::uint64_t seed;
   StorageWorld world;
   LogConfig config;
+  std::int64_t backoff_ms = 1000;
+  std::uint64_t journal_bytes = CommitJournal::kLeastFileBytes;
   std::vector<std::string> directories;
   std::uint64_t buffer_bytes = 1U << 20U;
   double load_factor = 0.9;
@@ -303,6 +305,22 @@ TEST(Compaction, LogsThatAwaitACheckpointDoNotDelayOthers) {
   EXPECT_EQ(life.log->cleaned_end(), Offset(0));
   life.wait(65);
   EXPECT_GT(life.log->cleaned_end(), Offset(15));
+}
+
+TEST(Compaction, ALogThatAwaitsACheckpointDoesNotWaitForASecondBackoff) {
+  CompactedLife life;
+  life.world.stop_cleanly();
+  life.backoff_ms = 15'000;
+  life.journal_bytes = 1U << 20U;  // so that it does not fill up
+  life.start();
+  life.wait(14);
+  for (int i = 0; i < 30; ++i) {
+    life.append("key", std::to_string(i));
+    life.commit();
+  }
+  ASSERT_EQ(life.log->cleaned_end(), Offset(0));
+  life.wait(3);
+  EXPECT_GT(life.log->cleaned_end(), Offset(20));
 }
 
 TEST(Compaction, AHungDiskDoesNotHoldUpAnother) {

@@ -18,8 +18,11 @@ runtime::Task<void> ShardLogsImpl::keep_clean(ShardLogsImpl* self) {
   const auto pass = self->gate_.enter();
   self->cleaner_looked_ = self->shard_.clock().now();
   self->cleaner_status_.emplace();
+  constexpr std::chrono::milliseconds kCheckpointWait{1000};
+  bool follows_checkpoint = false;
   while (!self->stop_.stopped()) {
-    const std::chrono::milliseconds backoff(std::max<std::int64_t>(self->cleaner_config_.backoff_ms, 1));
+    std::chrono::milliseconds backoff(std::max<std::int64_t>(self->cleaner_config_.backoff_ms, 1));
+    if (follows_checkpoint) backoff = std::min(backoff, kCheckpointWait);
     runtime::StopSource pause;
     self->cleaner_pause_ = &pause;
     const bool has_elapsed = co_await runtime::sleep_for(backoff, &pause);
@@ -36,7 +39,10 @@ runtime::Task<void> ShardLogsImpl::keep_clean(ShardLogsImpl* self) {
       if (!co_await clean(self, *dirtiest)) self->not_cleaned_.insert(*dirtiest);
       co_await self->locks_.cleaner.unlock();
     }
-    // Beside busy logs, the journal would keep their entries until it is full. The next round compacts them.
+    // Beside busy logs, the journal would keep their entries until it is full. An early round then compacts them. It
+    // requests no checkpoint itself, so that there is at most one for each backoff.
+    follows_checkpoint = !follows_checkpoint && !self->wanted_checkpoints_.empty();
+    if (!follows_checkpoint) continue;
     for (Disk* const disk : self->wanted_checkpoints_) disk->commit_log().settle_journal();
   }
 }
