@@ -71,11 +71,13 @@ ReadOutcome deferred_outcome(BrokerShard& shard, replication::Partition& partiti
 // if the followers confirm the leadership.
 class ReadsAhead {
  public:
-  // `position` is that of the read's outcome, which is OFFSET_OUT_OF_RANGE.
-  void add_if_ahead(std::size_t position, const replication::Partition& partition, const ReadItem& item) {
+  // The last of `outcomes` is that of `item`.
+  void add_last_if_ahead(const std::vector<ReadOutcome>& outcomes, const replication::Partition& partition,
+                         const ReadItem& item) {
+    if (outcomes.back().error != protocol::ErrorCode::kOffsetOutOfRange) return;
     if (item.read.follower || item.is_repair || !partition.is_leader()) return;
     if (item.read.from <= partition.log().log_end()) return;
-    positions_.push_back(position);
+    positions_.push_back(outcomes.size() - 1);
     claims_.emplace_back(partition);
   }
   [[nodiscard]] bool empty() const { return positions_.empty(); }
@@ -135,6 +137,10 @@ std::optional<ReadOutcome> send_to_near_replica(BrokerShard& shard, replication:
   return out;
 }
 
+bool is_from_file(const Result<replication::PartitionRead>& read) {
+  return read ? read->bytes > 0 && read->segment != kNoOffset : read.error().code == Errc::kCorrupt;
+}
+
 // Looks for damage where other replicas could repair it. Clients get an error that they retry meanwhile.
 Result<replication::PartitionRead> verified(BrokerShard& shard, replication::Partition& partition, const ReadItem& item,
                                             Result<replication::PartitionRead> read) {
@@ -189,6 +195,13 @@ struct PendingFlush {
   PartitionRef partition;
   Offset end;
 };
+
+void add_pending_flush(replication::Partition& partition, const replication::PartitionRead& read,
+                       std::vector<PendingFlush>& flushes) {
+  const bool has_reached_end = read.at_end || (read.bytes > 0 && !read.has_more);
+  if (!has_reached_end) return;
+  if (const auto end = partition.unflushed_acknowledged_end()) flushes.push_back({partition.shared_from_this(), *end});
+}
 
 // A disk that is very slow does not hold up the other partitions of the fetch for ever. The read that follows reports
 // errors.
@@ -255,17 +268,10 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
       if (outcomes.back().download) ++downloads;
       has_read_remote = true;
     } else {
-      const bool is_from_file =
-          read ? read->bytes > 0 && read->segment != kNoOffset : read.error().code == Errc::kCorrupt;
-      if (is_from_file) read = verified(shard, **found, item, std::move(read));
-      if (budget.waits_for_flush && read && (read->at_end || (read->bytes > 0 && !read->has_more))) {
-        if (const auto end = (*found)->unflushed_acknowledged_end())
-          flushes.push_back({(*found)->shared_from_this(), *end});
-      }
+      if (is_from_file(read)) read = verified(shard, **found, item, std::move(read));
+      if (budget.waits_for_flush && read) add_pending_flush(**found, *read, flushes);
       outcomes.push_back(outcome_of(shard, **found, item, request.max_bytes, std::move(read)));
-      if (outcomes.back().error == protocol::ErrorCode::kOffsetOutOfRange) {
-        ahead.add_if_ahead(outcomes.size() - 1, **found, item);
-      }
+      ahead.add_last_if_ahead(outcomes, **found, item);
     }
     const auto bytes = outcomes.back().bytes;
     outcomes.back().is_throttled = is_limited && !outcomes.back().at_end;
