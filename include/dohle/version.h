@@ -2,8 +2,8 @@
 #pragma once
 
 // The build takes the version of the program, the packages and the libraries from these lines.
-#define DOHLE_VERSION_MAJOR 1
-#define DOHLE_VERSION_MINOR 3
+#define DOHLE_VERSION_MAJOR 2
+#define DOHLE_VERSION_MINOR 0
 #define DOHLE_VERSION_PATCH 0
 
 // Everything lies in dohle, and there in an inline namespace: programs write dohle::Producer, and a future version with
