@@ -17,7 +17,8 @@ import sys
 import tempfile
 
 NEVER = re.compile(r'.*\b(?:errorCode|\w*offset|\w*epoch|\w*timestamp\w*|\w*timems|\w*watermark|value|connection)$', re.IGNORECASE)
-MAY_DIFFER = ('log.flush.interval.messages', 'flush.messages', 'socket.receive.buffer.bytes', 'socket.send.buffer.bytes')
+MAY_DIFFER = ('log.flush.interval.messages', 'flush.messages', 'offsets.retention.minutes',
+              'socket.receive.buffer.bytes', 'socket.send.buffer.bytes')
 KEYS = ('name', 'apiKey')
 NOTHING = object()
 

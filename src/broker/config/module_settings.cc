@@ -216,6 +216,7 @@ coordinator::GroupConfig group_config(const ServerConfig& server) {
   out.offset_metadata_max_bytes = v.get_int("offset.metadata.max.bytes");
   out.offsets_retention_ms = v.get_int("offsets.retention.minutes") * kMinuteMs;
   out.offsets_retention_check_interval_ms = v.get_duration("offsets.retention.check.interval.ms").ms();
+  out.adjusts_offsets = v.get_bool("offsets.adjustment.enable");
   out.offsets_commit_timeout_ms = v.get_int("offsets.commit.timeout.ms");
   out.offsets_load_buffer_bytes = v.get_int("offsets.load.buffer.size");
   out.offsets_topic_partitions = v.get_int("offsets.topic.num.partitions");

@@ -1,9 +1,12 @@
 #include "groups/end_offsets.h"
 
+#include <chrono>
+#include <memory>
 #include <utility>
 
 #include <base/collections.h>
 #include <protocol/messages/list_offsets_request.h>
+#include <protocol/messages/offset_for_leader_epoch_request.h>
 #include <runtime/start_all.h>
 
 #include "shard/partition_calls.h"
@@ -26,7 +29,84 @@ Task<EndOffsets::Found::mapped_type> local_end_offset(BrokerShard& shard, EndOff
   co_return (*partition)->high_watermark().value();
 }
 
+using EpochStarts = std::map<TopicIdPartition, std::int64_t>;
+
+struct EpochQuery {
+  TopicIdPartition id;
+  std::int32_t current_epoch = 0;
+  std::int32_t previous_epoch = 0;  // its end is the start of the next one
+};
+
+// -1 unless this broker leads the partition in the query's current epoch.
+Task<std::int64_t> local_epoch_end(BrokerShard& shard, EpochQuery query) {
+  const auto partition = shard.leader_of(query.id);
+  if (!partition || !(*partition)->check_leader(LeaderEpoch(query.current_epoch))) co_return -1;
+  co_return (*partition)->log().end_offset_for_epoch(LeaderEpoch(query.previous_epoch)).end_offset.value();
+}
+
+Task<EpochStarts> local_epoch_starts(BrokerShard& here, std::vector<EpochQuery> queries) {
+  const auto offsets = co_await call_partitions(here, queries, &local_epoch_end);
+  EpochStarts starts;
+  for (std::size_t i = 0; i < queries.size(); ++i) {
+    if (offsets[i] >= 0) starts[queries[i].id] = offsets[i];
+  }
+  co_return starts;
+}
+
+Task<EpochStarts> remote_epoch_starts(std::shared_ptr<transport::Peer> leader, metadata::ImageRef image,
+                                      std::vector<EpochQuery> queries) {
+  constexpr auto kTimeout = std::chrono::seconds(2);
+  protocol::OffsetForLeaderEpochRequest request;
+  request.replica_id = -1;
+  for (const EpochQuery& query : queries) {
+    const std::string_view name = image->topics().find(query.id.topic)->name;
+    if (request.topics.empty() || request.topics.back().topic.get() != name) request.topics.emplace_back().topic = name;
+    auto& row = request.topics.back().partitions.emplace_back();
+    row.partition = query.id.partition;
+    row.current_leader_epoch = query.current_epoch;
+    row.leader_epoch = query.previous_epoch;
+  }
+  EpochStarts starts;
+  const auto reply = co_await leader->call(request, kTimeout);
+  if (!reply) co_return starts;
+  for (const auto& topic : reply->message.topics) {
+    const auto* known = image->topics().find(topic.topic.get());
+    for (const auto& row : topic.partitions) {
+      if (known == nullptr || row.error_code != 0 || row.end_offset < 0) continue;
+      starts[{known->id, row.partition}] = row.end_offset;
+    }
+  }
+  co_return starts;
+}
+
 }  // namespace
+
+Task<EpochStarts> EndOffsets::look_up_epoch_starts(Epochs epochs) {
+  const auto pass = gate_.enter();
+  const metadata::ImageRef image = here_.image();
+  std::map<std::int32_t, std::vector<EpochQuery>> by_leader;
+  for (const auto& [id, epoch] : epochs) {
+    const auto* registration = image->topics().find(id);
+    if (registration == nullptr || !registration->has_leader() || registration->leader_epoch < epoch) continue;
+    by_leader[registration->leader].push_back({id, registration->leader_epoch, epoch - 1});
+  }
+  std::vector<Task<EpochStarts>> lookups;
+  for (auto& [leader, queries] : by_leader) {
+    if (leader == here_.broker().id().value()) {
+      lookups.push_back(local_epoch_starts(here_, std::move(queries)));
+    } else if (auto peer = peers_.to(leader)) {
+      lookups.push_back(remote_epoch_starts(std::move(peer), image, std::move(queries)));
+    }
+  }
+  EpochStarts starts;
+  for (EpochStarts& part : co_await runtime::start_all(std::move(lookups))) starts.merge(part);
+  co_return starts;
+}
+
+Task<std::optional<std::int64_t>> EndOffsets::look_up_epoch_start(TopicIdPartition id, std::int32_t epoch) {
+  const EpochStarts starts = co_await look_up_epoch_starts({{id, epoch}});
+  co_return starts.contains(id) ? std::optional(starts.at(id)) : std::nullopt;
+}
 
 Task<EndOffsets::Found> EndOffsets::look_up(std::vector<TopicIdPartition> partitions, runtime::Duration timeout) {
   const auto pass = gate_.enter();

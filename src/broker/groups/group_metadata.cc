@@ -15,8 +15,8 @@ std::optional<coordinator::GroupTopic> to_group_topic(const metadata::TopicImage
 }  // namespace
 
 GroupMetadata::GroupMetadata(metadata::ShardMetadata& metadata, const config::Values& server,
-                             const ShardSettings& shard_settings)
-    : metadata_(metadata), server_(server), shard_settings_(shard_settings) {
+                             const ShardSettings& shard_settings, const TopicHistory& history)
+    : metadata_(metadata), server_(server), shard_settings_(shard_settings), history_(history) {
   metadata_.add_listener(this);
 }
 

@@ -1,10 +1,13 @@
 // GroupMetadata: what groups ask of the cluster's metadata, out of the newest image of this shard.
 #pragma once
 
+#include <span>
+
 #include <broker/config/value.h>
 #include <coordinator/group/metadata_view.h>
 #include <metadata/publisher.h>
 
+#include "groups/topic_history.h"
 #include "shard/shard_settings.h"
 
 namespace dohle::broker {
@@ -12,7 +15,8 @@ namespace dohle::broker {
 class GroupMetadata final : public coordinator::MetadataView, public metadata::MetadataListener {
  public:
   // `metadata` must outlive this object, or close() be called before. The other arguments must outlive it.
-  GroupMetadata(metadata::ShardMetadata& metadata, const config::Values& server, const ShardSettings& shard_settings);
+  GroupMetadata(metadata::ShardMetadata& metadata, const config::Values& server, const ShardSettings& shard_settings,
+                const TopicHistory& history);
   void close();
 
   // coordinator::MetadataView
@@ -25,6 +29,10 @@ class GroupMetadata final : public coordinator::MetadataView, public metadata::M
   [[nodiscard]] std::int64_t topics_changed_at() const override { return changed_at_; }
   // Includes the current broker value of each dynamic setting that the group does not override.
   [[nodiscard]] coordinator::GroupOverrides overrides(std::string_view group_id) const override;
+  [[nodiscard]] std::span<const coordinator::TopicGrowth> growths() const override { return history_.growths(); }
+  [[nodiscard]] std::optional<coordinator::LogTruncation> truncation(const TopicIdPartition& partition) const override {
+    return history_.truncation(image(), partition);
+  }
 
   // metadata::MetadataListener
   void on_metadata_update(const metadata::MetadataUpdate& update) override;
@@ -36,6 +44,7 @@ class GroupMetadata final : public coordinator::MetadataView, public metadata::M
   metadata::ShardMetadata& metadata_;
   const config::Values& server_;
   const ShardSettings& shard_settings_;
+  const TopicHistory& history_;
   std::int64_t created_at_ = 0;
   std::int64_t changed_at_ = 0;
 };

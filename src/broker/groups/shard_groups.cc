@@ -15,9 +15,11 @@ ShardGroups::ShardGroups(BrokerShard& here, runtime::Shards& shards,
       serves_streams_protocol_(config.streams.enabled),
       end_offsets_(here),
       partitions_(here, kConsumerOffsetsTopic, config.offsets_topic_partitions),
-      metadata_(metadata, here.broker().config().from_file().values(), here.settings()),
+      history_(config.adjusts_offsets),
+      metadata_(metadata, here.broker().config().from_file().values(), here.settings(), history_),
       coordinator_(here.shard(), partitions_, share_state, here.settled_clock(), metadata_, config),
-      router_(shards, coordinators, partitions_.placement()) {}
+      router_(shards, coordinators, partitions_.placement()),
+      adjuster_(here, metadata, history_, coordinator_, end_offsets_) {}
 
 runtime::Task<std::vector<coordinator::CommittedPosition>> ShardGroups::committed_positions() {
   std::vector<coordinator::CommittedPosition> out;
@@ -33,11 +35,14 @@ runtime::Task<void> ShardGroups::stop() {
   partitions_.stop();
   co_await coordinator_.stop();
   co_await end_offsets_.close();
+  co_await adjuster_.close();
   metadata_.close();
 }
 
 void ShardGroups::on_leading(const PartitionRef& partition) {
-  if (partitions_.add(partition)) coordinator_.elected(partition->id().partition, partition->leader_epoch());
+  if (!partitions_.add(partition)) return;
+  coordinator_.elected(partition->id().partition, partition->leader_epoch());
+  adjuster_.verify_offsets();
 }
 
 void ShardGroups::on_stopped_leading(const std::string& topic, std::int32_t partition) {

@@ -12,6 +12,8 @@
 
 #include "groups/end_offsets.h"
 #include "groups/group_metadata.h"
+#include "groups/offset_adjuster.h"
+#include "groups/topic_history.h"
 #include "shard/broker_shard.h"
 #include "shard/led_partitions.h"
 #include "share/share_state_client.h"
@@ -47,9 +49,11 @@ class ShardGroups final : public replication::LeadershipListener {
   const bool serves_streams_protocol_;
   EndOffsets end_offsets_;
   LedPartitions partitions_;
+  TopicHistory history_;
   GroupMetadata metadata_;
   coordinator::GroupCoordinator coordinator_;
   coordinator::Router<coordinator::GroupCoordinator> router_;
+  OffsetAdjuster adjuster_;
 };
 
 }  // namespace dohle::broker

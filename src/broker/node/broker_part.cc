@@ -1,6 +1,7 @@
 #include "node/broker_part.h"
 
 #include <chrono>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -94,7 +95,8 @@ runtime::Task<runtime::Unit> BrokerPart::build_on(std::size_t index) {
   local.groups = std::make_unique<ShardGroups>(here, parts_.shards, services_.all<coordinator::GroupCoordinator>(),
                                                *local.share_state, parts.metadata, config::group_config(parts_.config));
   local.share_coordinator = std::make_unique<ShardShareCoordinator>(
-      here, share_coordinators, local.groups->metadata_view(), config::share_coordinator_config(parts_.config));
+      here, share_coordinators, local.groups->metadata_view(), config::share_coordinator_config(parts_.config),
+      std::bind_front(&EndOffsets::look_up_epoch_start, &local.groups->end_offsets()));
   local.transactions = std::make_unique<ShardTransactions>(
       here, parts_.shards, services_.all<coordinator::TransactionCoordinator>(), services_.get<ProducerIds>(index),
       services_.all<coordinator::GroupCoordinator>(), config::transaction_config(parts_.config));

@@ -1,5 +1,7 @@
 #include "share/shard_share_coordinator.h"
 
+#include <utility>
+
 #include <base/collections.h>
 #include <base/topic_name.h>
 
@@ -7,7 +9,8 @@ namespace dohle::broker {
 
 ShardShareCoordinator::ShardShareCoordinator(BrokerShard& here, const runtime::PerShard<ShardShareCoordinator>& all,
                                              const coordinator::MetadataView& metadata,
-                                             const coordinator::ShareCoordinatorConfig& config)
+                                             const coordinator::ShareCoordinatorConfig& config,
+                                             coordinator::ShareCoordinator::EpochStartLookup find_epoch_start)
     : here_(here),
       all_(all),
       partitions_(here, kShareGroupStateTopic, config.partitions),
@@ -16,7 +19,8 @@ ShardShareCoordinator::ShardShareCoordinator(BrokerShard& here, const runtime::P
                     .clock = here.settled_clock(),
                     .metadata = metadata,
                     .delete_records = [this](std::int32_t partition,
-                                             Offset offset) { return partitions_.delete_records(partition, offset); }},
+                                             Offset offset) { return partitions_.delete_records(partition, offset); },
+                    .find_epoch_start = std::move(find_epoch_start)},
                    config) {}
 
 runtime::Task<void> ShardShareCoordinator::stop() {

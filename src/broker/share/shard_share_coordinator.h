@@ -27,7 +27,8 @@ class ShardShareCoordinator final : public replication::LeadershipListener {
  public:
   // On the shard of `here`. `here`, `all` and `metadata` must outlive this object.
   ShardShareCoordinator(BrokerShard& here, const runtime::PerShard<ShardShareCoordinator>& all,
-                        const coordinator::MetadataView& metadata, const coordinator::ShareCoordinatorConfig& config);
+                        const coordinator::MetadataView& metadata, const coordinator::ShareCoordinatorConfig& config,
+                        coordinator::ShareCoordinator::EpochStartLookup find_epoch_start);
 
   // The partition of __share_group_state for a key, whether or not the topic exists.
   [[nodiscard]] std::int32_t partition_for(const coordinator::SharePartitionKey& key) const {

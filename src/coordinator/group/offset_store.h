@@ -14,6 +14,11 @@
 
 namespace dohle::coordinator {
 
+// An offset that was committed for an earlier topic of that name is not this topic's.
+[[nodiscard]] inline bool is_of_topic(const CommittedOffset& committed, const Uuid& topic_id) {
+  return committed.topic_id.is_zero() || topic_id.is_zero() || committed.topic_id == topic_id;
+}
+
 class OffsetStore {
  public:
   using ByPartition = std::map<std::int32_t, CommittedOffset>;

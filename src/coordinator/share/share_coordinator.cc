@@ -61,11 +61,25 @@ void ShareCoordinator::prune(std::int32_t partition, Offset offset) {
   metrics_.pruned_offsets.insert_or_assign(partition, offset);
 }
 
+Task<Decision<void>> ShareCoordinator::follow_truncation(const PartitionTable<PartitionRuntime>::Pin& led,
+                                                         const SharePartitionKey& key) {
+  ShareMachine& machine = share_machine_of(*led.partition);
+  const auto truncation = machine.pending_truncation(key);
+  if (!truncation) co_return Decision<void>{};
+  const auto end = co_await parts_.find_epoch_start({TopicId{key.topic_id}, key.partition}, truncation->leader_epoch);
+  if (!end) co_return std::unexpected(ErrorCode::kCoordinatorLoadInProgress);
+  co_return co_await led.run([&](Turn& turn) { machine.truncate(turn, key, *end); });
+}
+
 template <typename Request>
 Task<StateResult<Request>> ShareCoordinator::execute(std::int32_t partition, const SharePartitionKey& key,
                                                      const StateInput<Request>& input) {
   const auto led = partitions_.pin(partition);
   if (led.error != ErrorCode::kNone) co_return state_error<Request>(key.partition, led.error);
+  if constexpr (std::is_same_v<Request, ShareMachine::Read>) {
+    const auto followed = co_await follow_truncation(led, key);
+    if (!followed) co_return state_error<Request>(key.partition, followed.error());
+  }
   const auto started = parts_.shard.clock().now();
   auto result = co_await led.run([&](Turn& turn) -> Decision<StateResult<Request>> {
     return share_machine_of(*led.partition).decide(turn, key, input);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/collections.h>
+#include <base/log.h>
 
 namespace dohle::coordinator {
 namespace {
@@ -123,6 +124,31 @@ StateResult<ShareMachine::ReadSummary> ShareMachine::decide(Turn& /*turn*/, cons
   result.start_offset = state.start_offset;
   result.delivery_complete_count = state.delivery_complete_count;
   return result;
+}
+
+std::optional<LogTruncation> ShareMachine::pending_truncation(const SharePartitionKey& key) const {
+  const Entry* entry = find_or_null(entries_, key);
+  const auto truncation = metadata_.truncation({TopicId{key.topic_id}, key.partition});
+  if (entry == nullptr || !truncation) return std::nullopt;
+  // A state that was initialized later refers to the new records.
+  const bool predates =
+      entry->max_leader_epoch < truncation->leader_epoch && entry->state.create_timestamp_ms <= truncation->at_ms;
+  return predates ? truncation : std::nullopt;
+}
+
+void ShareMachine::truncate(Turn& turn, const SharePartitionKey& key, std::int64_t end) const {
+  if (!pending_truncation(key)) return;
+  const ShareState& state = entries_.at(key).state;
+  ShareState snapshot = state;
+  snapshot.start_offset = std::min(state.start_offset, end);
+  std::erase_if(snapshot.batches, [end](const StateBatch& batch) { return batch.first_offset >= end; });
+  for (StateBatch& batch : snapshot.batches) batch.last_offset = std::min(batch.last_offset, end - 1);
+  if (snapshot == state) return;
+  log::warn("coordinator", "Partition {} of topic {} has lost records; moving share group {} back to offset {}",
+            key.partition, key.topic_id.to_string(), key.group_id, end);
+  snapshot.snapshot_epoch = incremented(snapshot.snapshot_epoch);
+  snapshot.delivery_complete_count = 0;
+  turn.add(share_snapshot_record(key, snapshot));
 }
 
 std::vector<ShareProgress> ShareMachine::progress() const {

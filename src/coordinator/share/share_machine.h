@@ -45,6 +45,11 @@ class ShareMachine final : public StateMachine {
   [[nodiscard]] StateResult<ReadSummary> decide(Turn& turn, const SharePartitionKey& key,
                                                 const StateInput<ReadSummary>& input) const;
 
+  // The truncation of the data partition that the state predates. A new leader's first read ends that.
+  [[nodiscard]] std::optional<LogTruncation> pending_truncation(const SharePartitionKey& key) const;
+  // Forgets the offsets from `end` on, which now belong to other records, if a truncation is still pending.
+  void truncate(Turn& turn, const SharePartitionKey& key, std::int64_t end) const;
+
   // Remembers deleted topics, also while loading, until remove_deleted_topics() has committed their tombstones.
   void topics_deleted(std::span<const Uuid> topic_ids) { deleted_topics_.insert(topic_ids.begin(), topic_ids.end()); }
   void remove_deleted_topics(Turn& turn);

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,9 +50,15 @@ class TestTopics final : public MetadataView {
   [[nodiscard]] std::int64_t topics_created_at() const override { return created_at_; }
   [[nodiscard]] std::int64_t topics_changed_at() const override { return changed_at_; }
   [[nodiscard]] GroupOverrides overrides(std::string_view) const override { return group; }
+  [[nodiscard]] std::span<const TopicGrowth> growths() const override { return grown; }
+  [[nodiscard]] std::optional<LogTruncation> truncation(const TopicIdPartition& partition) const override {
+    return truncated.contains(partition) ? std::optional(truncated.at(partition)) : std::nullopt;
+  }
 
   std::vector<std::string> rack;  // of the replicas of every partition
   GroupOverrides group;           // of every group
+  std::vector<TopicGrowth> grown;
+  std::map<TopicIdPartition, LogTruncation> truncated;
 
  private:
   struct Topic {

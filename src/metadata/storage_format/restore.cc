@@ -21,6 +21,11 @@ std::int64_t min_producer_id(const MetadataImage& image) {
   return found == defaults.end() ? 0 : parse_number<std::int64_t>(found->second).value_or(0);
 }
 
+std::optional<std::int64_t> last_restore_ms(const MetadataImage& image) {
+  const std::int64_t first_id = min_producer_id(image);
+  return first_id > 0 ? std::optional(first_id / producer_id_floor(1)) : std::nullopt;
+}
+
 std::string restore_marker(const MetadataImage& image) { return fmt::format("0 {}\n", min_producer_id(image)); }
 
 }  // namespace dohle::metadata

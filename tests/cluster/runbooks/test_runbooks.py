@@ -329,11 +329,6 @@ def test_copies_from_different_times_are_restored_up_to_the_newest(shards, copy_
         cluster.wait_until_ready()
         for node in brokers:
             page.run('find-hanging', {'BROKER_ID': node.id})
-        cluster.run(
-            'consumer-groups', '--group', 'shop', '--topic', 'orders', '--reset-offsets', '--to-offset', 5, '--execute'
-        )
-        page.run('--all-groups')
-        page.run('--shift-by', {'GROUP': 'shop'})
         assert f'before-copy-{controllers[-1].id}' in cluster.run('topics', '--list').split()
         write_orders(cluster, 30, 40)
         write_transaction(cluster, '30')

@@ -289,6 +289,8 @@ TEST(MetadataHash, IsKafkas) {
     std::int64_t topics_created_at() const override { return 0; }
     std::int64_t topics_changed_at() const override { return 0; }
     GroupOverrides overrides(std::string_view) const override { return {}; }
+    std::span<const TopicGrowth> growths() const override { return {}; }
+    std::optional<LogTruncation> truncation(const TopicIdPartition&) const override { return {}; }
     GroupTopic topic{{0x0102030405060708, 0x1112131415161718}, "orders", 4};
   } view;
   Subscriptions subscriptions;

@@ -1,6 +1,7 @@
 #include <coordinator/group/group_coordinator.h>
 
 #include <array>
+#include <tuple>
 
 #include <base/log.h>
 #include <coordinator/core/partition_runtime.h>
@@ -19,6 +20,11 @@ Task<void> remove_deleted_topics(GroupPin found, std::vector<DeletedTopic> topic
   const auto done = co_await found.run([&](Turn& turn) { found->machine().topics_deleted(turn, topics); });
   if (done) co_return;
   log::info("coordinator", "offsets of deleted topics cannot be removed yet: {}", protocol::name(done.error()));
+}
+
+Task<void> start_added_partitions(GroupPin found, TopicGrowth growth) {
+  // The turn only starts timers, which retry their writes.
+  std::ignore = co_await found.run([&](Turn& turn) { found->machine().added_partitions().on_growth(turn, growth); });
 }
 
 }  // namespace
@@ -92,6 +98,36 @@ GroupCounts GroupCoordinator::counts() const {
 void GroupCoordinator::topics_deleted(const std::vector<DeletedTopic>& topics) {
   for (const auto& [id, partition] : partitions_.all()) {
     runtime::spawn(remove_deleted_topics(partitions_.pin(id), topics));
+  }
+}
+
+void GroupCoordinator::partitions_added(const TopicGrowth& growth) {
+  for (const auto& [id, partition] : partitions_.all()) {
+    runtime::spawn(start_added_partitions(partitions_.pin(id), growth));
+  }
+}
+
+void GroupCoordinator::logs_truncated(const std::set<TopicIdPartition>& partitions) {
+  for (const auto& [id, partition] : partitions_.all()) {
+    if (is_active(id)) partition->machine().truncated_offsets().on_truncation(partitions);
+  }
+}
+
+std::optional<std::set<TopicIdPartition>> GroupCoordinator::unverified_partitions() const {
+  std::set<TopicIdPartition> unverified;
+  bool is_loading = false;
+  for (const auto& [id, partition] : partitions_.all()) {
+    is_loading |= partition->state() == PartitionRuntime::State::kLoading;
+    if (is_active(id)) partition->machine().truncated_offsets().add_unverified(unverified);
+  }
+  if (unverified.empty() && !is_loading) return std::nullopt;
+  return unverified;
+}
+
+Task<void> GroupCoordinator::verify_offsets(std::map<TopicIdPartition, std::int64_t> ends) {
+  for (const std::int32_t id : map_keys(partitions_.all())) {
+    const auto found = partitions_.pin(id);
+    std::ignore = co_await found.run([&](Turn& turn) { found->machine().truncated_offsets().verify(turn, ends); });
   }
 }
 

@@ -68,6 +68,8 @@ void GroupMachine::on_loaded(Turn& turn) {
   consumer_.on_loaded(turn);
   share_.on_loaded(turn);
   streams_.on_loaded(turn);
+  added_partitions_.on_loaded(turn);
+  truncated_offsets_.on_loaded();
   // Not early: as in Kafka, consumers have a whole interval to return after a long outage.
   const std::int64_t interval_ms = config_.offsets_retention_check_interval_ms;
   schedule_periodic(turn, "expire-offsets", interval_ms, [this](Turn& later) { expire(later); }, interval_ms);

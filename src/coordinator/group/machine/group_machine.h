@@ -22,6 +22,8 @@
 #include "group/classic_groups.h"
 #include "group/consumer/consumer_groups.h"
 #include "group/group_map.h"
+#include "group/machine/added_partitions.h"
+#include "group/machine/truncated_offsets.h"
 #include "group/offset_store.h"
 #include "group/share/share_groups.h"
 #include "group/streams/streams_groups.h"
@@ -48,6 +50,8 @@ class GroupMachine final : public StateMachine {
   [[nodiscard]] ConsumerGroups& consumer() { return consumer_; }
   [[nodiscard]] share::ShareGroups& share() { return share_; }
   [[nodiscard]] streams::StreamsGroups& streams() { return streams_; }
+  [[nodiscard]] AddedPartitions& added_partitions() { return added_partitions_; }
+  [[nodiscard]] TruncatedOffsets& truncated_offsets() { return truncated_offsets_; }
 
   // group_requests.cc: requests of the classic protocol, for either kind of group.
   void join(Turn& turn, const RequestContext& context, const protocol::JoinGroupRequest& request, JoinReply reply);
@@ -99,6 +103,8 @@ class GroupMachine final : public StateMachine {
   ConsumerGroups consumer_;
   share::ShareGroups share_;
   streams::StreamsGroups streams_;
+  AddedPartitions added_partitions_{groups_, offsets_, metadata_};
+  TruncatedOffsets truncated_offsets_{offsets_, metadata_};
 };
 
 }  // namespace dohle::coordinator

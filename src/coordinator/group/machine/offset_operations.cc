@@ -85,11 +85,6 @@ FetchedPartition fetched(std::int32_t partition, const CommittedOffset* committe
   return out;
 }
 
-// An offset that was committed for an earlier topic of that name is not this topic's.
-bool is_of_topic(const CommittedOffset& committed, const Uuid& topic_id) {
-  return committed.topic_id.is_zero() || topic_id.is_zero() || committed.topic_id == topic_id;
-}
-
 // Zero if there is no such topic. A coordinator that was down or loading when a topic was deleted still has its
 // offsets.
 Uuid present_topic_id(const MetadataView& metadata, std::string_view name) {
@@ -149,7 +144,8 @@ Decision<protocol::OffsetCommitResponse> GroupMachine::commit_offsets(Turn& turn
 
 Decision<protocol::OffsetFetchResponse::OffsetFetchResponseGroup> GroupMachine::fetch_offsets(
     const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable) {
-  if (const Group* found = groups_.find_any(request.group_id)) {
+  const Group* found = groups_.find_any(request.group_id);
+  if (found != nullptr) {
     const ErrorCode error = found->validate_fetch(request.member_id, request.member_epoch);
     if (error != ErrorCode::kNone) return std::unexpected(error);
   }
@@ -157,14 +153,23 @@ Decision<protocol::OffsetFetchResponse::OffsetFetchResponseGroup> GroupMachine::
   response.group_id = Text(request.group_id.get());
   const std::string_view group = request.group_id;
   if (request.topics) {
+    const CommittedOffset first_record{.offset = 0};
     for (const auto& topic : *request.topics) {
       auto& topic_out = response.topics.emplace_back();
       topic_out.name = Text(topic.name.get());
       topic_out.topic_id = topic.topic_id;
       const Uuid id = topic.topic_id.is_zero() ? present_topic_id(metadata_, topic.name) : topic.topic_id;
       for (const std::int32_t partition : topic.partition_indexes) {
+        // Every client retries this error. Tools, which ask for all topics, get the offset as it was committed.
+        if (truncated_offsets_.is_unverified(group, topic.name, partition)) {
+          return std::unexpected(ErrorCode::kCoordinatorLoadInProgress);
+        }
         const CommittedOffset* committed = offsets_.find(group, topic.name, partition);
         if (committed != nullptr && !is_of_topic(*committed, id)) committed = nullptr;
+        if (committed == nullptr && found != nullptr && config_.adjusts_offsets &&
+            added_partitions_.starts_at_zero(*found, topic.name, partition)) {
+          committed = &first_record;
+        }
         const bool unstable = require_stable && offsets_.has_pending(group, topic.name, partition);
         topic_out.partitions.push_back(fetched(partition, committed, unstable));
       }
@@ -219,11 +224,13 @@ void GroupMachine::expire(Turn& turn) {
   turn.may_split();
   Records of_groups;
   for (const auto& [id, group] : groups_.all()) {
+    const std::size_t before = turn.records().size();
     if (expire_offsets(turn, *group) && group->may_expire()) group->add_tombstones(of_groups);
+    if (const std::size_t expired = turn.records().size() - before; expired > 0) {
+      log::info("coordinator", "Deleting {} expired offsets of group {} (offsets.retention.minutes)", expired, id);
+    }
   }
-  const std::size_t offsets = turn.records().size();
   for (auto& record : of_groups) turn.add(std::move(record));
-  if (offsets > 0) log::info("coordinator", "{} tombstones for expired offsets", offsets);
 }
 
 bool GroupMachine::is_due(const Turn& turn, const CommittedOffset& committed, std::int64_t since_ms) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,8 @@ namespace dohle::metadata {
 // The cluster-wide setting that holds the first producer id after the last restore, and its value; 0 without one.
 inline constexpr std::string_view kMinProducerIdSetting = "transaction.min.producer.id";
 [[nodiscard]] std::int64_t min_producer_id(const MetadataImage& image);
+// The wall clock of the last restore, which follows from that value. It is too late if the clock had been set ahead.
+[[nodiscard]] std::optional<std::int64_t> last_restore_ms(const MetadataImage& image);
 
 // The content of raft::kRestoreFile for a copy with this image: the format's number, 0, and min_producer_id(). Applying
 // the restore changes that value, so a restore is pending for as long as the file matches the image.

@@ -45,6 +45,7 @@ final class NodeSettings {
     if (!voters.isEmpty()) {
       values.put("controller.quorum.voters", voters.entrySet().stream().map(voter -> voter.getKey() + "@localhost:" + voter.getValue().getPort()).collect(Collectors.joining(",")));
     }
+    values.putIfAbsent("offsets.adjustment.enable", "false");
     replacePrincipalBuilder();
     replaceTestPlugins();
     values.forEach((key, value) -> {

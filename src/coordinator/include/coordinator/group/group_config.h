@@ -58,8 +58,9 @@ struct GroupConfig {
   std::int32_t new_member_join_timeout_ms = 5 * 60 * 1000;  // not a setting: how long a new member may be parked
 
   std::int32_t offset_metadata_max_bytes = 4'096;  // offset.metadata.max.bytes; UTF-16 units, as Kafka counts
-  std::int64_t offsets_retention_ms = 7LL * 24 * 60 * 60 * 1000;  // offsets.retention.minutes
+  std::int64_t offsets_retention_ms = 30LL * 24 * 3'600'000;      // offsets.retention.minutes
   std::int64_t offsets_retention_check_interval_ms = 600'000;     // offsets.retention.check.interval.ms
+  bool adjusts_offsets = true;                                    // offsets.adjustment.enable
   std::int32_t offsets_commit_timeout_ms = 5'000;                 // offsets.commit.timeout.ms
   std::int32_t offsets_load_buffer_bytes = 5 * 1024 * 1024;       // offsets.load.buffer.size
   std::int32_t offsets_topic_partitions = 50;                     // offsets.topic.num.partitions

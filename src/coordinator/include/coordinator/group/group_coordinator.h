@@ -94,6 +94,13 @@ class GroupCoordinator {
   void resigned(std::int32_t partition, std::optional<LeaderEpoch> epoch);
   // Removes the offsets and the share partitions of these topics.
   void topics_deleted(const std::vector<DeletedTopic>& topics);
+  // These adjust the offsets of the loaded partitions. One that loads later finds the change in the MetadataView.
+  void partitions_added(const TopicGrowth& growth);
+  void logs_truncated(const std::set<TopicIdPartition>& partitions);
+  // The truncated partitions whose offsets wait for verify_offsets(). No value if there are none and nothing is loading.
+  [[nodiscard]] std::optional<std::set<TopicIdPartition>> unverified_partitions() const;
+  // `ends` has the first offset after each truncation. After a failed write, the partitions are unverified again.
+  [[nodiscard]] runtime::Task<void> verify_offsets(std::map<TopicIdPartition, std::int64_t> ends);
   // Unloads all partitions and waits until nothing runs. Requests get COORDINATOR_NOT_AVAILABLE from then on.
   [[nodiscard]] runtime::Task<void> stop();
   // Whether `partition` is loaded and serving.

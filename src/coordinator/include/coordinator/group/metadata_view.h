@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,21 @@ struct GroupTopic {
 struct DeletedTopic {
   std::string name;
   TopicId id;
+};
+
+// Partitions `first` to `end` - 1 were added to an existing topic. Times are of the controller's wall clock.
+struct TopicGrowth {
+  Uuid topic_id;
+  std::int32_t first = 0;
+  std::int32_t end = 0;
+  std::int64_t at_ms = 0;
+};
+
+// A partition may have lost committed records, in an unclean election or a restore of disks. From `leader_epoch` on,
+// their offsets belong to other records.
+struct LogTruncation {
+  std::int32_t leader_epoch = 0;
+  std::int64_t at_ms = 0;
 };
 
 // What is set for one group; GroupConfig holds where nothing is.
@@ -58,6 +74,10 @@ class MetadataView {
   [[nodiscard]] virtual std::int64_t topics_created_at() const = 0;
   [[nodiscard]] virtual std::int64_t topics_changed_at() const = 0;
   [[nodiscard]] virtual GroupOverrides overrides(std::string_view group_id) const = 0;
+  // Those that this broker has seen since its start.
+  [[nodiscard]] virtual std::span<const TopicGrowth> growths() const = 0;
+  // The partition's latest known truncation.
+  [[nodiscard]] virtual std::optional<LogTruncation> truncation(const TopicIdPartition& partition) const = 0;
 };
 
 }  // namespace dohle::coordinator

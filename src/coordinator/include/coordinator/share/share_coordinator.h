@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -25,6 +26,7 @@ namespace dohle::coordinator {
 
 class ShareCoordinator {
  public:
+  using EpochStartLookup = std::function<runtime::Task<std::optional<std::int64_t>>(TopicIdPartition, std::int32_t)>;
   struct Parts {
     runtime::Shard& shard;
     PartitionWriter& writer;
@@ -32,6 +34,8 @@ class ShareCoordinator {
     const MetadataView& metadata;
     // Deletes the records of a partition of __share_group_state before a committed offset.
     std::function<Result<>(std::int32_t partition, Offset offset)> delete_records;
+    // The first offset of a data partition from the given leader epoch on. No value if its leader does not respond.
+    EpochStartLookup find_epoch_start;
   };
   struct Metrics {
     std::size_t share_partitions = 0;
@@ -66,6 +70,8 @@ class ShareCoordinator {
 
  private:
   void prune(std::int32_t partition, Offset offset);
+  [[nodiscard]] runtime::Task<Decision<void>> follow_truncation(const PartitionTable<PartitionRuntime>::Pin& led,
+                                                                const SharePartitionKey& key);
 
   const Parts parts_;
   const ShareCoordinatorConfig config_;
