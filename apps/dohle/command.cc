@@ -2,7 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
+#include <csignal>
 #include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <exception>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -13,6 +18,7 @@
 #include <security/jaas.h>
 
 #include "tools/cli/invocation.h"
+#include "tools/cli/tool.h"
 #include "tools/tools.h"
 
 namespace dohle::app {
@@ -65,8 +71,20 @@ void print_help(std::span<const Command> commands, std::FILE* to) {
   }
 }
 
+// fmt::print() throws if it cannot write, and the tools catch nothing.
+void exit_after_failed_output() {
+  static const std::terminate_handler previous = std::set_terminate([] {
+    const int error = errno;
+    if (std::ferror(stdout) == 0) previous();
+    if (error == EPIPE) std::_Exit(kSignalExit + SIGPIPE);
+    std::fprintf(stderr, "dohle: cannot write to standard output: %s\n", std::strerror(error));
+    std::_Exit(kExitFailure);
+  });
+}
+
 int run_as(const Command& command, std::string_view name, const Arguments& arguments) {
   invocation() = {.command = command.name, .has_kafka_name = name != command.name};
+  exit_after_failed_output();
   return command.run(arguments);
 }
 

@@ -22,6 +22,7 @@
 #include "dohle/environment.h"
 #include "dohle/mirror_progress.h"
 #include "tools/cli/config_providers.h"
+#include "tools/cli/name_matcher.h"
 #include "tools/cli/tool.h"
 
 namespace dohle::app {
@@ -202,9 +203,9 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
                    {"duplicate.check.enabled", options.has("allow-duplicates") ? "false" : "true"},
                    {"log.active.topics.enabled", "true"},
                    {"keep.source.retention.enabled", "true"},
-                   {"topics", options.text("topics", ".*")},
+                   {"topics", with_literal_names(options.text("topics", ".*"))},
                    {"groups", options.text("groups", ".*")},
-                   {"topics.exclude", options.text("exclude-topics", "")},
+                   {"topics.exclude", with_literal_names(options.text("exclude-topics", ""))},
                    {"groups.exclude", options.text("exclude-groups", "")},
                    {"config.properties.exclude", options.text("exclude-configs", "")},
                    {"migration.enabled", "true"},
@@ -252,7 +253,8 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
 }
 
 connect::MirrorTopicSelection selection_of(const ParsedOptions& options) {
-  return {.filters = {{"topics", options.text("topics", ".*")}, {"topics.exclude", options.text("exclude-topics", "")}},
+  return {.filters = {{"topics", with_literal_names(options.text("topics", ".*"))},
+                      {"topics.exclude", with_literal_names(options.text("exclude-topics", ""))}},
           .source_cluster = std::nullopt};
 }
 

@@ -9,6 +9,7 @@
 
 #include <base/ascii.h>
 #include <base/log.h>
+#include <base/property_lists.h>
 #include <base/properties.h>
 #include <base/settings_file.h>
 #include <base/text_encoding.h>
@@ -61,6 +62,20 @@ Arguments with_new_names(const OptionParser& parser, Arguments arguments) {
     fmt::print(stderr, "{} is called {} now.\n", kOld, kNew);
   }
   return arguments;
+}
+
+// Kafka's tools ignore a word that belongs to no option, such as the second setting in `--add-config a=1 b=2`. Under
+// their names, only the actions that change something reject it.
+Checked<> check_no_operands(const ParsedOptions& options) {
+  const bool changes = options.count({"add", "alter", "create", "delete", "delete-offsets", "execute", "remove"}) > 0;
+  if (invocation().has_kafka_name && !changes) return {};
+  for (const std::string& word : options.operands()) {
+    if (trimmed_setting(word).empty()) continue;
+    return complain(fmt::format(
+        "Unexpected argument '{}': it belongs to no option. Write its option before it, or join a list with commas.",
+        word.contains('=') ? word.substr(0, word.find('=')) + "=..." : word));
+  }
+  return {};
 }
 
 [[noreturn]] void leave(int exit_code) {
@@ -145,6 +160,9 @@ int run_tool(const OptionParser& own_parser, const Arguments& given,
   if (parsed->has("version")) {
     std::puts(kKafkaVersion);
     return 0;
+  }
+  if (const auto checked = check_no_operands(*parsed); !checked && !parser.has_forms()) {
+    return exit_with(checked.error().message);
   }
   const auto code = body(*parsed);
   if (std::fflush(stdout) != 0) return 1;

@@ -209,7 +209,7 @@ Task<Answer<ConsumerRecords>> poll_in_time(Consumer& consumer, client::Cluster& 
   co_return records;
 }
 
-// The exit code. Errors end it like the last record does, as in Kafka's tool.
+// Returns the exit code, which is 0 after --timeout-ms.
 Task<int> write_all(Consumer& consumer, client::Cluster& cluster, Job& job, const StopSignal& signal) {
   std::int64_t waiting_since_ms = cluster.now().ms();
   while (job.max_messages < 0 || job.count < job.max_messages) {
@@ -220,7 +220,7 @@ Task<int> write_all(Consumer& consumer, client::Cluster& cluster, Job& job, cons
     }
     if (!records) {
       report_poll_failure(records.error().message);
-      co_return job.deserializer ? 1 : 0;
+      co_return 1;
     }
     if (records->empty()) {
       if (cluster.now().ms() - waiting_since_ms < job.timeout_ms) continue;

@@ -56,7 +56,7 @@ class SharePrinter {
   }
 
  private:
-  // A failed poll ends the tool with exit code 0, as in Kafka.
+  // Returns the exit code, which is 0 after --timeout-ms.
   Task<int> print_all(ShareConsumer& consumer) {
     std::int64_t timeout_ms = options_.number("timeout-ms", -1);
     if (timeout_ms < 0) timeout_ms = std::numeric_limits<std::int64_t>::max();
@@ -65,7 +65,7 @@ class SharePrinter {
       if (signal.number != 0) break;
       if (!records) {
         report_poll_failure(records.error().message);
-        break;
+        co_return 1;
       }
       if ((*records)->empty()) {
         report_poll_failure();

@@ -8,7 +8,6 @@
 #include <fmt/core.h>
 #include <runtime/clock.h>
 
-#include "cli/invocation.h"
 #include "cli/tool.h"
 #include "groups/group_commands.h"
 #include "groups/group_json.h"
@@ -216,8 +215,7 @@ Task<Answer<int>> describe(Admin& admin, const ParsedOptions& options, Names nam
 Task<int> remove(Admin& admin, Names names) {
   group_tool::DeletionReport report;
   for (const std::string& name : names) report.add(name, co_await group_tool::delete_group(admin, name));
-  report.print("consumer");
-  co_return 0;
+  co_return report.print("consumer");
 }
 
 // Returns nothing if the reset is rejected, after printing the reason.
@@ -236,7 +234,7 @@ Task<Answer<std::optional<PartitionOffsets>>> reset_group(Admin& admin, const Pa
   Partitions partitions;
   if (options.has("all-topics")) {
     DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, group));
-    if (!described && committed.empty() && !invocation().has_kafka_name) {
+    if (!described && committed.empty()) {
       group_tool::print_error(fmt::format("Consumer group '{}' does not exist, so it has no topics to reset.", group));
       co_return std::nullopt;
     }
@@ -258,7 +256,7 @@ Task<Answer<int>> reset(Admin& admin, const ParsedOptions& options, Names names,
     }
     DOHLE_CO_TRY(offsets);
     plan[name] = offsets->value_or(PartitionOffsets());
-    if (!offsets->has_value()) exit_code = group_tool::failed_reset_code();
+    if (!offsets->has_value()) exit_code = 1;
   }
   if (options.has("export")) {
     fmt::print("{}\n", reset_csv(plan, options.all("group").size() == 1));
@@ -305,7 +303,7 @@ Checked<int> run(const ParsedOptions& options) {
     if (!code && code.error().code == ErrorCode::kUnknownTopicOrPartition) co_return complain(code.error().message);
     co_return code;
   };
-  return group_tool::run_group_command(options, "consumer", 0, execute);  // Kafka's tool exits with 0 after a failure
+  return group_tool::run_group_command(options, "consumer", 0, execute);
 }
 
 }  // namespace

@@ -59,9 +59,9 @@ void say_outcome(const std::string& group, ErrorCode code) {
   }
 }
 
-Task<int> exit_code_of(Task<Checked<int>> command, std::function<int(std::string_view)> report) {
+Task<int> exit_code_of(Task<Checked<int>> command, std::function<int(const Complaint&)> report) {
   const Checked<int> code = co_await std::move(command);
-  co_return code ? *code : report(code.error().message);
+  co_return code ? *code : report(code.error());
 }
 
 }  // namespace
@@ -102,20 +102,21 @@ void DeletionReport::add(const std::string& group, const Checked<>& outcome) {
   failures += fmt::format("* Group '{}' could not be deleted due to: {}\n", group, outcome.error().message);
 }
 
-void DeletionReport::print(std::string_view type) const {
+int DeletionReport::print(std::string_view type) const {
   const std::string names = quoted_list(deleted);
-  if (failures.empty()) return fmt::print("Deletion of requested {} groups ({}) was successful.\n", type, names);
+  if (failures.empty()) {
+    fmt::print("Deletion of requested {} groups ({}) was successful.\n", type, names);
+    return 0;
+  }
   fmt::print("\nError: Deletion of some {} groups failed:\n{}", type, failures);
-  if (deleted.empty()) return;
+  if (deleted.empty()) return 1;
   fmt::print("\nThese {} groups were deleted successfully: {}{}\n", type, names, type == "streams" ? "." : "");
+  return 1;
 }
 
 void print_error(std::string_view message) { fmt::print("\nError: {}\n", message); }
 
-int failed_reset_code(int kafka_code) { return invocation().has_kafka_name ? kafka_code : 1; }
-
 Checked<> check_reset_time(const ParsedOptions& options) {
-  if (invocation().has_kafka_name) return {};
   // Kafka's tools accept a negative duration, which skips the whole backlog.
   if (const auto text = options.text("by-duration"); text && parse_duration_ms(*text).value_or(-1) < 0) {
     return complain(
@@ -154,16 +155,18 @@ Checked<> require_scenario(const ParsedOptions& options) {
                              scenarios());
 }
 
-Checked<int> run_group_command(const ParsedOptions& options, std::string_view type, int failure_code,
+Checked<int> run_group_command(const ParsedOptions& options, std::string_view type, int unknown_group_code,
                                const std::function<Task<Checked<int>>(Admin&, const ResetPlan&)>& execute) {
   DOHLE_TRY(check_json_option(options));
   DOHLE_TRY(forbid(options, "json", {"times", "topology"}));
-  DOHLE_TRY(check_reset_time(options));
-  const auto report = [&](std::string_view reason) {
-    if (options.has("json")) return exit_with(reason);
-    print_error(fmt::format("Executing {} group command failed due to {}", type, reason));
-    return options.has("reset-offsets") ? failed_reset_code(failure_code) : failure_code;
+  if (!invocation().has_kafka_name) DOHLE_TRY(check_reset_time(options));
+  const auto fail_with = [&](const Complaint& failure) {
+    if (options.has("json")) return exit_with(failure.message);
+    print_error(fmt::format("Executing {} group command failed due to {}", type, failure.message));
+    const bool is_unknown = failure.cause && failure.cause->code == ErrorCode::kGroupIdNotFound;
+    return is_unknown && options.has("describe") ? unknown_group_code : 1;
   };
+  const auto report = [&](std::string reason) { return fail_with(Complaint(std::move(reason))); };
   std::expected<ResetPlan, std::string> file_plan;
   if (const auto path = options.text("from-file")) {
     const auto text = load_text(*path);
@@ -179,9 +182,10 @@ Checked<int> run_group_command(const ParsedOptions& options, std::string_view ty
     return report(
         "java.text.ParseException: Error parsing timestamp. It does not contain a 'T' according to ISO8601 format");
   }
+  DOHLE_TRY(check_reset_time(options));
   DOHLE_ASSIGN(auto properties, admin_properties(options));
   properties["default.api.timeout.ms"] = std::to_string(options.number("timeout", 30'000));
-  return with_admin(properties, [&](Admin& admin) { return exit_code_of(execute(admin, *file_plan), report); });
+  return with_admin(properties, [&](Admin& admin) { return exit_code_of(execute(admin, *file_plan), fail_with); });
 }
 
 // The state filter is applied here, because Kafka's brokers do not match "NotReady".
@@ -291,7 +295,8 @@ Task<int> delete_offsets(Admin& admin, std::string group, std::vector<std::strin
   }
   say_outcome(group, code);
   print_deleted_offsets(outcomes);
-  co_return 0;
+  const bool has_failure = std::ranges::any_of(outcomes, [](const auto& outcome) { return !outcome.second; });
+  co_return code != ErrorCode::kNone || has_failure ? 1 : 0;
 }
 
 }  // namespace dohle::app::group_tool

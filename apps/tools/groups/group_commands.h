@@ -15,9 +15,9 @@ namespace dohle::app::group_tool {
 // The options that all three tools have, and `own`. `type` is "consumer", "share" or "streams".
 [[nodiscard]] OptionParser parser_for(std::string_view type, const std::vector<Option>& own);
 // Checks the values of the reset options, and runs `execute` with the offsets of --from-file. Returns its exit code, or
-// prints its failure and returns `failure_code`, which is that of Kafka's tool, or failed_reset_code().
+// prints its failure and returns 1. Describing a group that does not exist gives `unknown_group_code`, as in Kafka.
 [[nodiscard]] Checked<int> run_group_command(
-    const ParsedOptions& options, std::string_view type, int failure_code,
+    const ParsedOptions& options, std::string_view type, int unknown_group_code,
     const std::function<Task<Checked<int>>(Admin&, const ResetPlan&)>& execute);
 // Those of --group, each once.
 [[nodiscard]] Names named_groups(const ParsedOptions& options);
@@ -31,14 +31,13 @@ struct DeletionReport {
   std::string failures;
 
   void add(const std::string& group, const Checked<>& outcome);
-  void print(std::string_view type) const;
+  // Returns the exit code.
+  [[nodiscard]] int print(std::string_view type) const;
 };
 
 // On standard output, like Kafka's tools.
 void print_error(std::string_view message);
-// The exit code after a reset has failed: 1, but `kafka_code` under the name of Kafka's tool.
-[[nodiscard]] int failed_reset_code(int kafka_code = 0);
-// Rejects an invalid --by-duration or --to-datetime with an example, except under the name of Kafka's tool.
+// Rejects an invalid --by-duration or --to-datetime with an example.
 [[nodiscard]] Checked<> check_reset_time(const ParsedOptions& options);
 // "'a', 'b'"
 [[nodiscard]] std::string quoted_list(const std::vector<std::string>& names);

@@ -162,7 +162,7 @@ Task<Answer<>> describe(Admin& admin, const ParsedOptions& options, Names groups
 }
 
 // DeleteGroups would also delete a group of another type, so each one is looked up in `listed` first.
-Task<void> delete_groups(Admin& admin, Names groups, const std::vector<ListRow>& listed) {
+Task<int> delete_groups(Admin& admin, Names groups, const std::vector<ListRow>& listed) {
   group_tool::DeletionReport report;
   for (const std::string& group : groups) {
     const auto row = std::ranges::find(listed, group, &ListRow::group);
@@ -176,20 +176,23 @@ Task<void> delete_groups(Admin& admin, Names groups, const std::vector<ListRow>&
     }
     report.add(group, done);
   }
-  report.print("share");
+  co_return report.print("share");
 }
 
-Task<void> delete_offsets(Admin& admin, std::string group, Names topics) {
+Task<int> delete_offsets(Admin& admin, std::string group, Names topics) {
   auto outcomes = co_await client::delete_share_group_offsets(admin, std::move(group), topics);
   if (!outcomes) print_error(outcomes.error().message);
   TextTable table({growing("TOPIC"), TextColumn{"STATUS"}});
+  int exit_code = 0;
   for (const std::string& topic : std::set(topics.begin(), topics.end())) {
     Answer<> outcome = client::failure(ErrorCode::kUnknownServerError);
     if (!outcomes) outcome = std::unexpected(outcomes.error());
     if (outcomes && outcomes->contains(topic)) outcome = outcomes->at(topic);
     table.add(topic, outcome ? "Successful" : "Error: " + outcome.error().message);
+    if (!outcome) exit_code = 1;
   }
   fmt::print("\n{}", table.text());
+  co_return exit_code;
 }
 
 Task<Answer<PartitionOffsets>> plan_reset(Admin& admin, const ParsedOptions& options, std::string group,
@@ -245,9 +248,9 @@ Task<Checked<int>> execute(Admin& admin, const ParsedOptions& options, const Nam
   if (options.has("list")) {
     group_tool::print_groups(*listed, options, states);
   } else if (options.has("delete")) {
-    co_await delete_groups(admin, std::move(groups), *listed);
+    co_return co_await delete_groups(admin, std::move(groups), *listed);
   } else if (options.has("delete-offsets")) {
-    co_await delete_offsets(admin, groups.front(), options.all("topic"));
+    co_return co_await delete_offsets(admin, groups.front(), options.all("topic"));
   } else {
     DOHLE_CO_TRY(co_await describe(admin, options, std::move(groups)));
   }
@@ -259,7 +262,7 @@ Checked<int> run(const ParsedOptions& options) {
   DOHLE_ASSIGN(const Names states,
                group_tool::choose(options.text("state", ""), "state", "states", {"Dead", "Empty", "Stable"}));
   const auto command = [&](Admin& admin, const ResetPlan& plan) { return execute(admin, options, states, plan); };
-  return group_tool::run_group_command(options, "share", 0, command);  // Kafka's tool exits with 0 after a failure
+  return group_tool::run_group_command(options, "share", 0, command);
 }
 
 }  // namespace

@@ -154,7 +154,8 @@ Task<Answer<>> delete_topics(Admin& admin, Names topics) {
   co_return check_items(reply.body.responses);
 }
 
-Task<void> delete_topics_of_groups(Admin& admin, std::map<std::string, Names> topics) {
+// Returns the exit code.
+Task<int> delete_topics_of_groups(Admin& admin, std::map<std::string, Names> topics) {
   std::string failures;
   for (const auto& [group, names] : topics) {
     if (const auto done = co_await delete_topics(admin, names); !done) {
@@ -168,6 +169,7 @@ Task<void> delete_topics_of_groups(Admin& admin, std::map<std::string, Names> to
     fmt::print("Deletion of associated internal topics of the streams groups ({}) was successful.\n",
                quoted_list(map_keys(topics)));
   }
+  co_return failures.empty() ? 0 : 1;
 }
 
 Task<Checked<int>> delete_groups(Admin& admin, const ParsedOptions& options, Names groups) {
@@ -191,9 +193,8 @@ Task<Checked<int>> delete_groups(Admin& admin, const ParsedOptions& options, Nam
     if (!done || !options.has("delete-all-internal-topics")) continue;
     if (Names names = deletable_topics(*view); !names.empty()) topics[group] = std::move(names);
   }
-  report.print("streams");
-  co_await delete_topics_of_groups(admin, std::move(topics));
-  co_return 0;
+  const int exit_code = report.print("streams");
+  co_return std::max(exit_code, co_await delete_topics_of_groups(admin, std::move(topics)));
 }
 
 // The partitions of the topology's source topics that have a committed offset.
@@ -260,7 +261,7 @@ Task<Checked<int>> reset(Admin& admin, const ParsedOptions& options, Names group
   for (const std::string& group : groups) {
     DOHLE_CO_ASSIGN(const auto offsets, co_await reset_group(admin, options, group, file_plan));
     plan[group] = offsets.value_or(PartitionOffsets());
-    if (!offsets) exit_code = group_tool::failed_reset_code();
+    if (!offsets) exit_code = 1;
   }
   if (options.has("export")) {
     fmt::print("{}\n", reset_csv(plan, options.all("group").size() == 1));

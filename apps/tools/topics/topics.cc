@@ -37,7 +37,7 @@ OptionParser parser() {
            {"delete", Takes::kNothing, "", "Delete topics."},
            {"alter", Takes::kNothing, "", "Add partitions to topics. Settings are changed with kafka-configs."},
            {"describe", Takes::kNothing, "", "Show topics with their partitions."},
-           {"topic", Takes::kText, "topic", "The topic; a regular expression, except with --create."},
+           {"topic", Takes::kText, "topic", "The topic. Except with --create, also a list or a regular expression."},
            {"topic-id", Takes::kText, "topic-id", "The id of the topic to describe."},
            {"config", Takes::kText, "name=value", "A setting of the topic to create. Can be repeated.", true},
            {"delete-config", Takes::kText, "name", "No longer supported since 4.0; use kafka-configs.", true},

@@ -32,7 +32,7 @@ def metric(instance, name, label=''):
 
 
 def report_of(apps, command):
-    """Like Kafka's, some group tools exit with 0 after an error."""
+    """The tool's output, also if it fails."""
     try:
         return apps.cluster.run(*command.split())
     except dohle.CommandError as error:

@@ -197,12 +197,13 @@ def subscribed_topic(platform, new_topic):
         yield topic
 
 
-def test_failed_reset_exits_with_1_except_under_the_name_of_kafkas_tool(terminal, subscribed_topic):
+def test_failed_reset_exits_with_1_under_both_names(terminal, subscribed_topic):
     for group, topic, reason in (subscribed_topic, subscribed_topic, 'is inactive'), ('idle', 'absent:0', 'not exist'):
         reset = f'--reset-offsets --group {group} --topic {topic} --to-earliest --execute'
         own = terminal.attempt(f'dohle consumer-groups {reset}')
         assert own.returncode == 1 and reason in own.stdout
-        assert terminal.run(f'DOHLE_PROFILE=prod {SCRIPTS}/kafka-consumer-groups.sh {reset}') == own.stdout
+        script = terminal.attempt(f'DOHLE_PROFILE=prod {SCRIPTS}/kafka-consumer-groups.sh {reset}')
+        assert (script.returncode, script.stdout) == (1, own.stdout)
 
 
 def test_reset_of_all_topics_of_a_mistyped_group_fails(terminal):

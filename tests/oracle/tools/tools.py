@@ -8,7 +8,7 @@ Before each command line FRESH=DIRECTORY copies that directory over the current 
 
 COMMANDS has a command line a line, quoted as in a shell. {NAME} in it stands for VALUE, and VALUE in an outcome for {NAME}. A line
 `< text` behind it is a line of its standard input. A line `? why` before it: this outcome is meant to differ, and has to. A line
-`~ why`: its lines may come in any order.
+`~ why`: its lines may come in any order. A line `= 1`: Kafka's tool reports a failure but exits with 0, and ours must exit with 1.
 GOLDEN has the same command lines, each with its exit status and what it wrote to standard output (>) and standard error (!).
 """
 import json
@@ -64,23 +64,25 @@ EXCEPTION = '! (an exception)'
 
 
 class Case:
-    def __init__(self, line, why, unordered):
-        self.line, self.why, self.unordered, self.input = line, why, unordered, ''
+    def __init__(self, line, why, unordered, status):
+        self.line, self.why, self.unordered, self.status, self.input = line, why, unordered, status, ''
 
 
 def read_commands(path):
-    cases, why, unordered = [], '', False
+    cases, why, unordered, status = [], '', False, ''
     for line in open(path, encoding='utf-8'):
         line = line.rstrip('\n')
         if line.startswith('? '):
             why = line[2:]
         elif line.startswith('~ '):
             unordered = True
+        elif line.startswith('= '):
+            status = line
         elif line.startswith('< '):
             cases[-1].input += line[2:] + '\n'
         elif line and not line.startswith('#'):
-            cases.append(Case(line, why, unordered))
-            why, unordered = '', False
+            cases.append(Case(line, why, unordered, status))
+            why, unordered, status = '', False, ''
     return cases
 
 
@@ -178,6 +180,8 @@ def compare(cases, golden_path, names, dohle):
     golden = read_golden(golden_path)
     for case in cases:
         expected = golden.get(case.line, [[]]).pop(0) if golden.get(case.line) else ['nothing recorded']
+        if case.status and expected[0] == '= 0':
+            expected = [case.status, *expected[1:]]
         command = shlex.split(fill(case.line, names))
         try:
             ran = subprocess.run([dohle] + command, input=case.input, capture_output=True, text=True, encoding='utf-8', timeout=30)
