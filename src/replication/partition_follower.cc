@@ -98,7 +98,8 @@ Task<Result<>> Partition::take_fetched(FetchPosition asked, Slice records, Leade
   const auto segment_bytes = static_cast<std::size_t>(log_->config().segment_bytes);
   while (!records.empty()) {
     const std::size_t size = batches_within(records.bytes(), segment_bytes);
-    const auto appended = co_await log_->append_as_follower_waiting(records.sub(0, size), asked.leader_epoch, stands);
+    const auto appended = co_await log_->append_as_follower_waiting(records.sub(0, size), asked.leader_epoch, stands,
+                                                                    marks.high_watermark);
     if (!appended) after_failed_append(appended.error());
     // The leader's log start offset is what frees space on a full disk.
     if (!appended && appended.error().code == Errc::kNoSpace && stands()) take_marks(marks);

@@ -19,7 +19,11 @@ std::vector<LocalSegment> remote_stretches(const RemoteLog& remote, const LocalL
     const Offset end = std::min(range.end, local.local_log_start);
     const double share = static_cast<double>(end - (out.empty() ? segment.start : *at)) /
                          static_cast<double>(segment.end - segment.start);
-    out.push_back({*at, end, static_cast<std::uint64_t>(share * segment.size), segment.max_timestamp});
+    out.push_back({.base = *at,
+                   .end = end,
+                   .size = static_cast<std::uint64_t>(share * segment.size),
+                   .largest_timestamp = segment.max_timestamp,
+                   .written_ms = segment.uploaded_ms});
   }
   return out;
 }
@@ -42,7 +46,7 @@ Offset expired_end(std::span<const LocalSegment> segments, Offset start, Offset 
   for (const LocalSegment& each : segments) {
     bytes -= each.size;
     if (each.end <= start) continue;
-    const bool is_old = retention_ms >= 0 && each.largest_timestamp < now_ms - retention_ms;
+    const bool is_old = each.is_expired(retention_ms, now_ms);
     const bool is_excess = retention_bytes >= 0 && bytes >= static_cast<std::uint64_t>(retention_bytes);
     if (each.end > high_watermark || !(is_old || is_excess)) break;
     start = each.end;
@@ -85,6 +89,10 @@ Offset retained_log_start(const RemoteLog& remote, const LocalLog& local, std::i
   const storage::LogConfig& config = local.config;
   if (!config.cleanup_delete) return local.log_start;
   std::vector<LocalSegment> all = remote_stretches(remote, local);
+  for (LocalSegment& each : all) {
+    // The uploader's clock was far ahead, which must not stop retention.
+    if (each.written_ms > now_ms && each.written_ms - now_ms > config.retention_ms) each.written_ms = -1;
+  }
   std::ranges::copy(local.segments, std::back_inserter(all));
   return expired_end(all, local.log_start, local.high_watermark, config.retention_bytes, config.retention_ms, now_ms);
 }
@@ -92,7 +100,7 @@ Offset retained_log_start(const RemoteLog& remote, const LocalLog& local, std::i
 Offset local_retention_end(const LocalLog& local, std::int64_t now_ms) {
   const storage::TieringConfig& config = local.config.tiering;
   std::vector segments(local.segments.begin(), local.segments.end());
-  for (LocalSegment& each : segments) each.largest_timestamp = each.modified_ms.value_or(each.largest_timestamp);
+  for (LocalSegment& each : segments) each = each.for_local_retention();
   return expired_end(segments, local.local_log_start, local.high_watermark, config.local_retention_bytes,
                      config.local_retention_ms, now_ms);
 }

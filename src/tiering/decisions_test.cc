@@ -176,6 +176,23 @@ TEST_F(TieringTest, RetentionByTimeCoversSegmentsThatAreNotUploaded) {
   EXPECT_EQ(retained_log_start(remote(), local_, 9999), Offset(300));
 }
 
+TEST_F(TieringTest, RetentionByTimeSparesRecentUploadsAndAppends) {
+  constexpr std::int64_t kUploadMs = 50'000;
+  RemoteSegment segment{Uuid{7, 1}, Offset(0), Offset(100), 100, 100};
+  segment.epochs.push_back({LeaderEpoch(0), Offset(0)});
+  cache_.apply({.partition = kPartition, .topic = "t", .time_ms = kUploadMs, .segment = segment});
+  move_to(segment, kCopyFinished);
+  cache_ = CacheSnapshot::decode_all(CacheSnapshot::encode(cache_, 1), 1).value().at(0);
+  set_local({100, 200, 300});
+  for (storage::LocalSegment& each : segments_) each.written_ms = kUploadMs + 50;
+  local_.config.retention_ms = local_.config.tiering.local_retention_ms = 1000;
+  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs + 100), Offset(0));
+  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs + 101), Offset(100));
+  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs + 151), Offset(300));
+  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs - 1001), Offset(100)) << "the uploader's clock was wrong";
+  EXPECT_EQ(local_retention_end(local_, kUploadMs + 50), Offset(300));
+}
+
 // 15351, 16146
 TEST_F(TieringTest, LogStartPassesAHoleOnlyWithEvidence) {
   set_local({300, 400});

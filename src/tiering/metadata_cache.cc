@@ -10,7 +10,8 @@
 namespace dohle::tiering {
 namespace {
 
-constexpr std::uint16_t kSnapshotVersion = 3;
+constexpr std::uint16_t kSnapshotVersion = 4;
+constexpr std::uint16_t kSnapshotVersionWithoutUploadTime = 3;
 constexpr std::uint16_t kSnapshotVersionWithoutUploader = 2;
 constexpr std::size_t kSnapshotHeaderBytes = 8;
 // Earlier releases also wrote the time since which a topic was missing, which is ignored.
@@ -46,6 +47,7 @@ void append_segment(std::vector<std::uint8_t>& out, const RemoteSegment& segment
     append_be(out, entry.start.value());
   }
   append_be(out, segment.uploader.value());
+  append_be(out, segment.uploaded_ms);
 }
 
 std::string_view read_text(Reader& in) { return as_text(in.read_bytes(in.read<std::uint32_t>())); }
@@ -62,7 +64,8 @@ RemoteSegment read_segment(Reader& in, std::uint16_t version) {
   for (auto count = in.read<std::uint32_t>(); count > 0 && in.ok(); --count) {
     segment.epochs.push_back({LeaderEpoch(in.read<std::int32_t>()), Offset(in.read<std::int64_t>())});
   }
-  if (version != kSnapshotVersionWithoutUploader) segment.uploader = BrokerId(in.read<std::int32_t>());
+  if (version > kSnapshotVersionWithoutUploader) segment.uploader = BrokerId(in.read<std::int32_t>());
+  if (version > kSnapshotVersionWithoutUploadTime) segment.uploaded_ms = in.read<std::int64_t>();
   return segment;
 }
 
@@ -98,6 +101,7 @@ void RemotePartition::apply(const SegmentEvent& event) {
     if (topic_.empty()) topic_ = event.topic;
     RemoteSegment started = event.segment;
     started.uploader = event.broker;
+    started.uploaded_ms = event.time_ms;
     return insert(std::move(started));
   }
   const std::size_t index = index_of(event.segment.id);
@@ -153,7 +157,7 @@ std::vector<std::uint8_t> CacheSnapshot::encode(const MetadataCache& cache, std:
 Result<MetadataCache> CacheSnapshot::decode(Bytes body, std::uint32_t scope) {
   Reader in(body);
   const auto version = in.read<std::uint16_t>();
-  if (version != kSnapshotVersion && version != kSnapshotVersionWithoutUploader) return corrupt_snapshot();
+  if (version < kSnapshotVersionWithoutUploader || version > kSnapshotVersion) return corrupt_snapshot();
   if (in.read<std::uint32_t>() != scope) return corrupt_snapshot();
   MetadataCache cache{.source = {TopicId{in.read_uuid()}, in.read<std::int32_t>()},
                       .next_offset = Offset(in.read<std::int64_t>()),

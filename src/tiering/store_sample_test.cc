@@ -39,6 +39,17 @@ class StoreSampleTest : public testing::Test {
     return timestamps;
   }
 
+  // Old versions lack the last fields of the only segment. The length and the checksum precede the version.
+  void load_old_snapshot(std::uint16_t version, std::size_t missing_bytes) {
+    std::vector<std::uint8_t> bytes = CacheSnapshot::encode(cache_, 1);
+    bytes.resize(bytes.size() - missing_bytes);
+    store_be(bytes.data() + 8, version);
+    const Bytes body = Bytes(bytes).subspan(8);
+    store_be(bytes.data(), static_cast<std::uint32_t>(body.size()));
+    store_be(bytes.data() + 4, crc32c(body));
+    cache_ = CacheSnapshot::decode_all(bytes, 1).value().at(0);
+  }
+
   MetadataCache cache_;
 };
 
@@ -87,16 +98,17 @@ TEST_F(StoreSampleTest, SnapshotKeepsTheUploader) {
 
 TEST_F(StoreSampleTest, LeaderCountsAsUploaderInSnapshotOfVersion2) {
   upload(0, 1, 10);
-  // Version 2 lacks the last field of a segment. The length and the checksum precede the version.
-  std::vector<std::uint8_t> bytes = CacheSnapshot::encode(cache_, 1);
-  bytes.resize(bytes.size() - sizeof(std::int32_t));
-  store_be(bytes.data() + 8, std::uint16_t{2});
-  const Bytes body = Bytes(bytes).subspan(8);
-  store_be(bytes.data(), static_cast<std::uint32_t>(body.size()));
-  store_be(bytes.data() + 4, crc32c(body));
-  cache_ = CacheSnapshot::decode_all(bytes, 1).value().at(0);
+  load_old_snapshot(2, sizeof(std::int32_t) + sizeof(std::int64_t));
   EXPECT_THAT(sampled(BrokerId(1), 2), testing::ElementsAre(10));
   EXPECT_THAT(sampled(BrokerId(2), 2), testing::IsEmpty());
+}
+
+TEST_F(StoreSampleTest, SnapshotOfVersion3HasTheUploaderButNoUploadTime) {
+  upload(0, 1, 10);
+  load_old_snapshot(3, sizeof(std::int64_t));
+  const RemoteSegment& segment = cache_.partitions.begin()->second.segments().front();
+  EXPECT_EQ(segment.uploader, BrokerId(1));
+  EXPECT_EQ(segment.uploaded_ms, -1);
 }
 
 }  // namespace

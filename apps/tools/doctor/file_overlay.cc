@@ -124,6 +124,8 @@ class FileOverlay final : public runtime::FileSystem {
   Result<> sync_all(const std::string& /*path*/) override { return {}; }
   Result<std::unique_ptr<runtime::FileLock>> lock(const std::string& /*path*/) override { return nullptr; }
   bool is_reusable(const std::string& /*path*/) override { return false; }
+  Result<> set_modified_ms(const std::string& /*path*/, std::int64_t /*wall_ms*/) override { return {}; }
+  Result<std::uint64_t> device_of(const std::string& path) override { return base_.device_of(path); }
 
  private:
   static constexpr std::uint64_t kSpace = 1ULL << 40U;

@@ -19,6 +19,7 @@ enum class Metric : std::uint16_t {
   kTopicFailedProduces,
   kTopicFetches,
   kTopicFailedFetches,
+  kExpiredRecordsIn,
   kSchemaViolations,
   kSchemaUnchecked,
   kSchemaLookups,

@@ -103,10 +103,15 @@ bool waits_for_replicas(BrokerShard& shard, const AppendItem& item, const replic
          shard.broker().session().was_paused(shard.shard().clock().now());
 }
 
+void count_append(BrokerShard& shard, const TopicId& topic, const storage::AppendInfo& appended) {
+  shard.metrics().appended(topic, appended.record_count, appended.bytes);
+  if (appended.is_expired) shard.metrics().appended_expired(topic, appended.record_count);
+}
+
 runtime::ValueTask<AppendOutcome> answer(BrokerShard& shard, const AppendItem& item, replication::Partition& partition,
                                          Appended appended) {
   if (!appended) return refuse(shard, partition, std::move(appended).error());
-  if (!appended->duplicate) shard.metrics().appended(item.id.topic, appended->record_count, appended->bytes);
+  if (!appended->duplicate) count_append(shard, item.id.topic, *appended);
   AppendOutcome out;
   out.base_offset = appended->first_offset;
   out.log_append_time_ms = appended->log_append_time;
@@ -195,7 +200,7 @@ runtime::Task<AppendOutcome> append_mirrored(BrokerShard& shard, SlowAppends& sl
                                              PartitionRef partition, Slice records) {
   const auto appended = co_await write_mirrored(shard, slow, item, *partition, std::move(records));
   if (!appended) co_return appended.error();
-  shard.metrics().appended(item.id.topic, appended->record_count, appended->bytes);
+  count_append(shard, item.id.topic, *appended);
   const Offset end = appended->last_offset.next();
   AppendOutcome out;
   out.base_offset = appended->first_offset;

@@ -395,8 +395,6 @@ TEST_F(RemoteReaderTest, FutureTimestampDoesNotKeepSegmentsOnDisk) {
   settle();
   EXPECT_EQ(offset_at(storage::kEarliestLocalTimestamp), 0);
   settle(25);
-  EXPECT_EQ(offset_at(storage::kEarliestLocalTimestamp), 8);
-  settle(25);  // the roll has modified the last file
   EXPECT_EQ(offset_at(storage::kEarliestLocalTimestamp), 10);
   EXPECT_EQ(read(), offsets_below(10));
 }

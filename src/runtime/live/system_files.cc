@@ -329,6 +329,18 @@ class LiveFileSystem final : public FileSystem {
     return static_cast<std::int64_t>(info.st_mtim.tv_sec) * 1000 + info.st_mtim.tv_nsec / 1'000'000;
   }
 
+  [[nodiscard]] Result<> set_modified_ms(const std::string& path, std::int64_t wall_ms) override {
+    const std::array<timespec, 2> times{{{0, UTIME_OMIT}, {wall_ms / 1000, wall_ms % 1000 * 1'000'000}}};
+    if (::utimensat(AT_FDCWD, path.c_str(), times.data(), 0) != 0) return system_failure(path, errno);
+    return {};
+  }
+
+  [[nodiscard]] Result<std::uint64_t> device_of(const std::string& path) override {
+    struct stat info{};
+    if (::stat(path.c_str(), &info) != 0) return system_failure(path, errno);
+    return static_cast<std::uint64_t>(info.st_dev);
+  }
+
   [[nodiscard]] Result<std::int64_t> last_change(const std::string& directory) override {
     struct stat info{};
     if (::stat(directory.c_str(), &info) != 0) return system_failure(directory, errno);

@@ -163,6 +163,10 @@ TEST_F(SystemFiles, DirectoriesAndNames) {
   EXPECT_EQ(fs->list(root + "/none").error().code, Errc::kNotFound);
   EXPECT_EQ(fs->remove_file(root + "/none").error().code, Errc::kNotFound);
   EXPECT_GT(fs->modified_ms(root + "/a").value(), 1'700'000'000'000);
+  EXPECT_TRUE(fs->set_modified_ms(root + "/a", 1'600'000'000'123));
+  EXPECT_EQ(fs->modified_ms(root + "/a").value(), 1'600'000'000'123);
+  EXPECT_EQ(fs->device_of(root + "/a").value(), fs->device_of(root).value());
+  EXPECT_NE(fs->device_of("/proc").value(), fs->device_of(root).value());
   ASSERT_TRUE(fs->rename(root + "/a", root + "/b/c/a"));
   EXPECT_EQ(fs->file_size(root + "/b/c/a").value(), 5U);
   EXPECT_GT(fs->space(root).value().usable_bytes, 0U);

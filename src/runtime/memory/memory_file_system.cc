@@ -160,6 +160,19 @@ Result<std::int64_t> MemoryFileSystem::modified_ms(const std::string& path) {
   return node->modified_ms;
 }
 
+Result<> MemoryFileSystem::set_modified_ms(const std::string& path, std::int64_t wall_ms) {
+  const auto node = find(path);
+  if (!node) return absent(path);
+  node->modified_ms = wall_ms;
+  return {};
+}
+
+Result<std::uint64_t> MemoryFileSystem::device_of(const std::string& path) {
+  constexpr std::string_view kMounts = "/volumes/";
+  if (!find(path)) return absent(path);
+  return path.starts_with(kMounts) ? find(path.substr(0, path.find('/', kMounts.size())))->id + 1 : 0;
+}
+
 Result<std::int64_t> MemoryFileSystem::last_change(const std::string& directory) {
   const auto node = find(directory);
   if (!node) return absent(directory);

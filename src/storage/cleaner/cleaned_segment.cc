@@ -100,6 +100,11 @@ Result<> CleanedSegment::finish(Offset end, LastBatch last) {
   return sizes_.transaction_index ? write_file(kTxnIndexSuffix, transaction_index_) : Result<>{};
 }
 
+void CleanedSegment::set_modified_ms(std::int64_t wall_ms) {
+  const auto done = files_.set_modified_ms(path(kLogSuffix, kCleanedSuffix), wall_ms);
+  if (!done) log::warn("storage", "{}", done.error().message);
+}
+
 void CleanedSegment::remove() {
   log_.reset();
   for (const auto suffix : {kLogSuffix, kIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix}) {

@@ -29,6 +29,8 @@ class CleanedSegment {
     LeaderEpoch epoch = kNoLeaderEpoch;
   };
   [[nodiscard]] Result<> finish(Offset end, LastBatch last);
+  // Of the log file, after finish(). A failure is only logged.
+  void set_modified_ms(std::int64_t wall_ms);
   void remove();
   // Gives all its files another suffix. The log's own is the last to leave .cleaned and the first to leave .swap: a
   // start takes over what has a log named .swap.

@@ -180,7 +180,8 @@ class CompactedLife {
         next = (*batch)->next_offset().value();
         if ((*batch)->is_control()) continue;
         const auto done = records::for_each(**batch, [&](const records::RecordView& record) -> Result<> {
-          const std::string key(as_text(*record.key));
+          const std::string key =
+              record.key ? std::string(as_text(*record.key)) : "at " + std::to_string(record.offset.value());
           out[key] = record.value ? std::optional(std::string(as_text(*record.value))) : std::nullopt;
           ++records_seen;
           return {};
@@ -230,6 +231,18 @@ TEST(Compaction, KeepsTheLastRecordOfEachKey) {
     life.start();
     EXPECT_EQ(life.read(), all);
   }
+}
+
+TEST(Compaction, DoesNotRestartTheGracePeriodOfRetention) {
+  CompactedLife life;
+  for (int i = 0; i < 30; ++i) life.append("key", std::to_string(i));
+  const std::string first_segment = "/data/t-0/00000000000000000000.log";
+  const std::int64_t written_ms = life.world.files().modified_ms(first_segment).value();
+  life.wait(100);
+  life.commit();
+  life.wait(20);
+  ASSERT_GT(life.log->cleaned_end(), Offset(0));
+  EXPECT_EQ(life.world.files().modified_ms(first_segment).value(), written_ms);
 }
 
 TEST(Compaction, TheMaximumLagAlsoAppliesToAnIdleLog) {

@@ -51,7 +51,7 @@ records::ValidationConfig validation_config(const LogConfig& config, const Appen
           .max_compressed_record_bytes = config.max_decompressed_message_bytes};
 }
 
-Append append_of_validated(records::Validated&& validated, const AppendOptions& options) {
+Append append_of_validated(records::Validated&& validated, const AppendOptions& options, std::int64_t now_ms) {
   return Append{.bytes = std::move(validated.bytes),
                 .origin = options.origin,
                 .info = {.first_offset = validated.first_offset,
@@ -60,10 +60,12 @@ Append append_of_validated(records::Validated&& validated, const AppendOptions& 
                          .log_append_time = validated.log_append_time_ms,
                          .record_count = validated.record_count},
                 .update = {},
-                .transaction = options.transaction};
+                .transaction = options.transaction,
+                .now_ms = now_ms,
+                .is_recent = true};
 }
 
-Result<Append> append_of_given(const Slice& records, LeaderEpoch epoch, AppendOrigin origin) {
+Result<Append> append_of_given(const Slice& records, LeaderEpoch epoch, AppendOrigin origin, std::int64_t now_ms) {
   AppendInfo info;
   records::BatchCursor cursor(records.bytes());
   std::size_t valid_bytes = 0;
@@ -95,7 +97,12 @@ Result<Append> append_of_given(const Slice& records, LeaderEpoch epoch, AppendOr
     info.record_count += batch->record_count().value_or(1);
     valid_bytes = cursor.consumed();
   }
-  return Append{.bytes = records.sub(0, valid_bytes), .origin = origin, .info = info, .update = {}, .transaction = {}};
+  return Append{.bytes = records.sub(0, valid_bytes),
+                .origin = origin,
+                .info = info,
+                .update = {},
+                .transaction = {},
+                .now_ms = now_ms};
 }
 
 Result<> describe_batches(Bytes bytes, BatchPlaces& into) {

@@ -22,16 +22,21 @@ struct Append {
   AppendInfo info;
   ProducerUpdate update;
   TransactionCheck transaction;
+  std::int64_t now_ms = 0;  // wall clock
+  // The batches were produced just now, so their producers may still retry them. False for copies of older batches.
+  bool is_recent = false;
 };
 
 // What the validator is to hold a client's or a coordinator's records against.
 [[nodiscard]] records::ValidationConfig validation_config(const LogConfig& config, const AppendOptions& options,
                                                           std::int64_t now_ms, LeaderEpoch epoch, Offset next);
-[[nodiscard]] Append append_of_validated(records::Validated&& validated, const AppendOptions& options);
+[[nodiscard]] Append append_of_validated(records::Validated&& validated, const AppendOptions& options,
+                                         std::int64_t now_ms);
 
 // Batches that bring their offsets, of a leader elsewhere or of raft. Checks what Kafka checks of them, and leaves out
 // what is not to be kept, which may be all.
-[[nodiscard]] Result<Append> append_of_given(const Slice& records, LeaderEpoch epoch, AppendOrigin origin);
+[[nodiscard]] Result<Append> append_of_given(const Slice& records, LeaderEpoch epoch, AppendOrigin origin,
+                                             std::int64_t now_ms);
 
 // The batches of one append, which is almost always one.
 using BatchPlaces = absl::InlinedVector<BatchPlace, 1>;

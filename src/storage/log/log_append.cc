@@ -36,12 +36,12 @@ AppendResult Log::State::append_as_leader(Slice records, LeaderEpoch epoch, Appe
   }
   if (auto online = check_online(); !online) return refuse(std::move(online.error()));
   if (door.is_held() || may_block(records.size())) return refuse({Errc::kWouldBlock, "the disk may be slow"});
-  records::BatchValidator validator(std::move(records),
-                                    validation_config(config, options, services.clock.wall_ms(), epoch, log_end),
+  const std::int64_t now_ms = services.clock.wall_ms();
+  records::BatchValidator validator(std::move(records), validation_config(config, options, now_ms, epoch, log_end),
                                     &services.decompressor);
   if (!validator.advance(options.inline_bytes)) return refuse({Errc::kWouldBlock, "the batch takes long to validate"});
   DOHLE_ASSIGN(auto validated, validator.take_result());
-  Append append = append_of_validated(std::move(validated), options);
+  Append append = append_of_validated(std::move(validated), options, now_ms);
   if (auto checked = check_append(append); !checked) return refuse(std::move(checked.error()));
   return to_append_result(write(append));
 }
@@ -51,7 +51,7 @@ runtime::Task<AppendResult> Log::State::append_as_leader_waiting(
   const auto self = shared_from_this();
   if (options.origin == AppendOrigin::kReplication) {
     // From a mirror. The batches keep their offsets, and must begin at the log end, so a retry cannot duplicate them.
-    auto append = append_of_given(records, epoch, options.origin);
+    auto append = append_of_given(records, epoch, options.origin, services.clock.wall_ms());
     if (!append) co_return refuse(std::move(append.error()));
     const auto turn = co_await door.lock();
     Result<> ready = check_turn(still_wanted, "mirrored batches were written");
@@ -72,7 +72,7 @@ runtime::Task<AppendResult> Log::State::append_as_leader_waiting(
   if (auto ready = check_turn(still_wanted, "a batch was written"); !ready) co_return refuse(std::move(ready.error()));
   if (!validated) co_return std::unexpected(std::move(validated.error()));
   records::place_at(*validated, log_end, epoch);  // the log may have grown meanwhile
-  Append append = append_of_validated(std::move(*validated), options);
+  Append append = append_of_validated(std::move(*validated), options, services.clock.wall_ms());
   if (auto checked = check_append(append); !checked) co_return refuse(std::move(checked.error()));
   co_return to_append_result(co_await write_in_turn(append));
 }
@@ -81,15 +81,18 @@ runtime::Task<AppendResult> Log::State::append_as_leader_waiting(
 Result<AppendInfo> Log::State::append_given(Slice records, LeaderEpoch epoch, AppendOrigin origin) {
   DOHLE_TRY(check_free());
   if (may_block(records.size())) return fail(Errc::kWouldBlock, "the disk may be slow");
-  DOHLE_ASSIGN(Append append, append_of_given(records, epoch, origin));
+  DOHLE_ASSIGN(Append append, append_of_given(records, epoch, origin, services.clock.wall_ms()));
   DOHLE_TRY(check_given(append));
   return write(append);
 }
 
 runtime::Task<Result<AppendInfo>> Log::append_as_follower_waiting(Slice records, LeaderEpoch current_epoch,
-                                                                  std::function<bool()> still_wanted) {
+                                                                  std::function<bool()> still_wanted,
+                                                                  Offset leader_high_watermark) {
   const auto state = state_;
-  DOHLE_CO_ASSIGN(Append append, append_of_given(records, current_epoch, AppendOrigin::kReplication));
+  DOHLE_CO_ASSIGN(Append append,
+                  append_of_given(records, current_epoch, AppendOrigin::kReplication, state->services.clock.wall_ms()));
+  append.is_recent = append.info.last_offset >= leader_high_watermark.prev();
   const std::uint64_t cuts = state->journaled_log->cuts;
   const auto turn = co_await state->door.lock();
   DOHLE_CO_TRY(state->check_turn(still_wanted, "fetched records were written"));
@@ -148,6 +151,9 @@ Result<> Log::State::check_append(Append& append) const {
   DOHLE_ASSIGN(const ProducerBatch* duplicate,
                producers.prepare_all(append.bytes.bytes(), append.origin, append.update, append.transaction));
   if (duplicate == nullptr) {
+    if (append.is_recent) append.update.set_appended_ms(append.now_ms);
+    info.is_expired = config.cleanup_delete && config.retention_ms >= 0 && info.max_timestamp >= 0 &&
+                      info.max_timestamp < append.now_ms - config.retention_ms;
     if (!services.disk.space().lives_on_reserve() || keeps_working_on_a_full_disk(setup.partition)) return {};
     services.disk.space().note_rejected();
     return fail(Errc::kNoSpace, fmt::format("the log directory of {} is full", path));
@@ -277,6 +283,7 @@ void Log::State::note_epochs() {
 Result<> Log::State::finish_append(const Append& append) {
   DOHLE_INVARIANT(append.info.first_offset >= log_end);
   size_bytes += append.bytes.size();
+  segments.active().set_written_ms(append.now_ms);
   const std::int64_t unflushed_before = log_end - durable.flushed();
   log_end = append.info.last_offset.next();
   Slice bytes = append.bytes;

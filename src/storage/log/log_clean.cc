@@ -208,6 +208,12 @@ Task<Result<bool>> Log::State::take_in_cleaned(CleanedSegment& cleaned, const st
 
 // A crash leaves the old segments, or a log named .swap, which takes their place at the next start.
 Result<> Log::State::replace_segments(CleanedSegment& cleaned, const std::vector<CleanableSegment>& from) {
+  // Otherwise each compaction would restart the grace period of retention.
+  std::int64_t written_ms = 0;
+  for (const CleanableSegment& each : from) {
+    written_ms = std::max(written_ms, segments.holding(each.base).written_ms().value_or(services.clock.wall_ms()));
+  }
+  cleaned.set_modified_ms(written_ms);
   DOHLE_TRY(cleaned.rename(kCleanedSuffix, kSwapSuffix, false));
   for (const CleanableSegment& each : from) {
     DOHLE_TRY(retire_segment(each.base, each.base == cleaned.base() ? Retired::kReplaced : Retired::kDiscarded));

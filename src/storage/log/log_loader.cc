@@ -361,7 +361,8 @@ Result<> LogLoader::note_recovered(const records::BatchView& view, Segment& segm
     }
     log_.epochs.assign(view.leader_epoch(), view.base_offset());
   }
-  DOHLE_ASSIGN(const auto aborted, state.replay(view));
+  if (!view.has_producer_id()) return {};
+  DOHLE_ASSIGN(const auto aborted, state.replay(view, segment.written_ms().value_or(-1)));
   if (!aborted) return {};
   log_.may_have_aborted = true;
   return segment.transaction_index().append(*aborted);

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "durability/look_until_warm.h"
-#include "files/log_files.h"
 #include "log/log_state.h"
 
 namespace dohle::storage {
@@ -51,17 +50,20 @@ Result<> Log::State::retire_segment(Offset base, Retired reason) {
 Result<std::vector<LocalSegment>> Log::State::describe_segments(Probe probe) {
   std::vector<LocalSegment> facts;
   facts.reserve(segments.size());
+  const std::int64_t now_ms = services.settled_clock.stamp_ms();
   for (auto& [base, segment] : segments) {
     DOHLE_ASSIGN(const std::int64_t timestamp, segment->retention_timestamp(probe));
+    // A clock that was ahead must not extend the grace period.
+    const std::int64_t written_ms = std::min(segment->written_ms().value_or(-1), now_ms);
+    if (written_ms >= 0) segment->set_written_ms(written_ms);
     if (!facts.empty()) facts.back().end = base;
     facts.push_back({.base = base,
                      .end = log_end,
                      .size = segment->size(),
                      .largest_timestamp = timestamp,
-                     .is_damaged = suspects.by_base.contains(base)});
-    if (!config.tiering.enabled || timestamp <= services.clock.wall_ms()) continue;
-    const auto modified_ms = services.files.modified_ms(runtime::join_path(path, file_name(base, kLogSuffix)));
-    if (modified_ms) facts.back().modified_ms = *modified_ms;
+                     .is_damaged = suspects.by_base.contains(base),
+                     .written_ms = written_ms});
+    if (written_ms >= 0 && timestamp > services.clock.wall_ms()) facts.back().modified_ms = written_ms;
   }
   return facts;
 }
@@ -73,9 +75,10 @@ Result<int> Log::delete_old_segments(std::int64_t now_ms) {
 }
 
 Result<bool> Log::State::is_active_overdue(std::int64_t now_ms, Probe probe) {
-  if (!config.cleanup_compact || config.max_compaction_lag_ms == kMaxLong || segments.active().empty()) return false;
+  const std::int64_t max_age_ms = max_active_age_ms(config);
+  if (max_age_ms == kMaxLong || segments.active().empty()) return false;
   DOHLE_ASSIGN(const std::int64_t first, segments.active().first_batch_timestamp(probe));
-  return first > 0 && first < now_ms - config.max_compaction_lag_ms;
+  return first > 0 && first < now_ms - max_age_ms;
 }
 
 runtime::Task<Result<int>> Log::State::delete_old_segments_waiting(std::int64_t now_ms) {

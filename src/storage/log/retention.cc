@@ -38,11 +38,15 @@ RetentionPlan plan_retention(const std::vector<LocalSegment>& segments, const Re
       return true;
     });
   }
-  if (config.retention_ms >= 0) {
-    extend("retention.ms",
-           [&](std::size_t n) { return input.now_ms - segments[n].largest_timestamp > config.retention_ms; });
-  }
+  extend("retention.ms", [&](std::size_t n) { return segments[n].is_expired(config.retention_ms, input.now_ms); });
   return plan;
+}
+
+std::int64_t max_active_age_ms(const LogConfig& config) {
+  const std::int64_t for_compaction = config.cleanup_compact ? config.max_compaction_lag_ms : kMaxLong;
+  const bool expires_before_roll =
+      config.cleanup_delete && config.retention_ms >= 0 && config.retention_ms < config.segment_ms;
+  return expires_before_roll ? std::min(config.retention_ms, for_compaction) : for_compaction;
 }
 
 RetentionPlan plan_tiered_retention(const std::vector<LocalSegment>& segments, const RetentionInput& input,
@@ -52,7 +56,7 @@ RetentionPlan plan_tiered_retention(const std::vector<LocalSegment>& segments, c
   RetentionPlan plan = plan_retention(segments, input, rules);
 
   std::vector rest(segments.begin() + static_cast<std::ptrdiff_t>(plan.delete_count), segments.end());
-  for (LocalSegment& each : rest) each.largest_timestamp = each.modified_ms.value_or(each.largest_timestamp);
+  for (LocalSegment& each : rest) each = each.for_local_retention();
   rules.cleanup_delete = true;
   rules.retention_ms = config.tiering.local_retention_ms;
   rules.retention_bytes = config.tiering.local_retention_bytes;

@@ -29,8 +29,13 @@ struct RetentionPlan {
 [[nodiscard]] RetentionPlan plan_retention(const std::vector<LocalSegment>& segments, const RetentionInput& input,
                                            const LogConfig& config);
 
-// The same for a tiered log, whose offsets below `tiered_end` are in remote storage. Total retention applies only if
-// the log starts in its local segments; otherwise the leader advances the log start offset.
+// The retention check rolls the active segment when its first batch is older than this; kMaxLong: never. Neither
+// retention nor compaction can remove a part of the active segment. An append does not roll for retention.ms, because a
+// short retention or a backfill would then create a segment for each batch.
+[[nodiscard]] std::int64_t max_active_age_ms(const LogConfig& config);
+
+// plan_retention() for a tiered log, whose offsets below `tiered_end` are in remote storage. Total retention applies
+// only if the log starts in its local segments; otherwise the leader advances the log start offset.
 [[nodiscard]] RetentionPlan plan_tiered_retention(const std::vector<LocalSegment>& segments,
                                                   const RetentionInput& input, const LogConfig& config,
                                                   Offset tiered_end);

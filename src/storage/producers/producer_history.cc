@@ -95,12 +95,13 @@ Result<> ProducerHistory::replay_into(ProducerState& state, Segment& segment, Of
   const auto first = segment.find(from);
   if (!first && first.error().code != Errc::kCorrupt) return fail(first.error());
   if (first && !*first) return {};
+  const std::int64_t written_ms = segment.written_ms().value_or(-1);
   return each_sound_batch(
       segment, first ? (*first)->position : 0,
       [&](const records::BatchView& batch) -> Result<bool> {
         if (batch.last_offset() >= upto) return false;  // a truncation removes the whole batch
         if (batch.last_offset() < from) return true;
-        DOHLE_TRY(state.replay(batch));
+        DOHLE_TRY(state.replay(batch, written_ms));
         state.set_end(batch.next_offset());
         bytes_left -= std::min<std::uint64_t>(bytes_left, batch.size_bytes());
         return bytes_left > 0;

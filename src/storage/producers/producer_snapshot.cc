@@ -87,9 +87,9 @@ std::vector<std::uint8_t> format_producer_snapshot(const ProducerMap& producers)
     const auto batches = entry.batches();
     for (std::size_t i = 0; i + 1 < batches.size(); ++i) {
       // Kafka skips expired entries, so an earlier one must not outlive the last.
-      append_snapshot_entry(out, id, entry, batches[i], std::min(batches[i].timestamp, entry.last_timestamp));
+      append_snapshot_entry(out, id, entry, batches[i], std::min(batches[i].timestamp, entry.last_active_ms()));
     }
-    append_snapshot_entry(out, id, entry, batches.empty() ? ProducerBatch{} : batches.back(), entry.last_timestamp);
+    append_snapshot_entry(out, id, entry, batches.empty() ? ProducerBatch{} : batches.back(), entry.last_active_ms());
   }
   store_be(out.data(), kVersion);
   store_be(out.data() + kEntriesAt, static_cast<std::int32_t>((out.size() - kHeaderBytes) / kEntryBytes));

@@ -1,5 +1,7 @@
 #include "producers/producer_snapshot_files.h"
 
+#include <algorithm>
+
 #include <base/log.h>
 #include <base/mark.h>
 
@@ -9,8 +11,20 @@
 namespace dohle::storage {
 
 namespace {
+
 constexpr std::uint64_t kMaxSnapshotBytes = 1U << 30U;
+
+// Apart from the times of the appends, which a replay can only estimate.
+bool is_snapshot_of(Bytes content, ProducerMap producers) {
+  const auto stored = parse_producer_snapshot(content);
+  if (!stored) return false;
+  for (auto& [id, entry] : producers) {
+    if (const auto at = stored->find(id); at != stored->end()) entry.appended_ms = at->second.last_timestamp;
+  }
+  return std::ranges::equal(content, format_producer_snapshot(producers));
 }
+
+}  // namespace
 
 std::string ProducerSnapshotFiles::path(Offset offset) const {
   return runtime::join_path(directory_, file_name(offset, kSnapshotSuffix));
@@ -98,7 +112,7 @@ Result<> ProducerSnapshotFiles::remove_unconfirmed(Offset low, const ProducerSta
   for (auto at = all.upper_bound(low); at != all.end(); ++at) {
     if (*at == state.end()) {
       const auto content = runtime::read_file(fs_, path(*at), kMaxSnapshotBytes);
-      if (content && *content == as_text(format_producer_snapshot(state.producers()))) continue;
+      if (content && is_snapshot_of(as_bytes(*content), state.producers())) continue;
     }
     DOHLE_TRY(remove(*at));
   }

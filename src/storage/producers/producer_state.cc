@@ -270,10 +270,11 @@ void ProducerState::complete(const CompletedTxn& txn) {
   unreplicated_.insert_or_assign(txn.first_offset, txn.last_offset);
 }
 
-Result<std::optional<AbortedTxn>> ProducerState::replay(const records::BatchView& batch) {
+Result<std::optional<AbortedTxn>> ProducerState::replay(const records::BatchView& batch, std::int64_t written_ms) {
   if (!batch.has_producer_id()) return std::nullopt;
   ProducerUpdate update;
   DOHLE_TRY(prepare(batch, AppendOrigin::kReplication, update));
+  update.set_appended_ms(written_ms);
   apply(update);
   if (update.completed.empty()) return std::nullopt;
   const CompletedTxn& txn = update.completed.front();
@@ -315,7 +316,7 @@ void ProducerState::recall(const std::map<ProducerId, ProducerEntry>& read) {
 }
 
 bool ProducerState::expired(const ProducerEntry& entry, std::int64_t now_ms) const {
-  return !entry.txn_first_offset && now_ms - entry.last_timestamp >= expiration_ms_;
+  return !entry.txn_first_offset && now_ms - entry.last_active_ms() >= expiration_ms_;
 }
 
 void ProducerState::remove_expired(std::int64_t now_ms) {

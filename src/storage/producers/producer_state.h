@@ -2,6 +2,7 @@
 // transaction. Pure state; producer_snapshot.h is its form on disk.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -37,8 +38,11 @@ class ProducerEntry {
   std::int16_t epoch = records::kNoProducerEpoch;
   std::int32_t coordinator_epoch = -1;
   std::int64_t last_timestamp = -1;
+  std::int64_t appended_ms = -1;  // wall clock of its last append, if known
   std::optional<Offset> txn_first_offset;
 
+  // The time from which it expires. Snapshots store it in place of the last timestamp.
+  [[nodiscard]] std::int64_t last_active_ms() const { return std::max(last_timestamp, appended_ms); }
   [[nodiscard]] bool has_batches() const { return count_ > 0; }
   [[nodiscard]] const ProducerBatch& last() const { return batches_[count_ - 1]; }
   // Oldest first.
@@ -86,6 +90,10 @@ struct ProducerUpdate {
     bool is_marker;
   };
   std::vector<Touched> transactional;  // whose verification is over
+
+  void set_appended_ms(std::int64_t wall_ms) {
+    for (auto& [id, entry] : entries) entry.appended_ms = wall_ms;
+  }
 };
 
 class ProducerState {
@@ -114,7 +122,8 @@ class ProducerState {
   [[nodiscard]] Offset last_stable_offset(const CompletedTxn& txn) const;
   void complete(const CompletedTxn& txn);
   // All of these steps for a batch that is already in the log. Returns the transaction that it aborts, if any.
-  [[nodiscard]] Result<std::optional<AbortedTxn>> replay(const records::BatchView& batch);
+  // `written_ms` is the last write to the batch's segment, which stands for the time of its append.
+  [[nodiscard]] Result<std::optional<AbortedTxn>> replay(const records::BatchView& batch, std::int64_t written_ms);
 
   // The first offset of an open transaction, or of one whose end is above the high watermark.
   [[nodiscard]] std::optional<Offset> first_unstable_offset() const;

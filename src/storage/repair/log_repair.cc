@@ -263,13 +263,15 @@ Task<Result<>> LogRepair::replay_producers(Offset base) {
   if (!log_->segments.contains(base)) co_return Result<>{};
   DOHLE_CO_ASSIGN(ProducerState state, log_->guard(log_->rebuild_producers(base, false)));
   std::vector<AbortedTxn> aborted;
+  std::int64_t written_ms = -1;
   const SegmentScan::Visitor replay = [&](const records::BatchView& batch) -> Result<> {
-    DOHLE_ASSIGN(const auto txn, state.replay(batch));
+    DOHLE_ASSIGN(const auto txn, state.replay(batch, written_ms));
     if (txn) aborted.push_back(*txn);
     return {};
   };
   for (auto at = log_->segments.floor(base); at != log_->segments.end(); ++at) {
     SegmentScan scan = scan_of(at->first);
+    written_ms = at->second->written_ms().value_or(-1);
     while (!scan.is_done()) DOHLE_CO_TRY(co_await advance(scan, replay));
     TransactionIndex& index = at->second->transaction_index();
     DOHLE_CO_TRY(log_->guard(index.flush()));

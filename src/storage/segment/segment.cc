@@ -349,7 +349,14 @@ Result<TimeIndexEntry> Segment::max_timestamp(Probe probe) {
 Result<std::int64_t> Segment::retention_timestamp(Probe probe) {
   DOHLE_ASSIGN(const TimeIndexEntry max, max_timestamp(probe));
   if (max.timestamp >= 0) return max.timestamp;
-  return files_.modified_ms(log_.path());
+  return written_ms();
+}
+
+Result<std::int64_t> Segment::written_ms() {
+  if (!written_ms_) {
+    DOHLE_ASSIGN(written_ms_, files_.modified_ms(log_.path()));
+  }
+  return *written_ms_;
 }
 
 Result<TimeIndexEntry> Segment::scan_max_timestamp() {
@@ -432,6 +439,7 @@ void Segment::finish_fit(const WorkFile& file, bool is_done) {
 Result<> Segment::put_back(std::uint64_t position, Bytes bytes) {
   DOHLE_ASSIGN(const auto file, log_.get());
   DOHLE_TRY(file->write_at(position, bytes));
+  written_ms_.reset();  // a power loss may have lost the modification time together with these bytes
   size_ = std::max(size_, position + bytes.size());
   tail_.allocated = std::max(tail_.allocated, size_);
   tail_.asked = std::max(tail_.asked, size_);

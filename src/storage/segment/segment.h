@@ -115,7 +115,10 @@ class Segment {
   [[nodiscard]] Result<> reopen(const ExpectedFile& file);
   // The largest timestamp and its batch's last offset; (-1, base) when there is none.
   [[nodiscard]] Result<TimeIndexEntry> max_timestamp(Probe probe = nullptr);
-  // For retention: the file's time of change when no record has a timestamp.
+  // Wall clock of the last append. For a segment of an earlier run it is the file's modification time, read once.
+  [[nodiscard]] Result<std::int64_t> written_ms();
+  void set_written_ms(std::int64_t written_ms) { written_ms_ = written_ms; }
+  // For retention: written_ms() when no record has a timestamp.
   [[nodiscard]] Result<std::int64_t> retention_timestamp(Probe probe = nullptr);
   // -1 when it has none, or the segment no batch.
   [[nodiscard]] Result<std::int64_t> first_batch_timestamp(Probe probe);
@@ -197,6 +200,7 @@ class Segment {
   std::int64_t created_ms_;
   std::int64_t roll_jitter_ms_;
   std::optional<std::int64_t> first_timestamp_;
+  std::optional<std::int64_t> written_ms_;       // nothing: not read yet
   std::optional<TimeIndexEntry> max_timestamp_;  // nothing: not read yet
   LazyFile log_;
   OffsetIndex index_;

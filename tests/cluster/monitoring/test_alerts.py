@@ -66,6 +66,7 @@ RECORDED = [
     'DohleConnectTaskStalled',
     'DohleConnectTaskHealthUnknown',
     'DohleConnectRowsMissed',
+    'DohleRecordsArriveExpired',
     'DohleRemoteUploadsFailing',
     'DohleRemoteReadsFailing',
     'DohleRemoteUploadLagGrowing',

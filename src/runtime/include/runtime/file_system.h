@@ -116,6 +116,10 @@ class FileSystem {
   // other name, no process has it open, and no socket still has to send its pages. Evicts it from the page cache.
   // Blocks.
   [[nodiscard]] virtual bool is_reusable(const std::string& path) = 0;
+  // Sets what modified_ms() returns. Not durable before the next sync.
+  [[nodiscard]] virtual Result<> set_modified_ms(const std::string& path, std::int64_t wall_ms) = 0;
+  // A number that is equal for the paths of one mounted file system.
+  [[nodiscard]] virtual Result<std::uint64_t> device_of(const std::string& path) = 0;
 };
 
 // The whole content of a file of at most `limit` bytes.

@@ -119,9 +119,11 @@ class Log {
   // an append that waits already. kOffsetOutOfRange below the log end.
   [[nodiscard]] Result<AppendInfo> append_as_follower(Slice records, LeaderEpoch current_epoch);
   // The same for what has to wait, as append_as_leader_waiting(). kOffsetOutOfRange also when the log was truncated
-  // before its turn came: what was fetched for its old end would leave a gap.
-  [[nodiscard]] runtime::Task<Result<AppendInfo>> append_as_follower_waiting(Slice records, LeaderEpoch current_epoch,
-                                                                             std::function<bool()> still_wanted);
+  // before its turn came: what was fetched for its old end would leave a gap. Producers expire by the time of
+  // this append only if it reaches `leader_high_watermark`: a replica that catches up must not keep all past producers.
+  [[nodiscard]] runtime::Task<Result<AppendInfo>> append_as_follower_waiting(
+      Slice records, LeaderEpoch current_epoch, std::function<bool()> still_wanted,
+      Offset leader_high_watermark = Offset(kMaxLong));
 
   // While the result lives no append writes and none can begin: for whoever moves or removes a log that clients may be
   // appending to.

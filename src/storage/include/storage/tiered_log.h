@@ -27,6 +27,21 @@ struct LocalSegment {
   // Replaces a timestamp in the future for local retention, which destroys no record.
   std::optional<std::int64_t> modified_ms = {};
   bool is_damaged = false;
+  std::int64_t written_ms = -1;  // its last append, or the upload of a remote segment; -1: unknown
+
+  // Whether its records are older than `retention_ms`, and a grace period of a tenth of that has passed since it was
+  // written. Without the grace period, records with old timestamps would be deleted before anybody could read them.
+  [[nodiscard]] bool is_expired(std::int64_t retention_ms, std::int64_t now_ms) const {
+    if (retention_ms < 0 || largest_timestamp >= now_ms - retention_ms) return false;
+    return written_ms < 0 || written_ms < now_ms - (retention_ms / 10);
+  }
+  // Local retention destroys no record, so it needs no grace period.
+  [[nodiscard]] LocalSegment for_local_retention() const {
+    LocalSegment out = *this;
+    out.largest_timestamp = modified_ms.value_or(largest_timestamp);
+    out.written_ms = -1;
+    return out;
+  }
 };
 
 // What a replica needs to continue a log at `offset` without the records before it, in Kafka's file formats.

@@ -35,6 +35,8 @@ struct RemoteSegment {
   // The broker that recorded kCopyStarted, and so had the objects in its store. RemotePartition sets it from the event.
   // kNoBroker if the segment comes from a snapshot of version 2.
   BrokerId uploader = kNoBroker;
+  // The time of that event; -1 if the segment comes from a snapshot of version 2 or 3.
+  std::int64_t uploaded_ms = -1;
 
   [[nodiscard]] LeaderEpoch last_epoch() const { return epochs.back().epoch; }
   // After `start` and `end`. Takes Kafka's entries in any order, and drops those without records in the segment.

@@ -84,6 +84,9 @@ class MemoryFileSystem final : public FileSystem {
   [[nodiscard]] Result<std::unique_ptr<FileLock>> lock(const std::string& path) override;
   [[nodiscard]] Result<SpaceInfo> space(const std::string& path) override;
   [[nodiscard]] bool is_reusable(const std::string& path) override;
+  [[nodiscard]] Result<> set_modified_ms(const std::string& path, std::int64_t wall_ms) override;
+  // Each directory in /volumes is a file system of its own.
+  [[nodiscard]] Result<std::uint64_t> device_of(const std::string& path) override;
 
   // The machine or process dies: open files and locks become useless, and what `loss` says is gone.
   void crash(CrashLoss loss);
