@@ -22,7 +22,7 @@ bool BatchCleaner::is_past_horizon(const records::BatchView& batch) const {
 
 bool BatchCleaner::keeps(const records::BatchView& batch, const Facts& record) const {
   if (record.offset >= setup_.mapped_end) return true;
-  if (!record.key) return false;  // of the time before the topic was compacted; Kafka drops it too
+  if (!record.key) return true;  // written before the topic was compacted; no later record replaces it
   const auto latest = setup_.latest.find(*record.key);
   if (latest && *latest > record.offset) return false;
   return !record.is_tombstone || !is_past_horizon(batch);
@@ -52,7 +52,7 @@ Result<BatchCleaner::Verdict> BatchCleaner::judge(const records::BatchView& batc
     const bool kept = !is_aborted && keeps(batch, record);
     out.kept.push_back(kept);
     out.count += kept ? 1 : 0;
-    out.needs_horizon |= kept && record.is_tombstone && !batch.has_delete_horizon();
+    out.needs_horizon |= kept && record.key && record.is_tombstone && !batch.has_delete_horizon();
   }
   return out;
 }

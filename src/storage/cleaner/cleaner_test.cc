@@ -233,6 +233,22 @@ TEST(Compaction, KeepsTheLastRecordOfEachKey) {
   }
 }
 
+TEST(Compaction, KeepsRecordsWithoutAKeyAfterAChangeOfPolicy) {
+  CompactedLife life;
+  LogConfig before = life.config;
+  before.cleanup_compact = false;
+  life.log->update_config(before);
+  for (int i = 0; i < 30; ++i) ASSERT_TRUE(life.world.append(*life.log, {}));
+  life.log->update_config(life.config);
+  for (int i = 0; i < 100; ++i) life.append("key", std::to_string(i));
+  life.commit();
+  const Content all = life.read();
+  ASSERT_EQ(all.size(), 31U);
+  life.wait(20);
+  EXPECT_EQ(life.read(), all);
+  EXPECT_LT(life.records_seen, 50);
+}
+
 TEST(Compaction, DoesNotRestartTheGracePeriodOfRetention) {
   CompactedLife life;
   for (int i = 0; i < 30; ++i) life.append("key", std::to_string(i));
