@@ -20,6 +20,17 @@ constexpr char kNoTopicHas = '#';
 constexpr std::string_view kChecksum = "#crc32c#";
 constexpr std::int32_t kRevision = 1;  // in the place of that entry's partition
 
+// The checksum of a leader epoch checkpoint is white space at the end of its last entry, which Kafka ignores and drops
+// when it writes the file. The number of characters identifies this format.
+constexpr std::size_t kEpochChecksumChars = 32;
+
+// The CRC-32C of `text`, highest bit first: a space for 0, a tab for 1.
+std::string epoch_checksum_of(std::string_view text) {
+  std::string out = fmt::format("{:0{}b}", crc32c(as_bytes(text)), kEpochChecksumChars);
+  for (char& bit : out) bit = bit == '0' ? ' ' : '\t';
+  return out;
+}
+
 // Takes the next line off `text`, without its end.
 std::optional<std::string_view> take_line(std::string_view& text) {
   if (text.empty()) return std::nullopt;
@@ -98,6 +109,14 @@ std::string format_offset_checkpoint(const OffsetMap& offsets) {
 
 Result<std::vector<EpochEntry>> parse_epoch_checkpoint(std::string_view text) {
   std::vector<EpochEntry> out;
+  const std::string_view entries = text.substr(0, text.find_last_not_of(" \t\n") + 1);
+  std::string without_checksum;
+  if (text.size() == entries.size() + kEpochChecksumChars + 1) {
+    if (text.substr(entries.size()) != epoch_checksum_of(entries) + '\n') {
+      return fail(Errc::kMalformed, "checkpoint does not match its checksum");
+    }
+    text = without_checksum = std::string(entries) + '\n';
+  }
   DOHLE_TRY(parse(text, [&out](std::string_view line) {
     const std::int64_t start = take_last_number<std::int64_t>(line).value_or(-1);
     const std::int32_t epoch = parse_number<std::int32_t>(line).value_or(-1);
@@ -114,6 +133,13 @@ std::string format_epoch_checkpoint(const std::vector<EpochEntry>& entries) {
     fmt::format_to(std::back_inserter(out), "{} {}\n", entry.epoch.value(), entry.start.value());
   }
   return out;
+}
+
+std::string format_checksummed_epoch_checkpoint(const std::vector<EpochEntry>& entries) {
+  std::string out = format_epoch_checkpoint(entries);
+  if (entries.empty()) return out;  // Kafka accepts no white space after the count
+  out.pop_back();
+  return out + epoch_checksum_of(out) + '\n';
 }
 
 Result<OffsetMap> read_offset_checkpoint(runtime::FileSystem& fs, const std::string& path, bool* may_be_stale) {

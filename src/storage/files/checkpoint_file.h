@@ -26,6 +26,8 @@ inline constexpr std::string_view kCleanedFile = "cleaner-offset-checkpoint";
 [[nodiscard]] std::string format_offset_checkpoint(const OffsetMap& offsets);
 [[nodiscard]] Result<std::vector<EpochEntry>> parse_epoch_checkpoint(std::string_view text);
 [[nodiscard]] std::string format_epoch_checkpoint(const std::vector<EpochEntry>& entries);
+// For the file in a log's directory. parse_epoch_checkpoint() verifies the checksum if there is one; Kafka ignores it.
+[[nodiscard]] std::string format_checksummed_epoch_checkpoint(const std::vector<EpochEntry>& entries);
 
 // Empty when the file is absent.
 [[nodiscard]] Result<OffsetMap> read_offset_checkpoint(runtime::FileSystem& fs, const std::string& path,

@@ -15,6 +15,8 @@ inline constexpr std::string_view kLogSuffix = ".log";
 inline constexpr std::string_view kIndexSuffix = ".index";
 inline constexpr std::string_view kTimeIndexSuffix = ".timeindex";
 inline constexpr std::string_view kTxnIndexSuffix = ".txnindex";
+// Not a file: an entry of .dohle-logs and .dohle-segments whose size is the CRC-32C of the transaction index.
+inline constexpr std::string_view kTxnIndexChecksumSuffix = ".txnindex#crc32c";
 inline constexpr std::string_view kSnapshotSuffix = ".snapshot";
 inline constexpr std::string_view kDeletedSuffix = ".deleted";  // to be removed after file.delete.delay.ms
 inline constexpr std::string_view kCleanedSuffix = ".cleaned";  // compaction output not yet valid

@@ -49,6 +49,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto epochs = parse_epoch_checkpoint(text)) {
     if (parse_epoch_checkpoint(format_epoch_checkpoint(*epochs)) != *epochs) std::abort();
+    if (parse_epoch_checkpoint(format_checksummed_epoch_checkpoint(*epochs)) != *epochs) std::abort();
   }
   if (const auto id = parse_partition_metadata(text)) {
     if (parse_partition_metadata(format_partition_metadata(*id)) != *id) std::abort();

@@ -69,7 +69,9 @@ class GoldenLogDir : public ::testing::Test {
       if (!path.starts_with(kLog) || !ends_with_any(path, suffixes)) continue;
       const auto ours = world.files().content(path);
       ASSERT_TRUE(ours) << path;
-      EXPECT_EQ(*ours, content) << path;
+      // Apart from the checksum, which is white space at the end of the last line.
+      const bool has_checksum = path.ends_with("leader-epoch-checkpoint");
+      EXPECT_EQ(has_checksum ? ours->substr(0, ours->find_last_not_of(" \t\n") + 1) + '\n' : *ours, content) << path;
       ++compared;
     }
     EXPECT_GT(compared, 7U);

@@ -86,7 +86,7 @@ std::optional<WholeFile> LeaderEpochCache::prepare_write(const std::string& dire
   if (!std::exchange(is_unwritten_, false)) return std::nullopt;
   DOHLE_INVARIANT(is_ascending());
   return WholeFile{.path = runtime::join_path(directory, kLeaderEpochFile),
-                   .content = format_epoch_checkpoint(entries()),
+                   .content = format_checksummed_epoch_checkpoint(entries()),
                    .replaces = true};
 }
 

@@ -60,6 +60,13 @@ Result<> recreate_missing_files(runtime::FileSystem& fs, const std::string& dire
   return fs.sync_directory(directory);
 }
 
+void list_transaction_index(Segment& segment, std::vector<runtime::DirectoryEntry>& into) {
+  TransactionIndex& index = segment.transaction_index();
+  if (index.written_bytes() == 0) return;
+  into.push_back({.name = file_name(segment.base(), kTxnIndexSuffix), .size = index.written_bytes()});
+  into.push_back({.name = file_name(segment.base(), kTxnIndexChecksumSuffix), .size = index.checksum()});
+}
+
 }  // namespace
 
 bool Log::has_new_segment_list() const { return state_->segment_layout() != state_->listed_layout; }
@@ -70,10 +77,7 @@ runtime::Task<Result<>> Log::check_files(std::function<bool()> is_current) {
 
 std::vector<runtime::DirectoryEntry> Log::transaction_index_files() const {
   std::vector<runtime::DirectoryEntry> files;
-  for (const auto& [base, segment] : state_->segments) {
-    const std::uint64_t size = segment->transaction_index().written_bytes();
-    if (size > 0) files.push_back({.name = file_name(base, kTxnIndexSuffix), .size = size});
-  }
+  for (const auto& [base, segment] : state_->segments) list_transaction_index(*segment, files);
   return files;
 }
 
@@ -100,8 +104,7 @@ std::vector<runtime::DirectoryEntry> Log::State::segment_list() {
   for (auto at = segments.begin(); at != segments.end() && segments.size() > 1; ++at) {
     const bool is_final = std::next(at) != segments.end() && std::next(at)->first <= durable.flushed();
     list.push_back({.name = file_name(at->first, kLogSuffix), .size = is_final ? at->second->size() : 0});
-    const std::uint64_t aborted = at->second->transaction_index().written_bytes();
-    if (is_final && aborted > 0) list.push_back({.name = file_name(at->first, kTxnIndexSuffix), .size = aborted});
+    if (is_final) list_transaction_index(*at->second, list);
   }
   return list;
 }

@@ -221,7 +221,7 @@ Result<> LogLoader::open_segments(const Entries& entries, std::map<Offset, Segme
     const bool may_be_stub = of_files.log == 0 && of_files.offset_index == kOffsetIndexEntryBytes;
     auto indexes = segment.load_indexes(of_files, !setup_.had_clean_shutdown && !may_be_stub);
     if (segment.is_stub()) segment.note_skipped_damage();
-    if (indexes && !has_lost_transaction_index(base, of_files)) continue;
+    if (indexes && !has_lost_transaction_index(base, of_files) && !has_changed_transaction_index(segment)) continue;
     if (!indexes && !missing_or_damaged(indexes.error())) return indexes;
     damaged.push_back(base);
   }

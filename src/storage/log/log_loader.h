@@ -34,6 +34,8 @@ class LogLoader {
   // log_missing_segments.cc
   void load_local_start(const std::map<Offset, SegmentSizes>& sizes);
   void load_segment_list(const std::map<Offset, SegmentSizes>& sizes);
+  void load_checksums(const Entries& listed);
+  [[nodiscard]] bool has_changed_transaction_index(Segment& segment) const;
   [[nodiscard]] bool has_lost_transaction_index(Offset base, const SegmentSizes& sizes) const;
   [[nodiscard]] std::set<Offset> find_absent_segments(const Entries& entries,
                                                       const std::map<Offset, SegmentSizes>& sizes) const;
@@ -109,6 +111,7 @@ class LogLoader {
     std::uint64_t transaction_index = 0;
   };
   std::map<Offset, ListedSizes> listed_;
+  std::map<Offset, std::uint64_t> txn_index_checksums_;  // by segment, from the same sources
   Offset local_start_{0};  // earlier segments were deleted because they are in remote storage
   bool is_discard_prepared_ = false;
 };

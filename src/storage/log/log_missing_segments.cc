@@ -30,7 +30,7 @@ void LogLoader::load_local_start(const std::map<Offset, SegmentSizes>& sizes) {
 }
 
 void LogLoader::load_segment_list(const std::map<Offset, SegmentSizes>& sizes) {
-  if (setup_.summary) return;  // no file has come or gone since a clean stop
+  if (setup_.summary) return load_checksums(setup_.summary->files);  // no file has come or gone since a clean stop
   const bool is_of_clean_stop = !setup_.files_at_stop.empty();
   const auto files =
       is_of_clean_stop ? std::exchange(setup_.files_at_stop, {}) : read_segment_list(log_.services.files, log_.path);
@@ -38,11 +38,26 @@ void LogLoader::load_segment_list(const std::map<Offset, SegmentSizes>& sizes) {
     if (const auto base = offset_in_name(file.name, kLogSuffix)) listed_[*base].log = file.size;
     if (const auto base = offset_in_name(file.name, kTxnIndexSuffix)) listed_[*base].transaction_index = file.size;
   }
+  load_checksums(files);
   const bool is_outdated = !listed_.empty() && !sizes.empty() && listed_.rbegin()->first < sizes.rbegin()->first;
   // Segments that a clean stop did not leave: its marker was copied over the files of a later run.
   if (is_outdated && is_of_clean_stop && setup_.is_replicated) setup_.had_clean_shutdown = false;
   // A clean stop without a summary was Apache Kafka's. Its compaction leaves gaps between segments, and ours does not.
   if (is_outdated && !is_of_clean_stop && setup_.had_clean_shutdown && log_.config.cleanup_compact) listed_.clear();
+}
+
+void LogLoader::load_checksums(const Entries& listed) {
+  for (const auto& entry : listed) {
+    if (const auto base = offset_in_name(entry.name, kTxnIndexChecksumSuffix)) txn_index_checksums_[*base] = entry.size;
+  }
+}
+
+// The checksum of a segment that was rewritten since it was listed is out of date, which only costs a rebuild.
+bool LogLoader::has_changed_transaction_index(Segment& segment) const {
+  const auto listed = txn_index_checksums_.find(segment.base());
+  if (listed == txn_index_checksums_.end() || listed->second == segment.transaction_index().checksum()) return false;
+  const auto sizes = listed_.find(segment.base());
+  return setup_.summary || (sizes != listed_.end() && sizes->second.log == segment.size());
 }
 
 bool LogLoader::has_lost_transaction_index(Offset base, const SegmentSizes& sizes) const {

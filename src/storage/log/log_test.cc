@@ -156,7 +156,8 @@ TEST_P(LogTest, EpochsEndWhereTheNextBegins) {
   EXPECT_EQ(log.end_offset_for_epoch(LeaderEpoch(2)).epoch, LeaderEpoch(1));
   EXPECT_EQ(log.end_offset_for_epoch(LeaderEpoch(3)).end_offset, Offset(10));
   EXPECT_EQ(log.end_offset_for_epoch(LeaderEpoch(4)).end_offset, kNoOffset);
-  EXPECT_EQ(*world.files().content("/data/t-0/leader-epoch-checkpoint"), "0\n2\n1 0\n3 5\n");
+  EXPECT_EQ(*world.files().content("/data/t-0/leader-epoch-checkpoint"),
+            "0\n2\n1 0\n3 5\t \t \t \t\t  \t\t\t \t\t\t \t  \t  \t  \t\t\t \t\n");
 }
 
 TEST_P(LogTest, DuplicatesAreAnsweredWithTheOriginal) {
@@ -224,6 +225,23 @@ TEST_P(LogTest, TruncationCutsRecordsEpochsAndProducers) {
   EXPECT_EQ(log.log_start(), Offset(100));
   EXPECT_EQ(log.log_end(), Offset(100));
   EXPECT_TRUE(log.producer_states().empty());
+}
+
+TEST_P(LogTest, NoChangedBitOfTheLeaderEpochCheckpointIsBelieved) {
+  const std::string checkpoint = "/data/t-0/leader-epoch-checkpoint";
+  Log* log = &world.log("t", 0, small_segments());
+  for (int i = 0; i < 30; ++i) ASSERT_TRUE(world.append(*log, {.value_bytes = 60}, i / 12 * 2));
+  world.stop_cleanly();
+  world.start();
+  const std::string written = world.files().content(checkpoint).value();
+  for (std::size_t bit = 0; bit < written.size() * 8; ++bit) {
+    world.crash(runtime::CrashLoss::kNothing);
+    ASSERT_TRUE(world.files().flip_bit(checkpoint, bit));
+    world.start();
+    log = &world.log("t", 0);
+    ASSERT_EQ(log->end_offset_for_epoch(LeaderEpoch(0)).end_offset, Offset(12)) << bit;
+    ASSERT_EQ(world.files().content(checkpoint).value(), written) << bit;
+  }
 }
 
 TEST_P(LogTest, DeleteRecordsMovesTheStartAndRetentionFollows) {

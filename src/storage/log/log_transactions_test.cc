@@ -67,6 +67,29 @@ class Transactions : public ::testing::Test {
   Log* log = nullptr;
 };
 
+TEST_F(Transactions, EveryChangedByteOfTheIndexIsRepairedAtStartup) {
+  const std::string index = "/data/t-0/00000000000000000000.txnindex";
+  write_some();
+  const std::string written = world.files().content(index).value();
+  const auto corrupt_each_byte = [&](const std::function<void()>& stop) {
+    for (std::size_t byte = 0; byte < written.size(); ++byte) {
+      stop();
+      ASSERT_TRUE(world.files().flip_bit(index, byte * 8));
+      open();
+      ASSERT_EQ(world.files().content(index).value(), written) << byte;
+    }
+  };
+  corrupt_each_byte([&] { world.stop_cleanly(); });
+  // Recovery does not read a segment below the recovery point.
+  log->update_config(config);
+  for (int sequence = 2; sequence < 8; ++sequence) send(kBen, sequence, 400);
+  ASSERT_GT(log->segment_count(), 2U);
+  world.stop_cleanly();
+  open();
+  ASSERT_TRUE(world.shards.run(0, [&] { return log->check_files([] { return true; }); }));
+  corrupt_each_byte([&] { world.crash(runtime::CrashLoss::kNothing); });
+}
+
 TEST_F(Transactions, TheFirstOpenOneHoldsTheStableOffset) {
   write_some();
   EXPECT_EQ(aborted(0), (Aborted{{1, 0}}));

@@ -140,7 +140,7 @@ Task<Result<>> TieredLog::restart_with(LogState state, Offset log_start, std::fu
       return runtime::write_file_atomically(log->services.files, runtime::join_path(log->path, name), content);
     };
     DOHLE_TRY(write(file_name(state.offset, kSnapshotSuffix), state.producer_snapshot));
-    return write(kLeaderEpochFile, format_epoch_checkpoint(epochs.entries()));
+    return write(kLeaderEpochFile, format_checksummed_epoch_checkpoint(epochs.entries()));
   })));
   DOHLE_CO_TRY(co_await log->save_local_start(state.offset));
   DOHLE_MARK("storage.restarted_after_tiered_offsets");

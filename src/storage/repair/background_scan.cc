@@ -14,7 +14,7 @@
 namespace dohle::storage {
 namespace {
 
-// A transaction index has no checksum, so its entries are compared with the abort markers of its segment.
+// Compares a transaction index with the abort markers of its segment. One that Apache Kafka wrote had no checksum.
 class AbortedTxnCheck {
  public:
   explicit AbortedTxnCheck(const std::vector<AbortedTxn>& entries) {

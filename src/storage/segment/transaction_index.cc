@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <base/crc32c.h>
 #include <base/reader.h>
 #include <fmt/format.h>
 
@@ -32,6 +33,7 @@ TransactionIndex::TransactionIndex(runtime::FileSystem& fs, OpenFiles& pool, std
 
 Result<> TransactionIndex::load(Offset base) {
   entries_.clear();
+  checksum_ = {};
   unwritten_ = 0;
   exists_ = fs_.exists(file_.path());
   if (!exists_) return {};
@@ -85,17 +87,27 @@ Result<> TransactionIndex::truncate_to(Offset offset) {
     DOHLE_TRY(file->truncate(written * kEntryBytes));
   }
   entries_.resize(keep);
+  checksum_ = {};
   unwritten_ = keep - written;
   return {};
 }
 
 Result<> TransactionIndex::write_again() {
   unwritten_ = entries_.size();
+  checksum_ = {};
   return flush();
+}
+
+std::uint32_t TransactionIndex::checksum() {
+  for (; checksum_.entries < entries_.size() - unwritten_; ++checksum_.entries) {
+    checksum_.crc = crc32c(encode_transaction(entries_[checksum_.entries]), checksum_.crc);
+  }
+  return checksum_.crc;
 }
 
 Result<> TransactionIndex::reset() {
   entries_.clear();
+  checksum_ = {};
   unwritten_ = 0;
   if (!exists_) return {};
   DOHLE_ASSIGN(const auto file, file_.get(true));

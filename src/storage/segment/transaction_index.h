@@ -36,6 +36,8 @@ class TransactionIndex {
   // For a file that has lost its content.
   [[nodiscard]] Result<> write_again();
   [[nodiscard]] std::uint64_t written_bytes() const { return (entries_.size() - unwritten_) * kEntryBytes; }
+  // The CRC-32C of the written bytes, computed from the entries in memory.
+  [[nodiscard]] std::uint32_t checksum();
   [[nodiscard]] bool exists() const { return exists_; }
   [[nodiscard]] LazyFile& lazy() { return file_; }
 
@@ -45,6 +47,11 @@ class TransactionIndex {
   bool exists_ = false;
   std::vector<AbortedTxn> entries_;
   std::size_t unwritten_ = 0;  // the last of them
+  struct Checksum {
+    std::size_t entries = 0;  // the first ones, which it covers
+    std::uint32_t crc = 0;
+  };
+  Checksum checksum_;
 };
 
 [[nodiscard]] std::array<std::uint8_t, TransactionIndex::kEntryBytes> encode_transaction(const AbortedTxn& txn);

@@ -6,7 +6,6 @@ import math
 
 from . import registers
 from .history import place
-from .order import has_corrupt_epochs
 
 PATIENCE_US = 1_000_000  # an answer that took so long may be that of a second attempt
 
@@ -143,9 +142,7 @@ def regressions(history):
                 begun[event['w'], event['id'], key] = highest.get(key, 0)
                 continue
             before = begun.get((event['w'], event['id'], key), 0)
-            # A member that was sent back by a corrupt epoch checkpoint (see C5) commits what it has read again.
-            is_rewound = has_corrupt_epochs(history, key[1:], event['t'])
-            if offset < before and not is_rewound and not late.get(key, offset + 1) <= offset and not history.was_deleted(key[1:], before, event):
+            if offset < before and not late.get(key, offset + 1) <= offset and not history.was_deleted(key[1:], before, event):
                 found.append(f"{event['w']} committed {place(key[1:])}@{offset} to {key[0]}, where {before} was committed before")
             highest[key] = max(highest.get(key, 0), offset)
     for event in history.of('left_committed'):

@@ -2,10 +2,7 @@
 
 A gap is legal where a batch has rotted, in a compacted topic, of which C12 knows more, and where records may be gone from the beginning; there a
 reader may also be sent back after the node died, for the log's start is written now and then only, as in Kafka. A retry of what has rotted is a new
-record. A member of a group begins anew wherever the group gives it a partition.
-
-Known limit: `leader-epoch-checkpoint` has no checksum. A corrupt digit in it can look like a truncation, so a consumer of that partition may read
-records again. It may not skip any. docs/DURABILITY.md describes what such a digit can do in a cluster."""
+record. A member of a group begins anew wherever the group gives it a partition."""
 from .history import place
 
 ANEW = ('assigned', 'revoked', 'lost')
@@ -35,14 +32,10 @@ def consumers(history):
             expected = next_offset.get((who, tp))
             skips = expected is not None and offset > expected and tp[0] not in trimmed | compacted and not history.rotted(tp, expected, offset - 1)
             rewinds = expected is not None and offset < expected and not history.rotted(tp, offset) and not history.was_deleted(tp, expected, event)
-            if skips or (rewinds and not has_corrupt_epochs(history, tp, event['t'])):
+            if skips or rewinds:
                 found.append(f'{who} was given {place(tp)}@{offset} where {expected} was next')
             next_offset[who, tp] = offset + 1
     return found
-
-
-def has_corrupt_epochs(history, tp, time):
-    return any(event['t'] < time and event.get('file', '').endswith(f'/{place(tp)}/leader-epoch-checkpoint') for event in history.of('rot'))
 
 
 def was_stored_again(history, tp, before, after):
