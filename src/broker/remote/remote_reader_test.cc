@@ -196,6 +196,19 @@ TEST_F(RemoteReaderTest, ReadsCompressedAndEncryptedSegmentsAfterARestart) {
   EXPECT_EQ(read(), offsets_below(22));
 }
 
+TEST_F(RemoteReaderTest, FirstUploadWaitsForTheVolumeOfADirectoryStore) {
+  world_.set("log.dirs", "/volumes/data");
+  world_.set("remote.log.storage.url", "file:///tier");
+  ASSERT_TRUE(world_.files().create_directories("/tier"));
+  start();
+  write(10);
+  settle();
+  EXPECT_TRUE(world_.bucket.objects.empty());
+  ASSERT_TRUE(world_.files().open("/tier/.dohle-store", runtime::OpenMode::kCreate));
+  settle();
+  EXPECT_FALSE(world_.bucket.objects.empty());
+}
+
 TEST_F(RemoteReaderTest, StartReadsOnlyTheMetadataAfterItsSnapshot) {
   start();
   write(42);

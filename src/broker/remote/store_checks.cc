@@ -6,15 +6,18 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
+#include <runtime/io_thread.h>
 #include <tiering/store_sample.h>
 
 #include "remote/segment_removal.h"
 #include "remote/shard_tiering.h"
+#include "remote/store_mount.h"
 
 namespace dohle::broker {
 
@@ -126,8 +129,14 @@ Task<Result<>> ShardTiering::check_store(PartitionRef partition) {
   DOHLE_CO_ASSIGN(const bool is_shared, co_await check_store_is_shared(&context_, !has_own));
   if (has_own || is_shared) co_return Result<>{};
   const auto others = co_await find_in_cluster(&context_, UploadedBy::kAnyBroker, false);
-  DOHLE_CO_TRY(require_segments(context_, others, "the other partitions"));
-  co_return Result<>{};
+  DOHLE_CO_ASSIGN(const bool has_others, require_segments(context_, others, "the other partitions"));
+  const auto* const directory = std::get_if<objects::DirectoryOptions>(&context_.tiered.config.store);
+  if (has_others || directory == nullptr) co_return Result<>{};
+  DOHLE_CO_TRY(context_.check_open(*partition));
+  runtime::FileSystem& files = context_.here.shard().files();
+  const std::string log_path = partition->log().path();
+  co_return co_await runtime::run_on(*context_.resources.encoder,
+                                     [&] { return check_store_is_mounted(files, directory->root, log_path); });
 }
 
 // From the start until the store works, whether or not a topic is tiered.
