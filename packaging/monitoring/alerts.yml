@@ -163,6 +163,13 @@ groups:
         annotations:
           summary: "Topic {{ $labels.topic }} receives records that are older than its retention.ms"
           description: They are deleted after a tenth of retention.ms. Raise retention.ms now to keep them. With message.timestamp.type=LogAppendTime, later records get the full retention.
+      - alert: DohleDeadLettersBlocked
+        expr: increase(kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write the dead letters of a share group"
+          description: The group stops when its record locks are used up. The node's log names the group, the topic and the cause.
       - alert: DohleRemoteUploadsFailing
         expr: >-
           increase(kafka_server_brokertopicmetrics_remotecopyerrors_total[10m]) > 0 or dohle_remote_upload_blocked_partitions > 0

@@ -17,7 +17,7 @@ import sys
 import tempfile
 
 NEVER = re.compile(r'.*\b(?:errorCode|\w*offset|\w*epoch|\w*timestamp\w*|\w*timems|\w*watermark|value|connection)$', re.IGNORECASE)
-MAY_DIFFER = ('log.flush.interval.messages', 'flush.messages', 'offsets.retention.minutes',
+MAY_DIFFER = ('log.flush.interval.messages', 'flush.messages', 'offsets.retention.minutes', 'share.isolation.level',
               'socket.receive.buffer.bytes', 'socket.send.buffer.bytes')
 KEYS = ('name', 'apiKey')
 NOTHING = object()

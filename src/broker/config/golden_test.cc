@@ -69,14 +69,17 @@ std::string shown(std::string_view name, const std::optional<std::string>& value
   // The defaults that differ, and are meant to.
   if (name.starts_with("socket.") && name.ends_with(".buffer.bytes") && value == "-1") return "102400";
   if ((name == "flush.messages" || name == "log.flush.interval.messages") && value == "1") return kLargestLong;
+  if (name.ends_with("share.isolation.level") && value == "read_committed") return "read_uncommitted";
   return value.value_or("(null)");
 }
 
 std::string row(const std::vector<std::string>& head, const DescribedConfig& config) {
   std::vector<std::string> synonyms;
-  for (const auto& s : config.synonyms)
-    synonyms.push_back(
-        fmt::format("{}={}@{}", s.name, s.value ? shown(s.name, s.value) : "null", source_name(s.source)));
+  for (const auto& s : config.synonyms) {
+    // Kafka has no broker setting for it.
+    const std::string& name = s.name == "group.share.isolation.level" ? config.name : s.name;
+    synonyms.push_back(fmt::format("{}={}@{}", name, s.value ? shown(name, s.value) : "null", source_name(s.source)));
+  }
   return fmt::format("describe\t{}\t{}\t{}\t{}\t{}\t{}\t{}\t{}\t{}\t{}", head[1], head[2], head[3], config.name,
                      shown(config.name, config.value), source_name(config.source), type_name(config.type),
                      config.sensitive ? "sensitive" : "", config.read_only ? "read-only" : "",

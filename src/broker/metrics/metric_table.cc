@@ -223,7 +223,7 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
      "Failed writes to dead letter topics.",
      "kafka.server:type=ShareGroupMetrics,name=DeadLetterQueueFailedProduceRequestsPerSec"},
     {kDeadLettersDiscarded, "dohle_share_dead_letters_discarded_total", kCounter, "",
-     "Records that were archived without reaching their dead letter topic; the log gives the reason."},
+     "Dead letters that were still waiting when their group's dead letter topic was unset."},
     {kShareStatePartitions, "dohle_share_coordinator_share_partitions", kGauge, "",
      "Share partitions whose state the share coordinator of this node holds."},
     {kShareStateWrites, "kafka_server_share_coordinator_metrics_write_total", kCounter, "",

@@ -25,7 +25,9 @@ using protocol::ErrorCode;
 using runtime::Task;
 
 constexpr std::uint32_t kDeadLetterReadBytes = 256U << 10U;
-constexpr std::chrono::minutes kDenialLogInterval{1};
+constexpr std::chrono::minutes kFailureLogInterval{1};
+// So many failures in a row are usual while a topic is created or its leader moves.
+constexpr std::uint64_t kQuietTransientFailures = 10;
 
 // Fills one batch with the first of some dead letters, in order.
 class DeadLetterBatch {
@@ -128,27 +130,30 @@ std::size_t DeadLetterWriter::max_batch_bytes(const std::string& topic) const {
   return static_cast<std::size_t>(values->get_int("max.message.bytes"));
 }
 
-std::size_t DeadLetterWriter::discard(const DeadLetterRoute& route, std::span<const DeadLetter> letters,
-                                      std::string_view reason) {
-  log::error("broker", "Share group {} archives {} records of {}-{} from offset {} without writing them to '{}': {}",
-             route.group, letters.size(), route.source_topic, route.source.partition, letters.front().offset,
-             route.topic, reason);
-  counts_.discarded += letters.size();
-  return letters.size();
-}
-
-void DeadLetterWriter::log_denial(const DeadLetterRoute& route) {
+void DeadLetterWriter::note_failure(const DeadLetterRoute& route, std::string_view reason) {
+  ++counts_.failed_writes;
   const auto now = here_.shard().clock().now();
-  if (now < next_denial_log_) return;
-  next_denial_log_ = now + kDenialLogInterval;
-  log::error("broker", "The dead letters of share group {} wait until an ACL allows this broker to write to topic '{}'",
-             route.group, route.topic);
+  if (now < next_failure_log_) return;
+  next_failure_log_ = now + kFailureLogInterval;
+  log::error("broker",
+             "The dead letters of share group {} wait for topic '{}': {}. To archive them without a dead letter, "
+             "delete the group's errors.deadletterqueue.topic.name",
+             route.group, route.topic, reason);
 }
 
 Task<std::size_t> DeadLetterWriter::write(DeadLetterRoute route, std::span<const DeadLetter> letters) {
+  if (route.topic.empty()) {
+    log::warn("broker", "Share group {} archives {} records of {}-{} from offset {}: its dead letter topic was unset",
+              route.group, letters.size(), route.source_topic, route.source.partition, letters.front().offset);
+    counts_.discarded += letters.size();
+    co_return letters.size();
+  }
   const config::Values& server = here_.broker().config().from_file().values();
   const auto problem = dead_letter_topic_problem(server, *here_.image(), here_.broker().id().value(), route.topic);
-  if (!problem.empty()) co_return discard(route, letters, problem);
+  if (!problem.empty()) {
+    note_failure(route, problem);
+    co_return 0;
+  }
   ErrorCode error = ErrorCode::kNone;
   if (here_.image()->topics().find(route.topic) == nullptr) {
     error = co_await create_topic(route.topic);
@@ -167,15 +172,15 @@ Task<std::size_t> DeadLetterWriter::write(DeadLetterRoute route, std::span<const
   if (error == ErrorCode::kNone) {
     DOHLE_MARK("share.dead_letter_written");
     counts_.written += letters.size();
+    transient_failures_ = 0;
     co_return letters.size();
   }
-  ++counts_.failed_writes;
-  if (error == ErrorCode::kTopicAuthorizationFailed) {
-    log_denial(route);
-    co_return 0;
+  if (is_transient_produce_error(error) && ++transient_failures_ < kQuietTransientFailures) {
+    ++counts_.failed_writes;
+  } else {
+    note_failure(route, protocol::name(error));
   }
-  if (is_transient_produce_error(error)) co_return 0;
-  co_return discard(route, letters, protocol::name(error));
+  co_return 0;
 }
 
 Task<ErrorCode> DeadLetterWriter::create_topic(std::string topic) {

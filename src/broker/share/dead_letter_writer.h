@@ -46,9 +46,9 @@ class DeadLetterWriter {
         validations_(validations),
         peers_(here, "dead-letters") {}
 
-  // Writes one batch with acks=all, and returns how many of the first `letters` are done. 0 after a failure that may
-  // pass: try again, which can write a record twice. Letters that the configuration can never accept are logged and
-  // count as done, so that they do not block their share partition. `letters` are sorted and outlive the task.
+  // Writes one batch with acks=all, and returns how many of the first `letters` are done. 0 after a failure: try
+  // again, which can write a record twice. Letters count as done without a write only if the group has no dead letter
+  // topic any more. `letters` are sorted and outlive the task.
   [[nodiscard]] runtime::Task<std::size_t> write(DeadLetterRoute route, std::span<const DeadLetter> letters);
   [[nodiscard]] const DeadLetterCounts& counts() const { return counts_; }
   // Fails the requests to other brokers.
@@ -58,8 +58,7 @@ class DeadLetterWriter {
   [[nodiscard]] std::size_t max_batch_bytes(const std::string& topic) const;
   runtime::Task<protocol::ErrorCode> create_topic(std::string topic);
   runtime::Task<protocol::ErrorCode> produce(std::string topic, std::int32_t source_partition, Slice batch);
-  std::size_t discard(const DeadLetterRoute& route, std::span<const DeadLetter> letters, std::string_view reason);
-  void log_denial(const DeadLetterRoute& route);
+  void note_failure(const DeadLetterRoute& route, std::string_view reason);
 
   BrokerShard& here_;
   security::Authorizer& authorizer_;
@@ -67,7 +66,8 @@ class DeadLetterWriter {
   const runtime::PerShard<SchemaValidation>& validations_;
   DeadLetterCounts counts_;
   replication::BrokerPeers peers_;
-  runtime::MonotonicTime next_denial_log_{};
+  std::uint64_t transient_failures_ = 0;  // since the last successful write
+  runtime::MonotonicTime next_failure_log_{};
 };
 
 }  // namespace dohle::broker

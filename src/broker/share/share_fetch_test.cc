@@ -433,6 +433,33 @@ TEST_P(ShareFetch, DeadLettersWaitForAnAclOnTheSameBroker) {
   EXPECT_EQ(world.fetch("dlq.g", 0, 0).high_watermark, 1);
 }
 
+TEST_P(ShareFetch, DeadLettersWaitUntilTheirTopicExistsAndAcceptsThem) {
+  world.set("errors.deadletterqueue.auto.create.topics.enable", "false");
+  restart();
+  set_group_config("errors.deadletterqueue.topic.name", "dlq.g");
+  world.produce("t", 0, {.records = 2});
+  EXPECT_EQ(fetch(0), "0:0-1*1");
+  EXPECT_EQ(acknowledge(0, 0, 0, AcknowledgeType::kReject), ErrorCode::kNone);
+  pass(3s);
+  // A compacted topic rejects a letter without a key.
+  ASSERT_EQ(
+      world.create_topic("dlq.g", 1, {{"errors.deadletterqueue.group.enable", "true"}, {"cleanup.policy", "compact"}}),
+      ErrorCode::kNone);
+  pass(3s);
+  ASSERT_EQ(world.create_topic("dlq.h", 1, {{"errors.deadletterqueue.group.enable", "true"}}), ErrorCode::kNone);
+  set_group_config("errors.deadletterqueue.topic.name", "dlq.h");
+  pass(3s);
+  EXPECT_EQ(world.fetch("dlq.h", 0, 0).high_watermark, 1);
+
+  set_group_config("errors.deadletterqueue.topic.name", "dlq.missing");
+  EXPECT_EQ(acknowledge(0, 1, 1, AcknowledgeType::kReject), ErrorCode::kNone);
+  pass(3s);
+  EXPECT_EQ(world.scrape().at("dohle_share_dead_letters_discarded_total"), 0);
+  set_group_config("errors.deadletterqueue.topic.name", "");
+  pass(3s);
+  EXPECT_EQ(world.scrape().at("dohle_share_dead_letters_discarded_total"), 1);
+}
+
 TEST_P(ShareFetch, FollowsAnOffsetResetWhileADeadLetterWaits) {
   leave_with_a_waiting_dead_letter();
   initialize(2, 4);

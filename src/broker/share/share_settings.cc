@@ -41,7 +41,9 @@ ShareSettings share_settings(const config::Values& server, const metadata::Metad
   out.limits.delivery_count = bounded("share.delivery.count.limit", "group.share.delivery.count.limit");
   out.limits.record_locks = bounded("share.partition.max.record.locks", "group.share.partition.max.record.locks");
   out.offset_reset = parse_offset_reset(text("share.auto.offset.reset"));
-  out.read_committed = text("share.isolation.level") == "read_committed";
+  out.read_committed = stored_value<std::string>(Table::kGroup, group, "share.isolation.level").or_else([&] {
+    return server.find_string("group.share.isolation.level");
+  }) != "read_uncommitted";
   out.limits.may_renew = stored_value<bool>(Table::kGroup, group, "share.renew.acknowledge.enable").value_or(true);
   if (image.features().level(metadata::kShareFeature) >= kShareVersionWithDeadLetters) {
     out.dead_letter_topic = text("errors.deadletterqueue.topic.name");
@@ -64,7 +66,6 @@ std::string dead_letter_topic_problem(const config::Values& server, const metada
     auto_creates = stored_value<bool>(Table::kServer, dynamic, kAutoCreate).value_or(auto_creates);
     prefix = stored_value<std::string>(Table::kServer, dynamic, kPrefix).value_or(prefix);
   }
-  if (topic.empty()) return "the group no longer has a dead letter topic";
   if (topic.starts_with("__")) return "its name begins with __";
   if (!topic.starts_with(prefix)) return fmt::format("its name does not begin with {}, {}", kPrefix, prefix);
   if (image.topics().find(topic) == nullptr) {

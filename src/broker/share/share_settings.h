@@ -22,7 +22,7 @@ struct ShareOffsetReset {
 struct ShareSettings {
   DeliveryLimits limits;
   ShareOffsetReset offset_reset;
-  bool read_committed = false;  // share.isolation.level
+  bool read_committed = true;  // share.isolation.level
   // errors.deadletterqueue.topic.name (KIP-1191). Empty if the group has none, or if share.version is below 2.
   std::string dead_letter_topic;
   bool dead_letter_copies_record = false;  // errors.deadletterqueue.copy.record.enable

@@ -34,6 +34,14 @@ tests:
       - {eval_time: 75m, expr: 'count by (topic) (ALERTS{alertname="DohleRecordsArriveExpired"})', exp_samples: [{labels: '{topic="existing"}', value: 1}, {labels: '{topic="new"}', value: 1}]}
       - {eval_time: 135m, expr: ALERTS, exp_samples: []}
 
+  - name: writes of dead letters fail once, and later for twenty minutes
+    interval: 1m
+    input_series:
+      - {series: 'kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total{job="dohle", instance="a"}', values: 0x4 3x14 9+6x20 129x20}
+    promql_expr_test:
+      - {eval_time: 18m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 35m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleDeadLettersBlocked"}', value: 1}]}
+      - {eval_time: 55m, expr: ALERTS, exp_samples: []}
 
   - name: one in fifty Produce requests becomes slow on one node
     interval: 1m

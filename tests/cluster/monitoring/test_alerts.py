@@ -67,6 +67,7 @@ RECORDED = [
     'DohleConnectTaskHealthUnknown',
     'DohleConnectRowsMissed',
     'DohleRecordsArriveExpired',
+    'DohleDeadLettersBlocked',
     'DohleRemoteUploadsFailing',
     'DohleRemoteReadsFailing',
     'DohleRemoteUploadLagGrowing',

@@ -129,7 +129,7 @@ public class SingleNode {
     }
 
     static void readsCommitted() throws Exception {
-        var queue = new Queue("transacted", 1, NONE, Map.of("share.isolation.level", "read_committed"));
+        var queue = new Queue("transacted", 1, NONE, Map.of());
         try (var producer = Queue.producer(Map.of("transactional.id", "t")); var consumer = queue.consumer(Map.of())) {
             producer.initTransactions();
             for (int round = 0; round < 5; ++round) {

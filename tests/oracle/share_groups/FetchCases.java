@@ -232,6 +232,7 @@ public class FetchCases extends ShareRequests {
                 if (i == 0 || i == 2) producer.commitTransaction();
             }
             configure("committed", "share.isolation.level", "read_committed");
+            configure("uncommitted", "share.isolation.level", "read_uncommitted");
             try (Session a = first("committed", "transacted", 0); Session b = first("uncommitted", "transacted", 0)) {
                 a.ask("up to the open transaction", a.fetch());
                 b.ask("everything", b.fetch());
