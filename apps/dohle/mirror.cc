@@ -202,7 +202,6 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
                    {"sync.group.offsets.enabled", "true"},
                    {"duplicate.check.enabled", options.has("allow-duplicates") ? "false" : "true"},
                    {"log.active.topics.enabled", "true"},
-                   {"keep.source.retention.enabled", "true"},
                    {"topics", with_literal_names(options.text("topics", ".*"))},
                    {"groups", options.text("groups", ".*")},
                    {"topics.exclude", with_literal_names(options.text("exclude-topics", ""))},

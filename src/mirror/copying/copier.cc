@@ -6,6 +6,9 @@
 #include <base/collections.h>
 #include <fmt/format.h>
 #include <mirror/foreign_records.h>
+#include <mirror/record_reader.h>
+#include <records/reader.h>
+#include <runtime/start_all.h>
 
 namespace dohle::mirror {
 namespace {
@@ -23,6 +26,20 @@ std::map<TopicPartition, std::int64_t> at_timestamp(const std::vector<TopicParti
   std::map<TopicPartition, std::int64_t> wanted;
   for (const TopicPartition& key : keys) wanted[key] = timestamp;
   return wanted;
+}
+
+// Whether the first of these batches has another record in place of `copied`. Compaction may have removed the record
+// that gave a batch its largest timestamp, so a batch with gaps proves nothing.
+bool contradicts(Bytes batches, const CopiedRecord& copied) {
+  const auto batch = records::BatchCursor(batches).next().value_or(std::nullopt);
+  if (!batch || batch->record_count().value_or(-1) != std::int64_t{batch->last_offset_delta()} + 1) return false;
+  if (batch->max_timestamp() == copied.timestamp_ms) return false;
+  bool differs = false;
+  const Result<> read = records::for_each(*batch, [&](const records::RecordView& record) -> Result<> {
+    differs |= record.offset.value() == copied.offset && record.timestamp_ms != copied.timestamp_ms;
+    return {};
+  });
+  return read && differs;
 }
 
 }  // namespace
@@ -195,18 +212,60 @@ Task<void> Copier::locate() {
   }
 }
 
+// A source that was restored from copies of its disks repeats its leader epochs, so they alone prove nothing.
+Task<client::Answer<bool>> Copier::is_replaced(const PartitionCopy& partition,
+                                               std::optional<client::ListedOffset> epoch_end) {
+  const TopicPartition key = partition.source();
+  const SourcePosition position = partition.position();
+  client::Cluster& source = options_.source.cluster();
+  if (epoch_end && epoch_end->offset < position.next) {
+    // A truncation needs a new leader epoch.
+    const client::PartitionInfo* info = source.metadata().partition(key.topic, key.partition);
+    co_return info != nullptr && info->leader_epoch == position.leader_epoch && epoch_end->offset >= 0;
+  }
+  if (position.last.offset < 0) co_return false;
+  const auto log = co_await fetch_log(source, key, position.last.offset, client::IsolationLevel::kReadUncommitted, 1);
+  if (!log && log.error().code != protocol::ErrorCode::kOffsetOutOfRange) co_return std::unexpected(log.error());
+  co_return log&& contradicts(log->batches, position.last);
+}
+
+Task<client::Answer<>> Copier::validate_partition(PartitionCopy& partition,
+                                                  client::Answer<client::ListedOffset> epoch_end) {
+  const TopicPartition key = partition.source();
+  if (!epoch_end && epoch_end.error().code != protocol::ErrorCode::kUnsupportedVersion)
+    co_return std::unexpected(epoch_end.error());
+  const auto end = epoch_end ? std::optional(*epoch_end) : std::nullopt;
+  DOHLE_CO_ASSIGN(const bool is_other_log, co_await is_replaced(partition, end));
+  client::ListedOffset start;
+  if (is_other_log) {
+    const auto starts = co_await options_.source.list_offsets(at_timestamp({key}, client::kEarliestTimestamp));
+    DOHLE_CO_ASSIGN(start, starts.at(key));
+  }
+  if (partition.state() != State::kValidating) co_return client::Answer<>{};
+  if (is_other_log || (end && end->offset < partition.position().next)) changed_.insert(key);
+  if (is_other_log) {
+    partition.on_replaced(start.offset);
+  } else {
+    partition.on_validated(end);
+  }
+  start_if_ready(partition);
+  co_return client::Answer<>{};
+}
+
 Task<void> Copier::validate() {
+  constexpr std::size_t kConcurrentPartitions = 64;
   std::map<TopicPartition, std::int32_t> epochs;
   for (const TopicPartition& key : in_state(State::kValidating))
     epochs[key] = partitions_.at(key).position().leader_epoch;
-  for (const auto& [key, end] : co_await find_epoch_ends(options_.source, std::move(epochs))) {
-    PartitionCopy& partition = partitions_.at(key);
-    if (!end && end.error().code != protocol::ErrorCode::kUnsupportedVersion) {
-      note_failure("read", key, end.error());
-    } else if (partition.state() == State::kValidating) {
-      if (end && end->offset < partition.position().next) changed_.insert(key);
-      partition.on_validated(end ? std::optional(*end) : std::nullopt);
-      start_if_ready(partition);
+  const auto ends = co_await find_epoch_ends(options_.source, std::move(epochs));
+  std::vector<Task<client::Answer<>>> tasks;
+  auto next = ends.begin();
+  for (std::size_t left = ends.size(); const auto& [key, end] : ends) {
+    tasks.push_back(validate_partition(partitions_.at(key), end));
+    if (--left % kConcurrentPartitions != 0) continue;
+    for (const client::Answer<>& validated : co_await runtime::start_all(std::exchange(tasks, {}))) {
+      if (!validated) note_failure("read", next->first, validated.error());
+      ++next;
     }
   }
 }

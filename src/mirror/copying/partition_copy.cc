@@ -27,7 +27,8 @@ PartitionCopy::PartitionCopy(const CopyRules& rules, CopyAssignment assignment, 
     report_loss(fmt::format("The copy {} was deleted on {}; copying it again from its beginning", target().topic,
                             rules.target));
   } else if (previous.next >= 0) {
-    position_.next = previous.next;
+    position_.last = previous.last;
+    set_next(previous.next);
     position_.leader_epoch = previous.leader_epoch;
     position_.replaces = previous.replaces;
     position_.acknowledged = previous.acknowledged;
@@ -47,6 +48,11 @@ void PartitionCopy::prepare() {
 void PartitionCopy::check_position() {
   state_ = position_.next > 0 && position_.leader_epoch >= 0 ? State::kValidating : State::kCopying;
   if (starts_late_) state_ = State::kLocating;
+}
+
+void PartitionCopy::set_next(std::int64_t offset) {
+  position_.next = offset;
+  if (position_.last.offset >= offset) position_.last = {};
 }
 
 void PartitionCopy::halt(std::int64_t retry_ms, const std::string& rejection) {
@@ -88,6 +94,19 @@ void PartitionCopy::on_located(const client::ListedOffset& start) {
 void PartitionCopy::on_validated(const std::optional<client::ListedOffset>& epoch_end) {
   if (epoch_end && epoch_end->offset < position_.next)
     move_to(std::max<std::int64_t>(epoch_end->offset, 0), epoch_end->leader_epoch);
+  state_ = State::kCopying;
+}
+
+void PartitionCopy::on_replaced(std::int64_t log_start) {
+  report_loss(
+      fmt::format("{}-{} on {} has other records before offset {} than were copied, as after a restore of its "
+                  "disks; copying it again from its beginning, after the old records on the target",
+                  source().topic, source().partition, rules_->source, position_.next));
+  set_next(log_start);
+  position_.leader_epoch = -1;
+  position_.replaces = true;
+  position_.acknowledged = std::min(position_.acknowledged, log_start);
+  position_.unchecked_gap = {};
   state_ = State::kCopying;
 }
 
@@ -169,7 +188,8 @@ bool PartitionCopy::on_forwarded(const OutgoingBatch& batch, std::int64_t base_o
     }
   }
   position_.replaces = rules_->mode == CopyMode::kBatches && (position_.replaces || batch.end.offset < position_.next);
-  position_.next = batch.end.offset;
+  if (batch.last.offset >= 0) position_.last = batch.last;
+  set_next(batch.end.offset);
   position_.leader_epoch = batch.end.leader_epoch;
   if (!batch.parts.empty()) problem_.clear();
   return true;
@@ -184,7 +204,8 @@ bool PartitionCopy::on_backlog(std::size_t bytes) {
 }
 
 void PartitionCopy::move_to(std::int64_t offset, std::int32_t leader_epoch) {
-  const std::int64_t expected = std::exchange(position_.next, offset);
+  const std::int64_t expected = position_.next;
+  set_next(offset);
   position_.leader_epoch = leader_epoch;
   if (expected > offset) {
     report_truncation(expected, offset);
@@ -195,8 +216,8 @@ void PartitionCopy::move_to(std::int64_t offset, std::int32_t leader_epoch) {
   }
 }
 
-bool PartitionCopy::take_record() {
-  ++position_.next;
+bool PartitionCopy::take_record(std::int64_t timestamp_ms) {
+  position_.last = {position_.next++, timestamp_ms};
   return std::exchange(position_.replaces, false);
 }
 
@@ -211,7 +232,7 @@ void PartitionCopy::on_record_stored(std::int64_t offset, std::int64_t target_of
 }
 
 void PartitionCopy::rewind(std::int64_t offset, std::int32_t leader_epoch, bool replaces) {
-  position_.next = offset;
+  set_next(offset);
   position_.leader_epoch = leader_epoch;
   position_.replaces |= replaces;
   has_history_ = true;

@@ -10,6 +10,7 @@
 #include <protocol/messages/create_acls_request.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_topics_request.h>
+#include <protocol/messages/delete_acls_request.h>
 #include <protocol/messages/describe_acls_request.h>
 #include <protocol/messages/describe_client_quotas_request.h>
 #include <protocol/messages/describe_user_scram_credentials_request.h>
@@ -22,6 +23,9 @@ using client::check_items;
 using client::outcome_of;
 using protocol::ErrorCode;
 using runtime::Task;
+
+// A controller rejects a request with more than 10,000.
+constexpr std::size_t kMaxAclsPerRequest = 5'000;
 
 SettingOrigin origin_of(std::int8_t config_source) {
   constexpr std::int8_t kTopic = 1;
@@ -236,8 +240,6 @@ Task<Answer<std::set<security::Acl>>> list_acls(client::Admin& admin) {
 }
 
 Task<Answer<>> create_acls(client::Admin& admin, std::set<security::Acl> acls) {
-  // A controller rejects a request with more than 10,000.
-  constexpr std::size_t kMaxAclsPerRequest = 5'000;
   protocol::CreateAclsRequest request;
   for (std::size_t left = acls.size(); const security::Acl& acl : acls) {
     request.creations.push_back({std::to_underlying(acl.resource), acl.name, std::to_underlying(acl.pattern),
@@ -246,6 +248,20 @@ Task<Answer<>> create_acls(client::Admin& admin, std::set<security::Acl> acls) {
     if (--left % kMaxAclsPerRequest != 0) continue;
     DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::exchange(request, {})));
     DOHLE_CO_TRY(check_items(reply->results));
+  }
+  co_return Answer<>{};
+}
+
+Task<Answer<>> delete_acls(client::Admin& admin, std::set<security::Acl> acls) {
+  protocol::DeleteAclsRequest request;
+  for (std::size_t left = acls.size(); const security::Acl& acl : acls) {
+    request.filters.push_back({std::to_underlying(acl.resource), acl.name, std::to_underlying(acl.pattern),
+                               acl.principal, acl.host, std::to_underlying(acl.operation),
+                               std::to_underlying(acl.permission)});
+    if (--left % kMaxAclsPerRequest != 0) continue;
+    DOHLE_CO_ASSIGN(const auto reply, co_await admin.call(std::exchange(request, {})));
+    DOHLE_CO_TRY(check_items(reply->filter_results));
+    for (const auto& result : reply->filter_results) DOHLE_CO_TRY(check_items(result.matching_acls));
   }
   co_return Answer<>{};
 }

@@ -75,6 +75,7 @@ class AppendingPacker final : public BatchPacker {
     OutgoingBatch out;
     out.records = *batch.record_count();
     out.ranges.push_back({batch.base_offset().value(), out.records});
+    out.last = {batch.last_offset().value(), batch.max_timestamp()};
     out.end = front().end;
     const MutableBytes bytes = front().batch.mutable_bytes();
     records::set_base_offset(bytes, Offset(0));
@@ -112,6 +113,7 @@ class AppendingPacker final : public BatchPacker {
         out.ranges.push_back({offset, 0});
       }
       ++out.ranges.back().count;
+      out.last = {offset, record.timestamp_ms};
       out.end = {record.offset.next().value(), front().end.leader_epoch};
     }
     reader_.reset();

@@ -25,8 +25,6 @@ bool pattern_covers(const Acl& acl, std::string_view name) {
   return acl.pattern == AclPattern::kPrefixed ? name.starts_with(acl.name) : acl.name == security::kWildcard;
 }
 
-bool matches_name(const Acl& acl, std::string_view name) { return acl.name == name || pattern_covers(acl, name); }
-
 // Null for the other resources.
 const AclNames* names_of(const Acl& acl, const AclScope& scope) {
   if (acl.resource == AclResource::kTopic) return &scope.topics;
@@ -89,11 +87,13 @@ bool implies(const Acl& wide, const Acl& narrow) {
          (pattern_covers(wide, narrow.name) || (wide.name == narrow.name && wide.pattern == narrow.pattern));
 }
 
+}  // namespace
+
+bool matches_name(const Acl& acl, std::string_view name) { return acl.name == name || pattern_covers(acl, name); }
+
 bool has_acl(const Acls& acls, const Acl& wanted) {
   return acls.contains(wanted) || std::ranges::any_of(acls, [&wanted](const Acl& acl) { return implies(acl, wanted); });
 }
-
-}  // namespace
 
 bool is_freeze(const Acl& acl) {
   return acl.operation == AclOperation::kWrite && acl.permission == AclPermission::kDeny &&

@@ -191,7 +191,10 @@ struct Comparison {
     const bool knows_replicas = is_known(&Dependencies::replicas, "replicas", "Describe on the cluster");
     for (const auto& [topic, original] : source.topics) {
       if (!target.topics.contains(topic)) continue;
-      compare_settings(topic, original, target.topics.at(topic));
+      EffectiveSettings wanted_settings = original;
+      if (knows_replicas)
+        limit_min_isr(wanted_settings, find_or(*source.replicas, topic), find_or(*target.replicas, topic));
+      compare_settings(topic, wanted_settings, target.topics.at(topic));
       if (const std::int32_t count = target.partitions.at(topic); count > source.partitions.at(topic))
         add("partitions:" + topic, fmt::format("the source has {} and the target {}, so keys will change partitions",
                                                source.partitions.at(topic), count));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
 #include <mirror/topic_limits.h>
 
@@ -20,6 +21,12 @@ bool is_required_setting(std::string_view key, const EffectiveSettings& source, 
 bool is_deferred_setting(const std::string& key, const std::string& value) {
   const PropertyMap only{{key, value}};
   return !find_shortfalls(only, only).empty();
+}
+
+void limit_min_isr(EffectiveSettings& source, std::int32_t source_replicas, std::int32_t copy_replicas) {
+  const auto min_isr = source.values.find("min.insync.replicas");
+  if (min_isr == source.values.end() || copy_replicas < 1 || copy_replicas >= source_replicas) return;
+  if (parse_number<std::int32_t>(min_isr->second) > copy_replicas) min_isr->second = std::to_string(copy_replicas);
 }
 
 SettingChanges settings_to_copy(const EffectiveSettings& source, const EffectiveSettings& copy,

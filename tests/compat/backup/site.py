@@ -13,6 +13,10 @@ from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaError, 
 from fixtures import WAIT_S, eventually
 
 REPARTITION_SETTINGS = {'cleanup.policy': 'delete', 'retention.ms': -1, 'segment.bytes': 52428800}
+SECURED = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
+}
 
 
 class Site:
@@ -72,6 +76,18 @@ class Site:
 
     def values(self, topic):
         return [record[3] for record in self.read(topic)]
+
+    def change_acl(self, action, permission, user, topic, *options):
+        """Adds or removes an ACL for Read."""
+        entry = [f'--{permission}-principal=User:{user}', '--operation=Read', f'--topic={topic}']
+        self.cluster.run('acls', f'--{action}', '--force', *entry, *options)
+
+    def acls(self):
+        """(permission, user, resource name) of each ACL."""
+        kinds = admin.ResourceType.ANY, None, admin.ResourcePatternType.ANY
+        every = admin.AclBindingFilter(*kinds, None, None, admin.AclOperation.ANY, admin.AclPermissionType.ANY)
+        found = self.admin.describe_acls(every).result(WAIT_S)
+        return {(acl.permission_type.name, acl.principal.removeprefix('User:'), acl.name) for acl in found}
 
     def commit(self, group, topic, offset):
         request = ConsumerGroupTopicPartitions(group, [TopicPartition(topic, 0, offset, 'note')])

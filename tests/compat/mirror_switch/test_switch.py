@@ -527,7 +527,7 @@ def test_a_mirror_maker_file_reports_or_prevents_early_expiry(sandbox, forwards_
             return re.findall(r'The copy (\S+) may delete old transactional records', response.read().decode())
 
     commit('recent', 1000)
-    mirror = start('default')
+    mirror = start('reporting', **{'keep.source.retention.enabled': 'false'})
     eventually(lambda: 'a.old' in target.run('topics', '--list'))
     commit('old', HOUR_MS // 2)
     eventually(lambda: target.read('a.old') and target.read('a.recent'))
@@ -539,7 +539,7 @@ def test_a_mirror_maker_file_reports_or_prevents_early_expiry(sandbox, forwards_
     assert re.search(r'DIFFERENT: old: .*it needs 54\d{5}, because', text), text
 
     commit('expired', 2 * HOUR_MS)
-    mirror = start('keeping', **{'keep.source.retention.enabled': 'true'})
+    mirror = start('default')
     eventually(lambda: target.read('a.expired'))
     assert int(target.settings('a.expired')['retention.ms']) >= 3 * HOUR_MS
     # The earlier warning outlasts the restart.

@@ -45,6 +45,7 @@ struct SyncedPartition {
   std::int64_t inherited_end = 0;
   std::int64_t uninspected_end = 0;
 
+  [[nodiscard]] bool may_have_foreign_records() const { return !foreign.empty() || inherited_end > 0; }
   void inherit(std::int64_t end) {
     if (end > inherited_end) inherited_end = uninspected_end = end;
   }
@@ -98,11 +99,13 @@ class MirrorCheckpointTask final : public SourceTask {
     return std::max(find_or(present, partition).offset, find_or(log_starts_, partition));
   }
   Task<void> inspect_inherited_records(const GroupOffsets& present);
+  Task<GroupOffsets> inspect_target(bool commits);
+  [[nodiscard]] std::int64_t safe_offset(const Checkpoint& checkpoint, const client::Offsets& present);
   [[nodiscard]] client::Offsets plan_commit(const std::string& group, const client::Offsets& present);
   Task<client::Answer<>> commit_group(std::string group, client::Offsets changes);
-  Task<void> commit_on_target();
+  Task<void> commit_on_target(GroupOffsets& present);
   void update_warning();
-  [[nodiscard]] std::vector<SourceRecord> changed_checkpoints();
+  [[nodiscard]] std::vector<SourceRecord> changed_checkpoints(const GroupOffsets& present);
 
   TaskContext context_;
   ReplicationPolicy policy_;
@@ -136,6 +139,7 @@ class MirrorCheckpointTask final : public SourceTask {
   std::vector<std::string> listing_problems_;
   std::vector<std::string> read_problems_;
   std::vector<std::string> commit_problems_;
+  std::set<std::string> hold_problems_;  // why groups stay before their translated offsets
   std::string warning_;
 };
 
@@ -316,8 +320,7 @@ Task<void> MirrorCheckpointTask::start_at_log_starts(std::map<std::string, Check
   for (const auto& [group, checkpoints] : translated) {
     for (const auto& [remote, checkpoint] : checkpoints) {
       const SyncedPartition& synced = synced_[origins_[remote]];
-      if (checkpoint.downstream < 0 || !synced.foreign.empty() || synced.inherited_end > 0)
-        wanted[remote] = client::kEarliestTimestamp;
+      if (checkpoint.downstream < 0 || synced.may_have_foreign_records()) wanted[remote] = client::kEarliestTimestamp;
     }
   }
   log_starts_.clear();
@@ -383,8 +386,9 @@ bool MirrorCheckpointTask::is_own_commit(const std::string& group, const TopicPa
 Task<void> MirrorCheckpointTask::inspect_inherited_records(const GroupOffsets& present) {
   constexpr std::int64_t kRoundMs = 10'000;
   std::map<TopicPartition, std::int64_t> starts;
-  for (const auto& [group, offsets] : present.offsets) {
-    for (const auto& [partition, checkpoint] : latest_.at(group)) {
+  for (const auto& [group, checkpoints] : latest_) {
+    const client::Offsets offsets = find_or(present.offsets, group);
+    for (const auto& [partition, checkpoint] : checkpoints) {
       const std::int64_t from = first_unread(partition, offsets);
       if (from >= std::min(checkpoint.downstream, synced_[origins_[partition]].uninspected_end)) continue;
       starts[partition] = std::min(find_or(starts, partition, from), from);
@@ -401,13 +405,50 @@ Task<void> MirrorCheckpointTask::inspect_inherited_records(const GroupOffsets& p
                                   synced.uninspected_end};
       const auto foreign = co_await mirror::find_inherited_foreign_records(*source_, origins_[partition], copy);
       if (!foreign) {
-        commit_problems_.push_back(failed_to("inspect " + partition.topic, foreign.error()).error().message);
+        hold_problems_.insert(failed_to("inspect " + partition.topic, foreign.error()).error().message);
         break;
       }
       synced.foreign.add(*foreign);
       synced.uninspected_end = copy.first;
     }
   }
+}
+
+// Returns the offsets on the target of the groups that are to be committed, or that may have to be held.
+Task<GroupOffsets> MirrorCheckpointTask::inspect_target(bool commits) {
+  Groups groups;
+  for (const auto& [group, checkpoints] : latest_) {
+    for (const auto& [partition, checkpoint] : checkpoints) {
+      if (commits || synced_[origins_[partition]].may_have_foreign_records()) groups[group] = GroupKind::kConsumer;
+    }
+  }
+  GroupOffsets present = co_await read_group_offsets(*target_, std::move(groups), false);
+  hold_problems_.clear();
+  is_inspecting_ = false;
+  if (changes_) co_await inspect_inherited_records(present);
+  co_return present;
+}
+
+// The translated offset, or an earlier one if the group has yet to read records that another producer may have written.
+std::int64_t MirrorCheckpointTask::safe_offset(const Checkpoint& checkpoint, const client::Offsets& present) {
+  const TopicPartition& partition = checkpoint.partition;
+  const SyncedPartition& synced = synced_[origins_[partition]];
+  const std::int64_t from = first_unread(partition, present);
+  const std::int64_t wanted = synced.foreign.limit(find_or(present, partition).offset, checkpoint.downstream, from);
+  if (from < std::min(wanted, synced.uninspected_end)) {
+    hold_problems_.insert(
+        fmt::format("The group {} stays at offset {} of {}-{} on {} until the records that another mirror copied "
+                    "have been inspected",
+                    checkpoint.group, from, partition.topic, partition.partition, policy_.target()));
+    return from;
+  }
+  if (wanted < checkpoint.downstream) {
+    hold_problems_.insert(fmt::format(
+        "The group {} stays at offset {} of {}-{} on {} and will repeat records, because it has not read "
+        "records before offset {} that another producer may have written",
+        checkpoint.group, wanted, partition.topic, partition.partition, policy_.target(), synced.foreign.end));
+  }
+  return wanted;
 }
 
 // An offset that consumers have committed on the target is only moved forward. One that the mirror has committed also
@@ -423,21 +464,7 @@ client::Offsets MirrorCheckpointTask::plan_commit(const std::string& group, cons
     std::int64_t& reached = reached_[group].try_emplace(partition, -1).first->second;
     if (!changes_ && there >= 0 && reached == checkpoint.downstream) continue;
     if (there >= checkpoint.downstream) reached = checkpoint.downstream;
-    const SyncedPartition& synced = synced_[origins_[partition]];
-    const std::int64_t from = first_unread(partition, present);
-    std::int64_t wanted = synced.foreign.limit(there, checkpoint.downstream, from);
-    if (from < std::min(wanted, synced.uninspected_end)) {
-      wanted = from;
-      commit_problems_.push_back(
-          fmt::format("The group {} stays at offset {} of {}-{} on {} until the records that another mirror copied "
-                      "have been inspected",
-                      group, wanted, partition.topic, partition.partition, policy_.target()));
-    } else if (wanted < checkpoint.downstream) {
-      commit_problems_.push_back(
-          fmt::format("The group {} stays at offset {} of {}-{} on {} and will repeat records, because it has not read "
-                      "records before offset {} that another producer may have written",
-                      group, wanted, partition.topic, partition.partition, policy_.target(), synced.foreign.end));
-    }
+    const std::int64_t wanted = safe_offset(checkpoint, present);
     if (wanted > there || (wanted < there && is_own_commit(group, partition, there))) {
       changes[partition] = {wanted, -1, checkpoint.metadata};
     } else if (wanted < there) {
@@ -467,15 +494,8 @@ Task<client::Answer<>> MirrorCheckpointTask::commit_group(std::string group, cli
   co_return outcome;
 }
 
-Task<void> MirrorCheckpointTask::commit_on_target() {
+Task<void> MirrorCheckpointTask::commit_on_target(GroupOffsets& present) {
   commit_problems_.clear();
-  Groups groups;
-  for (const auto& [group, checkpoints] : latest_) {
-    if (!checkpoints.empty()) groups[group] = GroupKind::kConsumer;
-  }
-  GroupOffsets present = co_await read_group_offsets(*target_, std::move(groups), false);
-  is_inspecting_ = false;
-  if (changes_) co_await inspect_inherited_records(present);
   const auto commit = [&](const std::string& group) {
     return commit_group(group, plan_commit(group, present.offsets.at(group)));
   };
@@ -488,17 +508,21 @@ Task<void> MirrorCheckpointTask::commit_on_target() {
 
 void MirrorCheckpointTask::update_warning() {
   std::string warning;
-  for (const auto* problems : {&read_problems_, &commit_problems_, &listing_problems_}) {
+  std::vector<std::string> held = to_vector(hold_problems_);
+  for (const auto* problems : {&read_problems_, &commit_problems_, &held, &listing_problems_}) {
     if (!problems->empty()) warning += (warning.empty() ? "" : ". ") + first_of(*problems, "problems");
   }
   if (!warning.empty() && warning != warning_) log::warn("mirror", "{}", warning);
   warning_ = std::move(warning);
 }
 
-std::vector<SourceRecord> MirrorCheckpointTask::changed_checkpoints() {
+std::vector<SourceRecord> MirrorCheckpointTask::changed_checkpoints(const GroupOffsets& present) {
   std::vector<SourceRecord> records;
   for (const auto& [group, checkpoints] : latest_) {
-    for (const auto& [partition, checkpoint] : checkpoints) {
+    const client::Offsets offsets = find_or(present.offsets, group);
+    for (const auto& [partition, translated] : checkpoints) {
+      Checkpoint checkpoint = translated;
+      checkpoint.downstream = safe_offset(translated, offsets);
       if (std::exchange(emitted_[group][partition], checkpoint) == checkpoint) continue;
       const std::string labels = prometheus::label_text({{"source", policy_.source()},
                                                          {"target", policy_.target()},
@@ -523,17 +547,21 @@ Task<Result<std::vector<SourceRecord>>> MirrorCheckpointTask::work() {
   Result<> translated = co_await translate_all();
   if (!translated) changes_.reset();
   // What is known is committed even when the source has just failed: that is when it is needed.
-  if (group_sync_.is_due(now_ms) || (!translated && context_.config.flag("sync.group.offsets.enabled"))) {
-    co_await commit_on_target();
+  const bool commits =
+      group_sync_.is_due(now_ms) || (!translated && context_.config.flag("sync.group.offsets.enabled"));
+  GroupOffsets present;
+  if (commits || translated) present = co_await inspect_target(commits);
+  if (commits) {
+    co_await commit_on_target(present);
     if (translated && !is_inspecting_) group_sync_.done(now_ms);
+  }
+  std::vector<SourceRecord> records;
+  if (translated && emission_.is_due(now_ms)) {
+    if (!is_inspecting_) emission_.done(now_ms);
+    records = changed_checkpoints(present);
   }
   if (!context_.interruption.is_cancelled()) update_warning();
   if (!translated) co_return fail(translated.error());
-  std::vector<SourceRecord> records;
-  if (emission_.is_due(now_ms)) {
-    emission_.done(now_ms);
-    records = changed_checkpoints();
-  }
   for (const auto& [group, offsets] : std::exchange(unstored_commits_, {})) {
     for (const auto& [partition, committed] : offsets)
       records.push_back({commit_key(group, partition), object({{"offset", 0}, {"committed", committed.offset}}), {}});

@@ -105,6 +105,29 @@ std::optional<StoredWarning> decode_warning(const Value& partition) {
   return StoredWarning{std::string(partition.text_at("warning_topic")), std::string(text)};
 }
 
+Value encode(const security::Acl& acl, std::string_view cluster) {
+  return object({{"acl_host", acl.host},
+                 {"acl_name", acl.name},
+                 {"acl_operation", static_cast<std::int32_t>(acl.operation)},
+                 {"acl_pattern", static_cast<std::int32_t>(acl.pattern)},
+                 {"acl_permission", static_cast<std::int32_t>(acl.permission)},
+                 {"acl_principal", acl.principal},
+                 {"acl_resource", static_cast<std::int32_t>(acl.resource)},
+                 {"cluster", std::string(cluster)}});
+}
+
+std::optional<security::Acl> decode_acl(const Value& partition) {
+  const auto code = [&partition](std::string_view key) {
+    return static_cast<std::int8_t>(json_integer(partition, key).value_or(0));
+  };
+  security::Acl acl{security::AclResource{code("acl_resource")},    std::string(partition.text_at("acl_name")),
+                    security::AclPattern{code("acl_pattern")},      std::string(partition.text_at("acl_principal")),
+                    std::string(partition.text_at("acl_host")),     security::AclOperation{code("acl_operation")},
+                    security::AclPermission{code("acl_permission")}};
+  // As a filter, an entry with the code for "any" would delete other ACLs.
+  return acl.problem() ? std::nullopt : std::optional(std::move(acl));
+}
+
 Value encode(const SourcePosition& position) {
   Value::Map fields{{"offset", position.next - 1},
                     {"leader_epoch", position.leader_epoch},
@@ -116,6 +139,10 @@ Value encode(const SourcePosition& position) {
   if (position.acknowledged >= 0) fields.push_back({"acknowledged", position.acknowledged});
   if (!position.inherited.empty()) fields.push_back({"inherited_offsets", encode(position.inherited)});
   if (!position.unchecked_gap.empty()) fields.push_back({"unchecked_gap", encode(position.unchecked_gap)});
+  if (position.last.offset >= 0) {
+    fields.push_back({"last_offset", position.last.offset});
+    fields.push_back({"last_timestamp", position.last.timestamp_ms});
+  }
   return object(std::move(fields));
 }
 
@@ -133,7 +160,8 @@ SourcePosition decode_source_position(const Value& offset) {
           decode_foreign_range(offset.text_at("foreign_offsets")),
           std::min(json_integer(offset, "acknowledged").value_or(-1), kMaxOffset),
           decode_foreign_range(offset.text_at("inherited_offsets")),
-          decode_foreign_range(offset.text_at("unchecked_gap"))};
+          decode_foreign_range(offset.text_at("unchecked_gap")),
+          {json_integer(offset, "last_offset").value_or(-1), json_integer(offset, "last_timestamp").value_or(-1)}};
 }
 
 KeyAndValue encode_heartbeat(std::string_view source, std::string_view target, std::int64_t time_ms) {

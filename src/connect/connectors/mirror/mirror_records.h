@@ -17,6 +17,7 @@
 #include <connect/connector.h>
 #include <connect/value.h>
 #include <mirror/copying/partition_copy.h>
+#include <security/acl.h>
 
 namespace dohle::connect::mm2 {
 
@@ -76,6 +77,10 @@ struct StoredWarning {
 // Its source partition.
 [[nodiscard]] Value encode(const StoredWarning& warning, std::string_view cluster);
 [[nodiscard]] std::optional<StoredWarning> decode_warning(const Value& partition);
+
+// The source partition under which a mirror stores that it has created this ACL, which has the source's names.
+[[nodiscard]] Value encode(const security::Acl& acl, std::string_view cluster);
+[[nodiscard]] std::optional<security::Acl> decode_acl(const Value& partition);
 
 [[nodiscard]] KeyAndValue encode_heartbeat(std::string_view source, std::string_view target, std::int64_t time_ms);
 

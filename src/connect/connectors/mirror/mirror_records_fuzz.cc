@@ -3,6 +3,7 @@
 
 #include <base/bytes.h>
 #include <base/check.h>
+#include <connect/json_text.h>
 #include <mirror/comparison_checkpoint.h>
 
 #include "connectors/mirror/mirror_records.h"
@@ -24,6 +25,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     if (const auto verified = dohle::mirror::ComparisonCheckpoint::decode(value))
       DOHLE_CHECK(verified->encode() == value);
+    if (const auto json = dohle::connect::parse_json(key)) {
+      if (const auto acl = decode_acl(*json)) DOHLE_CHECK(decode_acl(encode(*acl, "a")) == acl);
+    }
     if (const auto sync = decode_offset_sync(key, value, line())) {
       map.add(sync->run);
       DOHLE_CHECK(map.translate(sync->run.upstream) <= sync->run.downstream);

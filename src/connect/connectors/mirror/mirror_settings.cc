@@ -83,7 +83,7 @@ ConfigKeys topic_keys() {
                "Whether IdentityReplicationPolicy adds the source's alias to names that end with `heartbeats`."),
       flag_row("duplicate.check.enabled", false,
                "Whether it leaves out topics whose records would be copied back to where they came from."),
-      flag_row("keep.source.retention.enabled", false,
+      flag_row("keep.source.retention.enabled", true,
                "Whether a copy's retention and cleanup policy are changed if it would keep less than its source."),
       flag_row("migration.enabled", false,
                "Whether copies get the effective settings, replicas, ACLs and quotas, as with `dohle mirror`."),

@@ -122,15 +122,16 @@ DuplicateCheck::History MirrorSourceTask::history_of(const std::string& name, co
   return history;
 }
 
-// No record is sent until the marks of the duplicate check and the warnings have been read back, so that a restart
-// neither takes its own copies for originals nor forgets a loss. The runtime writes offsets asynchronously, and does
-// not repeat a write that has failed.
+// No record is sent until the marks of the duplicate check, the warnings and the created ACLs have been read back, so
+// that a restart neither takes its own copies for originals nor forgets a loss. The runtime writes offsets
+// asynchronously, and does not repeat a write that has failed.
 Task<std::vector<SourceRecord>> MirrorSourceTask::store_marks() {
   co_await runtime::sleep_for(std::chrono::milliseconds(10));
   for (auto first = unmarked_.begin(); first != unmarked_.end(); first = unmarked_.erase(first)) {
     if (history_of(first->first, first->second) != DuplicateCheck::History::kCopied) break;
   }
   std::erase_if(unstored_warnings_, [this](const StoredWarning& warning) { return is_stored(warning); });
+  created_acls_.read_back();
   std::vector<SourceRecord> records;
   if (!has_unstored_marks()) {
     mark_write_.make_due();
@@ -138,6 +139,7 @@ Task<std::vector<SourceRecord>> MirrorSourceTask::store_marks() {
   } else if (mark_write_.is_due(now_ms())) {
     mark_write_.done(now_ms());
     ++mark_attempts_;
+    records = created_acls_.unstored_records();
     for (const auto& [name, topic] : unmarked_)
       records.push_back({check_mark(name), encode(SourcePosition{.next = 0, .source_id = topic.id}), {}});
     for (const StoredWarning& warning : unstored_warnings_)
@@ -331,7 +333,10 @@ void MirrorSourceTask::finish(PeriodicWork& work, const Result<>& outcome) {
 
 Task<void> MirrorSourceTask::copy_metadata() {
   if (config_sync_.schedule.is_due(now_ms())) finish(config_sync_, co_await topic_sync_->copy_configs(topics_));
-  if (acl_sync_.schedule.is_due(now_ms())) finish(acl_sync_, co_await topic_sync_->copy_access(topics_));
+  if (acl_sync_.schedule.is_due(now_ms())) {
+    finish(acl_sync_, co_await topic_sync_->copy_access(topics_, created_acls_, stop_));
+    if (!created_acls_.is_stored()) acl_sync_.schedule.make_due();
+  }
   if (share_sync_.schedule.is_due(now_ms()))
     finish(share_sync_, co_await copy_share_offsets(*source_, *target_, policy_, topics_));
 }
@@ -377,6 +382,14 @@ Result<> MirrorSourceTask::check_read(const client::KafkaError& error) {
   return {};
 }
 
+// A source that was unreachable may return with restored disks, which the reader cannot detect. Unacknowledged records
+// would be repeated after a halt, so it waits for the next failure.
+void MirrorSourceTask::validate_again(mirror::PartitionCopy& copy) {
+  const bool is_settled = forwarder_ != nullptr ? forwarder_->is_idle() && copier_->batches().empty()
+                                                : in_flight_.empty() && taken_ == fetched_.size();
+  if (is_settled && copy.is_started() && !keeps_offsets_ && !stop_.stopped()) copier_->halt(copy, 0, "");
+}
+
 // Lag counts up to the high watermark, and so includes the records behind an open transaction.
 Task<Result<>> MirrorSourceTask::measure() {
   if (taken_ == fetched_.size() && !has_unstored_marks() && !stop_.stopped()) copier_->follow_reader();
@@ -386,6 +399,9 @@ Task<Result<>> MirrorSourceTask::measure() {
   }
   client::PerPartition<client::ListedOffset> listed;
   if (!ends.empty()) listed = co_await source_->list_offsets(std::move(ends));
+  for (const auto& [key, end] : listed) {
+    if (!end) validate_again(*partitions_.at(key).copy);
+  }
   const client::Offsets positions = copier_->read_positions();
   std::map<TopicPartition, std::int64_t> stalled;
   std::int64_t lag = 0;
@@ -446,7 +462,7 @@ SourceHealth MirrorSourceTask::health() const {
     if (forwarder_ != nullptr) health.trouble += ": " + forwarder_->stall(kStallMs).value_or("");
   }
   if (health.trouble.empty() && mark_attempts_ > 1)
-    health.trouble = "The mirror's offsets topic has not stored the result of the duplicate check, or a warning";
+    health.trouble = "The mirror's offsets topic has not stored the result of the duplicate check, a warning or an ACL";
   if (!health.lag) return health;
   if (health.trouble.empty() && now_ms() - measured_ms_ > kStallMs)
     health.trouble = "The lag is out of date, because a cluster has not responded";

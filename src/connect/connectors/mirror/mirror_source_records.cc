@@ -88,8 +88,8 @@ bool MirrorSourceTask::take_record(CopiedPartition& partition, std::vector<Sourc
   if (!unstored_warnings_.empty()) return false;
   partition.last_timestamp_ms = record.timestamp_ms;
   fill(records.emplace_back(), record, partition);
-  poll.records.push_back(
-      {&partition, record.offset, partition.copy->take_record(), record.leader_epoch, record.timestamp_ms});
+  poll.records.push_back({&partition, record.offset, partition.copy->take_record(record.timestamp_ms),
+                          record.leader_epoch, record.timestamp_ms});
   poll.bytes +=
       kRecordOverheadBytes + (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
   for (const records::Header& header : record.headers)

@@ -101,7 +101,9 @@ class MirrorSourceTask final : public RewindingSource {
   Result<> connect_duplicate_check();
   [[nodiscard]] DuplicateCheck::History history_of(const std::string& name, const TopicSync::Topic& topic) const;
   runtime::Task<std::vector<SourceRecord>> store_marks();
-  [[nodiscard]] bool has_unstored_marks() const { return !unmarked_.empty() || !unstored_warnings_.empty(); }
+  [[nodiscard]] bool has_unstored_marks() const {
+    return !unmarked_.empty() || !unstored_warnings_.empty() || !created_acls_.is_stored();
+  }
   void measure_lead(const TopicPartition& key, Bytes batches);
   runtime::Task<void> check_expiry();
   void log_active_topics();
@@ -119,6 +121,7 @@ class MirrorSourceTask final : public RewindingSource {
   void write_pending_syncs();
   [[nodiscard]] std::string trouble_of(const Result<>& outcome);
   runtime::Task<Result<>> measure();
+  void validate_again(mirror::PartitionCopy& copy);
   void record_metric(Sensor sensor, CopiedPartition& partition, std::int64_t value);
   void record_age(Sensor sensor, CopiedPartition& partition, std::int64_t timestamp_ms);
   void record_backlog();
@@ -172,6 +175,7 @@ class MirrorSourceTask final : public RewindingSource {
   const bool is_migration_ = context_.config.flag("migration.enabled");
   const std::int64_t max_unsynced_records_ = context_.config.number("offset.lag.max");
   std::optional<TopicSync> topic_sync_;
+  CreatedAcls created_acls_{context_, policy_.source()};
   std::optional<DuplicateCheck> duplicate_check_;
   std::optional<SyncWriter> syncs_;
   Schedule discovery_{interval_ms(context_.config, "refresh.topics"), true};

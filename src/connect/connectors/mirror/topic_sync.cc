@@ -1,6 +1,7 @@
 #include "connectors/mirror/topic_sync.h"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <map>
 #include <set>
@@ -25,6 +26,21 @@ Task<Result<>> create_if_missing(client::Admin& admin, mirror::NewTopic topic) {
   const auto created = co_await mirror::create_topic(admin, topic);
   if (created || created.error().code == ErrorCode::kTopicAlreadyExists) co_return Result<>{};
   co_return failed_to("create the topic " + topic.name, created.error());
+}
+
+// According to the metadata that `admin` has; 0 for an unknown topic.
+std::int32_t replica_count(client::Admin& admin, std::string_view topic) {
+  const client::PartitionInfo* first = admin.cluster().metadata().partition(topic, 0);
+  return first == nullptr ? 0 : static_cast<std::int32_t>(first->replicas.size());
+}
+
+Task<client::Answer<>> await_stored(const CreatedAcls& created, runtime::StopSource& stop) {
+  constexpr int kMaxChecks = 150;
+  for (int checks = 0; !created.is_stored(); ++checks) {
+    if (checks == kMaxChecks || !co_await runtime::sleep_for(std::chrono::milliseconds(20), &stop))
+      co_return client::failure(ErrorCode::kRequestTimedOut, "The mirror's offsets topic has not stored them yet");
+  }
+  co_return client::Answer<>{};
 }
 
 }  // namespace
@@ -110,7 +126,7 @@ Task<Result<TopicSync::PlannedTopic>> TopicSync::plan_topic(std::string name, st
   const std::vector names{name};
   auto originals = co_await mirror::describe_settings(source_, ConfigResource::kTopic, names);
   if (!originals) co_return failed_to("read the settings of topics on " + policy_.source(), originals.error());
-  const mirror::EffectiveSettings& original = (*originals)[name];
+  mirror::EffectiveSettings& original = (*originals)[name];
   if (is_migration_) {
     // This returns the target's defaults.
     const auto defaults = co_await mirror::create_topic(target_, plan.request, true);
@@ -125,6 +141,8 @@ Task<Result<TopicSync::PlannedTopic>> TopicSync::plan_topic(std::string name, st
     if (factors && factors->contains(name))
       plan.request.replicas = std::max(plan.result.replicas, std::min(factors->at(name), brokers));
   }
+  mirror::limit_min_isr(original, replica_count(source_, name),
+                        plan.request.replicas > 0 ? plan.request.replicas : plan.result.replicas);
   for (const auto& [key, value] : mirror::settings_to_copy(original, plan.result.settings, nullptr, setting_rules()))
     plan.request.settings[key] = *value;
   if (!is_migration_) co_return plan;
@@ -213,6 +231,7 @@ Task<Result<TopicSync::Comparisons>> TopicSync::compare_settings(std::vector<std
       std::erase_if(shortfalls,
                     [](const mirror::Shortfall& one) { return one.effect != mirror::Shortfall::Effect::kDeletes; });
     comparisons[name] = {source, copy->second, std::move(shortfalls)};
+    mirror::limit_min_isr(comparisons[name].source, replica_count(source_, name), replica_count(target_, copy->first));
   }
   co_return comparisons;
 }
@@ -312,26 +331,55 @@ mirror::Acls TopicSync::read_only_acls(const mirror::Acls& originals, const Topi
     for (const security::Acl& acl : acls) {
       // A topic that is frozen for a migration denies everyone writing, which would include the mirror.
       if (acl.operation == kWrite && (allows(acl) || acl.principal == security::kWildcardPrincipal)) continue;
-      copies.insert({acl.resource, policy_.remote_topic(topic), security::AclPattern::kLiteral, acl.principal, acl.host,
+      copies.insert({acl.resource, topic, security::AclPattern::kLiteral, acl.principal, acl.host,
                      allows(acl) && acl.operation == kAll ? kRead : acl.operation, acl.permission});
     }
   }
   return copies;
 }
 
-Task<Result<>> TopicSync::copy_access(const Topics& topics) {
+mirror::Acls TopicSync::on_target(const mirror::Acls& acls) const {
+  mirror::Acls renamed;
+  for (security::Acl acl : acls) {
+    if (acl.resource == security::AclResource::kTopic) acl.name = policy_.remote_topic(acl.name);
+    renamed.insert(std::move(acl));
+  }
+  return renamed;
+}
+
+Task<client::Answer<>> TopicSync::remove_revoked(const mirror::Acls& originals, const Topics& topics,
+                                                 CreatedAcls& created) {
+  mirror::Acls revoked = created.revoked(originals, source_.cluster().metadata().cluster_id);
+  // A copy that was promoted, or whose original was deleted, no longer follows the source.
+  std::erase_if(revoked, [&](const security::Acl& acl) {
+    return acl.resource == security::AclResource::kTopic && acl.pattern == security::AclPattern::kLiteral &&
+           !topics.contains(acl.name) && mirror::partition_count(target_, policy_.remote_topic(acl.name)) > 0;
+  });
+  if (revoked.empty()) co_return client::Answer<>{};
+  DOHLE_CO_TRY(co_await mirror::delete_acls(target_, on_target(revoked)));
+  created.remove(revoked);
+  log::info("mirror", "Removed {} ACLs from {} that {} has revoked", revoked.size(), policy_.target(),
+            policy_.source());
+  co_return client::Answer<>{};
+}
+
+Task<Result<>> TopicSync::copy_access(const Topics& topics, CreatedAcls& created, runtime::StopSource& stop) {
   const std::string action = is_migration_ ? "copy ACLs" : "copy ACLs (see sync.topic.acls.enabled)";
   mirror::MigrationState state{migration_scope(policy_, map_keys(topics))};
   mirror::AccessChanges changes;
   if (is_migration_ || config_.flag("offsets.preserved")) {
     DOHLE_CO_TRY(result_of(co_await mirror::read_access(source_, target_, state, is_migration_), action));
-    // Creating the ACLs reports why the target does not list its own.
-    if (!is_migration_ && !state.target.acls) state.target.acls = mirror::Acls{};
     changes = mirror::access_to_copy(state.source, state.target, state.scope);
   } else {
     state.source.acls = co_await mirror::list_acls(source_);
     if (state.source.acls) changes.acls = read_only_acls(*state.source.acls, topics);
+    if (!changes.acls.empty()) state.target.acls = co_await mirror::list_acls(target_);
+    std::erase_if(changes.acls, [&](const security::Acl& acl) {
+      return !state.target.acls || state.target.acls->contains(*on_target({acl}).begin());
+    });
   }
+  if (!is_migration_ && state.source.acls && !state.source.acls->empty() && !state.target.acls)
+    co_return failed_to(action, state.target.acls.error());
   if (!is_migration_ && !state.source.acls && state.source.acls.error().code != ErrorCode::kSecurityDisabled)
     co_return failed_to(action, state.source.acls.error());
   std::erase_if(changes.acls, [this](const security::Acl& acl) {
@@ -339,7 +387,12 @@ Task<Result<>> TopicSync::copy_access(const Topics& topics) {
         acl.resource == security::AclResource::kTopic || acl.resource == security::AclResource::kGroup;
     return !config_.flag("sync.topic.acls.enabled") || (!is_migration_ && !is_named);
   });
-  const auto acls = co_await mirror::create_acls(target_, std::move(changes.acls));
+  created.add(changes.acls, source_.cluster().metadata().cluster_id);
+  client::Answer<> acls = co_await await_stored(created, stop);
+  if (acls) acls = co_await mirror::create_acls(target_, on_target(changes.acls));
+  // Only after the new ones exist, since one of them may replace a revoked denial.
+  if (acls && state.source.acls && config_.flag("sync.topic.acls.enabled"))
+    acls = co_await remove_revoked(*state.source.acls, topics, created);
   const auto quotas = co_await mirror::set_quotas(target_, std::move(changes.quotas));
   const auto groups = co_await mirror::alter_settings(target_, ConfigResource::kGroup, std::move(changes.groups));
   DOHLE_CO_TRY(result_of(acls, action));

@@ -15,6 +15,7 @@
 #include <mirror/migrating/setting_copies.h>
 #include <mirror/topic_limits.h>
 
+#include "connectors/mirror/created_acls.h"
 #include "connectors/mirror/replication_policy.h"
 
 namespace dohle::connect::mm2 {
@@ -56,8 +57,10 @@ class TopicSync {
   // of them is the error.
   [[nodiscard]] runtime::Task<Result<>> create_missing(Topics& topics);
   [[nodiscard]] runtime::Task<Result<>> copy_configs(const Topics& topics);
-  // ACLs, and in a migration also quotas and the settings of groups.
-  [[nodiscard]] runtime::Task<Result<>> copy_access(const Topics& topics);
+  // ACLs, and in a migration also quotas and the settings of groups. An ACL is created only after `created` has stored
+  // it, so that no crash leaves one that is never revoked. Waits for that until `stop`, or for some seconds.
+  [[nodiscard]] runtime::Task<Result<>> copy_access(const Topics& topics, CreatedAcls& created,
+                                                    runtime::StopSource& stop);
 
   // Raises retention.ms of the copies that would expire early with these MarkerLeads, if the settings allow it. Returns
   // the topics that it has not corrected; each is logged, and returned again only when its finding has changed.
@@ -89,8 +92,11 @@ class TopicSync {
   [[nodiscard]] runtime::Task<Result<>> prepare_copies(Topics& topics);
   void log_excluded(const std::string& topic, const mirror::EffectiveSettings& source);
   // MirrorMaker's: literal topic ACLs, without the right to write. Prefixed and wildcard ACLs that deny are copied with
-  // them, so that the copy allows nothing that its origin denies.
+  // them, so that the copy allows nothing that its origin denies. They have the source's names.
   [[nodiscard]] mirror::Acls read_only_acls(const mirror::Acls& originals, const Topics& topics) const;
+  [[nodiscard]] mirror::Acls on_target(const mirror::Acls& acls) const;
+  [[nodiscard]] runtime::Task<client::Answer<>> remove_revoked(const mirror::Acls& originals, const Topics& topics,
+                                                               CreatedAcls& created);
   [[nodiscard]] runtime::Task<Result<>> create_or_grow(const std::string& name, std::int32_t partitions);
 
   const Config& config_;

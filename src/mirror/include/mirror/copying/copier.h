@@ -78,6 +78,10 @@ class Copier {
                                                            LogBounds copy);
   runtime::Task<void> locate();
   runtime::Task<void> validate();
+  runtime::Task<client::Answer<>> validate_partition(PartitionCopy& partition,
+                                                     client::Answer<client::ListedOffset> epoch_end);
+  runtime::Task<client::Answer<bool>> is_replaced(const PartitionCopy& partition,
+                                                  std::optional<client::ListedOffset> epoch_end);
   runtime::Task<void> resume();
   runtime::Task<void> check_gaps();
   void add(client::FetchedBatches fetched);

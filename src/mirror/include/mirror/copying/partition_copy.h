@@ -33,6 +33,7 @@ struct SourcePosition {
   ForeignRange inherited = {};  // target offsets that another mirror has written, and that have not been inspected
   // The largest jump in source offsets that has not been compared with the log start offset yet.
   ForeignRange unchecked_gap = {};
+  CopiedRecord last = {};  // before `next`; its offset is -1 if it is not known
 };
 
 [[nodiscard]] inline bool is_other_topic(const Uuid& before, const Uuid& now) {
@@ -70,7 +71,7 @@ class PartitionCopy {
     kHalted,      // until its retry time
     kInspecting,  // the records that the copy has from position().target_end on may be another producer's
     kLocating,    // auto.offset.reset chooses its first offset
-    kValidating,  // the source may have been truncated below its position
+    kValidating,  // the source may have been truncated below its position, or restored
     kResuming,    // it continues at the end of its copy, if that has not diverged
     kCopying,
     kThrottled,  // not read until the target has caught up
@@ -115,6 +116,8 @@ class PartitionCopy {
   void on_located(const client::ListedOffset& start);
   // `epoch_end` is where the position's leader epoch ends on the source; nothing if the source cannot tell.
   void on_validated(const std::optional<client::ListedOffset>& epoch_end);
+  // Ends kValidating too: the source's leader epochs have repeated, so it is unknown where its log has diverged.
+  void on_replaced(std::int64_t log_start);
   // Returns whether the position is to be stored.
   [[nodiscard]] bool on_resumed(const client::Answer<ResumePoint>& point, std::int64_t now_ms);
   // True a few times in kInspecting: the marker of the mirror's own transaction may be on its way.
@@ -131,7 +134,7 @@ class PartitionCopy {
   // For single records. The source continues at this offset, which may report a loss.
   void move_to(std::int64_t offset, std::int32_t leader_epoch);
   // Passes the record at the position. Returns whether it replaces records that were copied before.
-  [[nodiscard]] bool take_record();
+  [[nodiscard]] bool take_record(std::int64_t timestamp_ms);
   void on_record_stored(std::int64_t offset, std::int64_t target_offset, bool replaces);
   void on_transaction_committed() { awaits_marker_ = true; }
   // Before halt(): moves the position back to a record that was not stored.
@@ -140,6 +143,7 @@ class PartitionCopy {
  private:
   void prepare();
   void check_position();
+  void set_next(std::int64_t offset);
   void report_loss(std::string text) const { rules_->on_loss(source().topic, std::move(text)); }
   void report_truncation(std::int64_t expected, std::int64_t offset) const;
   void emit(const std::optional<OffsetRun>& run);

@@ -116,6 +116,8 @@ using ListedGroupOffsets = client::Answer<client::PerPartition<client::Committed
 // Fails with kSecurityDisabled if the cluster has no authorizer.
 [[nodiscard]] runtime::Task<client::Answer<std::set<security::Acl>>> list_acls(client::Admin& admin);
 [[nodiscard]] runtime::Task<client::Answer<>> create_acls(client::Admin& admin, std::set<security::Acl> acls);
+// Succeeds for those that do not exist.
+[[nodiscard]] runtime::Task<client::Answer<>> delete_acls(client::Admin& admin, std::set<security::Acl> acls);
 
 using QuotaEntity = std::map<std::string, std::optional<std::string>>;  // names by entity type; no name: the default
 using Quotas = std::map<std::pair<QuotaEntity, std::string>, double>;   // by entity and key

@@ -23,12 +23,20 @@ struct CopiedRange {
   std::int64_t count = 0;
 };
 
+// A record of the source that was copied. If the source later has another timestamp at this offset, its log was
+// replaced.
+struct CopiedRecord {
+  std::int64_t offset = -1;
+  std::int64_t timestamp_ms = -1;  // the record's own, or the largest of its batch
+};
+
 // The records of one partition in one Produce request.
 struct OutgoingBatch {
   std::vector<Slice> parts;  // none if only the position has moved; several only if offsets are kept
   std::size_t bytes = 0;
   std::int64_t records = 0;
   std::vector<CopiedRange> ranges;  // of its records, unless offsets are kept
+  CopiedRecord last;                // the same
   client::ConsumerPosition end;     // on the source, after it
   bool moves_log_start = false;     // a gap up to the source's log start offset
   bool may_be_repeated = false;     // it was sent again without idempotence

@@ -36,6 +36,11 @@ class MigratedPrincipals {
   std::set<std::string> principals_;
 };
 
+// Whether the ACL applies to a resource of its type with this name.
+[[nodiscard]] bool matches_name(const security::Acl& acl, std::string_view name);
+// Whether `acls` has `wanted`, or an ACL that implies it.
+[[nodiscard]] bool has_acl(const Acls& acls, const security::Acl& wanted);
+
 // Whether it denies Write to everyone, as operators do for a switch. It would stop the mirror too, and is not copied.
 [[nodiscard]] bool is_freeze(const security::Acl& acl);
 

@@ -1,6 +1,7 @@
 // The settings that a copy takes from its original. No I/O.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string_view>
 
@@ -23,6 +24,9 @@ struct SettingRules {
                                        const EffectiveSettings& copy);
 // Whether an ordinary copy would reject or change copied records with this value, and so gets it only at the switch.
 [[nodiscard]] bool is_deferred_setting(const std::string& key, const std::string& value);
+
+// Lowers min.insync.replicas in the source's settings to what a copy with fewer replicas can reach.
+void limit_min_isr(EffectiveSettings& source, std::int32_t source_replicas, std::int32_t copy_replicas);
 
 // `previous` has the source's values of the last call. A copy that keeps or accepts more records than its source is
 // narrowed only together with its source, because it may have records of its own. For a new topic, `previous` is null,
