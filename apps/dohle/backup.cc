@@ -9,6 +9,7 @@
 #include <backup/backup.h>
 #include <backup/stored/incomplete_points.h>
 #include <backup/stored/maintenance.h>
+#include <backup/stored/succession.h>
 #include <backup/stored/topic_history.h>
 #include <base/ascii.h>
 #include <base/collections.h>
@@ -61,10 +62,16 @@ Checked<std::optional<std::int64_t>> duration_option(const ParsedOptions& option
   const auto text = options.text(name);
   if (!text) return std::nullopt;
   if (const auto duration_ms = parse_short_duration_ms(*text); duration_ms > 0) return duration_ms;
-  return complain(fmt::format("--{} must be a positive number with the unit ms, s, m, h or d, such as 15m", name));
+  return complain(fmt::format("--{} must be a positive number with a unit, such as 90s, 12h or 7d", name));
 }
 
 Checked<std::optional<PruneCommand>> prune_command_of(const ParsedOptions& options) {
+  if (const std::string keep = options.text("keep", ""); keep.ends_with('m')) {
+    if (const auto keep_ms = parse_short_duration_ms(keep); keep_ms > 0)
+      return complain(
+          fmt::format("--keep {} is ambiguous: write --keep-monthly {} for months, or --keep {}s for minutes", keep,
+                      *keep_ms / 60'000, *keep_ms / 1000));
+  }
   DOHLE_ASSIGN(const auto keep_ms, duration_option(options, "keep"));
   bool is_given = keep_ms.has_value();
   for (const std::string_view name : {"keep-daily", "keep-weekly", "keep-monthly"}) {
@@ -77,7 +84,6 @@ Checked<std::optional<PruneCommand>> prune_command_of(const ParsedOptions& optio
                                     .weeks = options.number("keep-weekly", 0),
                                     .months = options.number("keep-monthly", 0),
                                     .trusts_clock = options.has("trust-clock")},
-                      .keep_minutes = options.text("keep", "").ends_with('m') ? keep_ms.value_or(0) / 60'000 : 0,
                       .only_plans = options.has("plan")};
 }
 
@@ -175,7 +181,7 @@ Task<Result<int>> print_topic_history(ArchiveSession session, std::string topic)
   co_return code;
 }
 
-Task<Result<int>> verify_archive(ArchiveSession session, std::int64_t at_ms) {
+Task<Result<int>> verify_point_at(ArchiveSession session, std::int64_t at_ms) {
   DOHLE_CO_ASSIGN(const auto point, co_await backup::load_point(session.archive, at_ms));
   const backup::Summary& summary = point.manifest.summary;
   DOHLE_CO_ASSIGN(const auto points, co_await backup::list_points(session.archive));
@@ -185,6 +191,19 @@ Task<Result<int>> verify_archive(ArchiveSession session, std::int64_t at_ms) {
   DOHLE_CO_TRY(co_await backup::verify_point(session.archive, point.manifest, session.meter));
   fmt::print("All its objects are intact: {} were read.\n", mebibytes_text(session.meter.bytes()));
   co_return summary.is_consistent() ? 0 : kExitWithDoubts;
+}
+
+Task<Result<int>> verify_archive(ArchiveSession session, std::int64_t at_ms, bool includes_deleted) {
+  Result<int> code = co_await verify_point_at(session, at_ms);
+  if (code || includes_deleted || !session.archive.name_of().starts_with("s3://")) co_return code;
+  const auto points = co_await backup::list_points(session.archive);
+  // Without --at, that option could choose a later point that was deleted.
+  if (const backup::ManifestName* point = points ? backup::point_at(*points, at_ms) : nullptr) {
+    code.error().message +=
+        fmt::format("\nIf the bucket keeps noncurrent versions, verify them with --include-deleted --at {}",
+                    backup::time_text(point->time_ms));
+  }
+  co_return code;
 }
 
 class BackupLoop {
@@ -320,15 +339,14 @@ Checked<int> backup_with(const ParsedOptions& options) {
   DOHLE_ASSIGN(const BackupSchedule schedule, schedule_of(options));
   if (options.has("prune") && !schedule.prune)
     return complain("--prune needs --keep, --keep-daily, --keep-weekly or --keep-monthly");
-  DOHLE_ASSIGN(const std::int64_t at_ms, at_option(options));
+  DOHLE_ASSIGN(const PointTime at, at_option(options));
   const bool copies = options.has("from");
   const bool only_reads = options.has("list") || options.has("history") || options.has("verify");
-  if (schedule.prune) warn_of_minutes(*schedule.prune);
   return with_archive(options, {"to", copies ? "from" : "", copies, only_reads}, [&](ArchiveSession session) {
     if (options.has("list")) return list_archive(session);
     if (options.has("history")) return print_topic_history(session, options.text("history", ""));
     if (options.has("accept-loss")) return accept_loss(session);
-    if (options.has("verify")) return verify_archive(session, at_ms);
+    if (options.has("verify")) return verify_archive(session, at.last_ms, options.has("include-deleted"));
     return copies ? run_backup_loop(session, schedule) : prune_archive(session, *schedule.prune);
   });
 }
@@ -348,7 +366,7 @@ int run_backup(const Arguments& arguments) {
        {"from-config", Takes::kText, "properties file", "Client settings for the cluster."},
        {"every", Takes::kText, "duration", "Keep running, and take a restore point at this interval, such as 15m."},
        {"keep", Takes::kText, "duration",
-        "Prune, and keep the restore points up to this age, such as 7d. The unit m is minutes."},
+        "Prune, and keep the restore points up to this age, in d, h, s or ms, such as 7d."},
        {"keep-daily", Takes::kInt, "days", "Prune, and keep the last point of each of this many days."},
        {"keep-weekly", Takes::kInt, "weeks", "The same for weeks."},
        {"keep-monthly", Takes::kInt, "months", "The same for months."},

@@ -30,7 +30,7 @@ struct OpenedStore {
   std::unique_ptr<runtime::IoThread> thread;  // of a directory
   std::unique_ptr<objects::ObjectStore> store;
   std::string prefix;
-  std::unique_ptr<objects::ObjectStore> versions;  // for reading S3: with the deleted objects
+  std::unique_ptr<objects::ObjectStore> versions;  // for reading S3: the first version of each object
 };
 
 std::vector<std::unique_ptr<runtime::IoThread>> make_io_threads(runtime::Shards& shards, std::size_t count,
@@ -41,7 +41,7 @@ std::vector<std::unique_ptr<runtime::IoThread>> make_io_threads(runtime::Shards&
 }
 
 Result<std::unique_ptr<objects::ObjectStore>> open_bucket(runtime::Shards& shards, std::string_view scheme,
-                                                          const std::string& bucket, bool includes_deleted = false) {
+                                                          const std::string& bucket, bool reads_versions = false) {
   constexpr std::size_t kStoreThreads = 4;
   if (bucket.empty() || bucket.find_first_of("@:?") != std::string::npos ||
       (scheme != "s3" && scheme != "gs" && scheme != "azure"))
@@ -51,7 +51,7 @@ Result<std::unique_ptr<objects::ObjectStore>> open_bucket(runtime::Shards& shard
   auto threads = make_io_threads(shards, kStoreThreads, "backup-store");
   // A bucket with Object Lock requires the MD5.
   if (scheme == "s3")
-    return objects::make_s3_store({.bucket = bucket, .sends_md5 = true, .includes_deleted = includes_deleted},
+    return objects::make_s3_store({.bucket = bucket, .sends_md5 = true, .reads_first_versions = reads_versions},
                                   std::move(threads), shard.files(), shard.clock());
   const security::Environment variable = security::process_environment();
   if (scheme == "gs") {
@@ -117,24 +117,6 @@ runtime::Task<void> print_archive_progress(const backup::Meter& meter, runtime::
   }
 }
 
-runtime::Task<Result<objects::ObjectStore*>> choose_store(const OpenedStore& opened, const backup::Codec& codec,
-                                                          const ParsedOptions& options, bool restores) {
-  const bool is_asked = options.has("include-deleted");
-  if (is_asked && !opened.versions) co_return fail(Errc::kInvalidConfig, "--include-deleted needs an s3:// location");
-  if (is_asked) co_return opened.versions.get();
-  if (!opened.versions) co_return opened.store.get();
-  backup::Archive current(*opened.store, opened.prefix, codec);
-  backup::Archive versions(*opened.versions, opened.prefix, codec);
-  const std::int64_t at_ms = at_option(options).value_or(INT64_MAX);
-  const bool verifies = !restores && options.has("verify");
-  DOHLE_CO_ASSIGN(const bool is_needed, co_await needs_deleted_objects(current, versions, at_ms, restores || verifies));
-  // A scheduled verification must not pass after a deletion.
-  if (is_needed)
-    fmt::print(stderr, "{} the bucket's noncurrent versions.\n",
-               verifies ? "Add --include-deleted to verify" : "Reading");
-  co_return (is_needed && !verifies ? opened.versions : opened.store).get();
-}
-
 runtime::Task<int> run_on_archive(runtime::Shards& shards, client::Cluster* cluster, const ParsedOptions& options,
                                   const ArchiveOptions& names,
                                   const std::function<runtime::Task<Result<int>>(ArchiveSession)>& work) {
@@ -143,10 +125,17 @@ runtime::Task<int> run_on_archive(runtime::Shards& shards, client::Cluster* clus
   if (!codec) co_return exit_with(codec.error().message);
   const auto opened = open_backup_store(shards, options.text(names.location, ""), names);
   if (!opened) co_return exit_with(opened.error().message);
-  const auto store = co_await choose_store(*opened, *codec, options, cluster != nullptr);
-  if (!store) co_return exit_with(store.error().message);
-  backup::Archive archive(**store, opened->prefix, *codec,
+  backup::Archive archive(*opened->store, opened->prefix, *codec,
                           make_io_threads(shards, names.takes_backups ? kEncoderThreads : 0, "backup-encoder"));
+  if (opened->versions) {
+    backup::Archive all(*opened->versions, opened->prefix, *codec);
+    const VersionUse use{at_option(options).value_or(PointTime{}), options.has("include-deleted"), cluster != nullptr,
+                         options.has("verify")};
+    if (const auto used = co_await use_versions(archive, all, *opened->versions, use); !used)
+      co_return exit_with(used.error().message);
+  } else if (options.has("include-deleted")) {
+    co_return exit_with("--include-deleted needs an s3:// location");
+  }
   backup::Meter meter(shards.at(0).clock(), options.number("throttle", 0));
   runtime::StopSource stop;
   runtime::Gate gate;
@@ -184,11 +173,14 @@ Checked<std::function<bool(std::string_view)>> names_option(const ParsedOptions&
   return name_matcher(join(list_items(options.text(name, name.starts_with("exclude") ? "" : ".*")), "|"));
 }
 
-Checked<std::int64_t> at_option(const ParsedOptions& options) {
+Checked<PointTime> at_option(const ParsedOptions& options) {
+  if (!options.has("at")) return PointTime{};
+  const std::string text = options.text("at", "");
   absl::Time time;
-  if (!options.has("at")) return INT64_MAX;
-  if (absl::ParseTime(absl::RFC3339_full, options.text("at", ""), &time, nullptr)) return absl::ToUnixMillis(time);
-  return complain("--at must be a time with its zone, such as 2027-01-31T09:30:00Z or 2027-01-31T18:30:00+09:00");
+  if (!absl::ParseTime(absl::RFC3339_full, text, &time, nullptr) || time == absl::InfiniteFuture())
+    return complain("--at must be a time with its zone, such as 2027-01-31T09:30:00Z or 2027-01-31T18:30:00+09:00");
+  const std::int64_t first_ms = absl::ToUnixMillis(time);
+  return PointTime{first_ms, first_ms + (text.contains('.') ? 0 : 999)};
 }
 
 std::string mebibytes_text(std::int64_t bytes) {

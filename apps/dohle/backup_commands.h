@@ -18,7 +18,7 @@ namespace dohle::app {
 inline constexpr const char* kLocationHelp =
     "REQUIRED: a directory, s3://bucket/prefix, gs://bucket/prefix or azure://container/prefix.";
 inline constexpr const char* kIncludeDeletedHelp =
-    "In an S3 bucket with versioning or Object Lock: also read deleted and pruned objects.";
+    "In an S3 bucket with versioning or Object Lock: also use deleted and pruned restore points.";
 
 int run_backup(const Arguments& arguments);
 int run_restore(const Arguments& arguments);
@@ -43,8 +43,15 @@ struct ArchiveOptions {
 // Regular expressions, separated by commas.
 [[nodiscard]] Checked<std::function<bool(std::string_view)>> names_option(const ParsedOptions& options,
                                                                           std::string_view name);
-// --at, or the end of time.
-[[nodiscard]] Checked<std::int64_t> at_option(const ParsedOptions& options);
+// The milliseconds that --at stands for, such as a whole second; the end of time without that option.
+struct PointTime {
+  std::int64_t first_ms = INT64_MAX;
+  std::int64_t last_ms = INT64_MAX;
+
+  [[nodiscard]] bool is_given() const { return last_ms != INT64_MAX; }
+  [[nodiscard]] bool names(std::int64_t time_ms) const { return first_ms <= time_ms && time_ms <= last_ms; }
+};
+[[nodiscard]] Checked<PointTime> at_option(const ParsedOptions& options);
 [[nodiscard]] std::string mebibytes_text(std::int64_t bytes);
 // One line, then one for each doubt, gap and loss. `points` are those of the archive. `damage` names an object that the
 // point lacks.

@@ -1,7 +1,5 @@
 #include "dohle/backup_pruning.h"
 
-#include <algorithm>
-#include <cstdio>
 #include <string>
 #include <vector>
 
@@ -13,30 +11,6 @@ namespace dohle::app {
 namespace {
 
 using runtime::Task;
-
-constexpr std::int64_t kMaxLikelyMonths = 36;
-
-// A schedule that means minutes has no point that is much older than its other rules allow, and takes its points at
-// most about that many minutes apart.
-Result<> check_minutes(const PruneCommand& command, const backup::Pruned& plan, std::int64_t now_ms) {
-  constexpr double kMsPerDay = 86'400'000;
-  const backup::Retention& rules = command.retention;
-  const std::int64_t calendar_days = std::max({rules.days, 7 * rules.weeks, 31 * rules.months});
-  std::int64_t previous_ms = plan.expired.empty() ? now_ms : plan.expired.back().time_ms;
-  if (calendar_days > 0 && plan.kept.size() > 1) previous_ms = std::max(previous_ms, plan.kept.end()[-2].time_ms);
-  const bool keeps_no_history = now_ms - previous_ms > 2 * rules.keep_ms;
-  const double reach_days = keeps_no_history ? 0 : 1.5 + static_cast<double>(calendar_days);
-  for (const backup::ManifestName& point : plan.expired) {
-    const double age_days = static_cast<double>(now_ms - point.time_ms) / kMsPerDay;
-    if (age_days <= reach_days || age_days > 31 * static_cast<double>(command.keep_minutes)) continue;
-    return fail(
-        Errc::kInvalidConfig,
-        fmt::format("Nothing was pruned: --keep {0}m would remove {1} restore points, such as {2}. Write --keep "
-                    "{3}s if you mean minutes, or --keep-monthly {0} for months",
-                    command.keep_minutes, plan.points, backup::time_text(point.time_ms), 60 * command.keep_minutes));
-  }
-  return {};
-}
 
 void print_prune_plan(const backup::Pruned& plan) {
   for (const backup::ManifestName& point : plan.expired) fmt::print("Remove: {}\n", backup::time_text(point.time_ms));
@@ -72,25 +46,13 @@ Result<> report_locked(const backup::Pruned& pruned, const std::string& location
 
 }  // namespace
 
-void warn_of_minutes(const PruneCommand& command) {
-  if (command.keep_minutes == 0) return;
-  fmt::print(stderr,
-             "Warning: --keep {0}m means {0} minutes. For months, use --keep-monthly {0}; --keep {1}s avoids this "
-             "warning.\n",
-             command.keep_minutes, 60 * command.keep_minutes);
-}
-
 Task<Result<PruneOutcome>> prune_and_print(ArchiveSession session, PruneCommand command) {
   const std::int64_t now_ms = session.shard.clock().wall_ms();
-  const bool may_mean_months = command.keep_minutes > 0 && command.keep_minutes <= kMaxLikelyMonths;
-  backup::Pruned pruned;
-  if (command.only_plans || may_mean_months) {
-    DOHLE_CO_ASSIGN(pruned, co_await backup::prune(session.archive, now_ms, command.retention, true));
-    if (command.only_plans) print_prune_plan(pruned);
-    if (may_mean_months) DOHLE_CO_TRY(check_minutes(command, pruned, now_ms));
-  }
-  if (!command.only_plans) {
-    DOHLE_CO_ASSIGN(pruned, co_await backup::prune(session.archive, now_ms, command.retention));
+  DOHLE_CO_ASSIGN(const backup::Pruned pruned,
+                  co_await backup::prune(session.archive, now_ms, command.retention, command.only_plans));
+  if (command.only_plans) {
+    print_prune_plan(pruned);
+  } else {
     fmt::print("Removed {} restore points and {} other objects.\n", pruned.points, pruned.objects);
   }
   if (pruned.suspended_by) fmt::print("{}\n", major_loss_text(*pruned.suspended_by));

@@ -1,15 +1,21 @@
-// Decides whether a command reads the deleted objects that a bucket with versioning or Object Lock still has.
+// Decides which of the noncurrent versions in a bucket with versioning or Object Lock a command reads.
 #pragma once
 
-#include <cstdint>
-
-#include <backup/stored/archive.h>
+#include "dohle/backup_commands.h"
 
 namespace dohle::app {
 
-// True if the restore point for `at_ms` was deleted, or with `checks_objects`, if it needs deleted objects. Prints what
-// it finds. `versions` is the same location as `current`, including what was deleted.
-[[nodiscard]] runtime::Task<Result<bool>> needs_deleted_objects(backup::Archive& current, backup::Archive& versions,
-                                                                std::int64_t at_ms, bool checks_objects);
+struct VersionUse {
+  PointTime at;
+  bool includes_deleted = false;
+  bool restores = false;
+  bool verifies = false;
+};
+// Makes `archive` fall back to `versions` if they can be listed, and prints what only they have. It lists deleted
+// points only if the command asks for them, names one, or has no other. A verification falls back only if it asks,
+// because it must not pass after a deletion. A restore without --at fails if only the newest points were deleted. `all`
+// is the same location in `versions`.
+[[nodiscard]] runtime::Task<Result<>> use_versions(backup::Archive& archive, backup::Archive& all,
+                                                   objects::ObjectStore& versions, VersionUse use);
 
 }  // namespace dohle::app

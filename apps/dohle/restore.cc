@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 
 #include "dohle/backup_commands.h"
+#include "dohle/restore_schemas.h"
 #include "tools/cli/name_matcher.h"
 
 namespace dohle::app {
@@ -25,8 +26,9 @@ constexpr int kExitWithLostOffsets = 2;
 
 struct RestoreCommand {
   backup::RestoreOptions options;
-  std::int64_t at_ms = INT64_MAX;
+  PointTime at = {};
   bool accepts_doubts = false;
+  bool accepts_schema_conflicts = false;
   bool only_plans = false;
   // The items of --topics and --exclude-topics.
   std::map<std::string, NameMatcher> patterns = {};
@@ -39,6 +41,7 @@ Checked<backup::RestoreOptions> restore_options_of(const ParsedOptions& options)
     DOHLE_ASSIGN(out.selects_topic, names_option(options, "topics"));
   }
   DOHLE_ASSIGN(out.excludes_topic, names_option(options, "exclude-topics"));
+  out.excludes_acls = options.has("exclude-acls");
   out.skips_damage = options.has("skip-damaged");
   DOHLE_ASSIGN(out.selects_group, names_option(options, "groups"));
   for (const auto& [name, new_name] : key_values(options.all("rename"))) out.new_names[name] = new_name;
@@ -51,18 +54,22 @@ Checked<backup::RestoreOptions> restore_options_of(const ParsedOptions& options)
   return out;
 }
 
-void warn_of_other_topics(const backup::Manifest& manifest, const std::vector<backup::ManifestName>& points,
-                          const backup::RestoreOptions& options) {
+// A sentence for each other point that has wanted topics which this one lacks.
+std::vector<std::string> left_out_topics(const backup::Manifest& manifest,
+                                         const std::vector<backup::ManifestName>& points,
+                                         const backup::RestoreOptions& options) {
   std::map<std::int64_t, std::vector<std::string>> topics_by_point;
   for (const auto& [name, copy] : manifest.other_topics) {
     if ((!options.selects_topic || options.selects_topic(name)) && !options.excludes_topic(name))
       topics_by_point[copy.point_ms].push_back(name);
   }
+  std::vector<std::string> sentences;
   for (const auto& [time_ms, topics] : topics_by_point) {
     if (find_by(points, &backup::ManifestName::time_ms, time_ms) == nullptr) continue;
-    options.warn(fmt::format("This point leaves out {} topics, such as {}, that you can restore with --at {}",
-                             topics.size(), topics.front(), backup::time_text(time_ms)));
+    sentences.push_back(fmt::format("This point leaves out {} topics, such as {}, that you can restore with --at {}",
+                                    topics.size(), topics.front(), backup::time_text(time_ms)));
   }
+  return sentences;
 }
 
 void print_point(const backup::Manifest& manifest, const std::vector<backup::ManifestName>& points,
@@ -77,7 +84,7 @@ void print_point(const backup::Manifest& manifest, const std::vector<backup::Man
   }
   for (const std::string& loss : losses) fmt::print("  Earlier loss: {}\n", loss);
   fmt::print("{}", lacks_text(manifest.summary));
-  warn_of_other_topics(manifest, points, options);
+  for (const std::string& sentence : left_out_topics(manifest, points, options)) options.warn(sentence);
   std::fflush(stdout);
 }
 
@@ -104,11 +111,16 @@ Task<Result<std::optional<std::string>>> objection_to(backup::Archive& archive, 
                                                       const RestoreCommand& command) {
   const backup::Summary& summary = point.manifest.summary;
   DOHLE_CO_ASSIGN(const auto losses, co_await backup::read_loss_state(archive));
-  if (losses.affects(point.name) && command.at_ms == INT64_MAX) {
+  if (losses.affects(point.name) && !command.at.is_given()) {
     co_return fmt::format(
         "The source lost most of its data before the newest point. Choose the last one before the loss with --at {}, "
         "or the newest with --at {}.",
         backup::time_text(losses.unaccepted->last_point_ms), backup::time_text(summary.time_ms));
+  }
+  if (!command.at.names(point.name.time_ms) && !left_out_topics(point.manifest, points, command.options).empty()) {
+    co_return fmt::format(
+        "Only other points have some of the wanted topics. Choose one of those points, or this one with --at {}.",
+        backup::time_text(point.name.time_ms));
   }
   if (summary.is_consistent() || command.accepts_doubts) co_return std::nullopt;
   // A later point may have the damage that --at is meant to avoid.
@@ -143,7 +155,7 @@ int print_restored(const backup::Restored& restored) {
 
 Task<Result<int>> restore_from(ArchiveSession session, RestoreCommand command) {
   backup::Archive& archive = session.archive;
-  DOHLE_CO_ASSIGN(const auto point, co_await backup::load_point(archive, command.at_ms));
+  DOHLE_CO_ASSIGN(const auto point, co_await backup::load_point(archive, command.at.last_ms));
   DOHLE_CO_ASSIGN(const auto points, co_await backup::list_points(archive));
   print_point(point.manifest, points, command.options);
   if (backup::is_in_future(point.name.time_ms, session.shard.clock().wall_ms())) {
@@ -153,6 +165,11 @@ Task<Result<int>> restore_from(ArchiveSession session, RestoreCommand command) {
   }
   DOHLE_CO_TRY(co_await check_patterns(archive, point.manifest, command));
   DOHLE_CO_ASSIGN(const auto objection, co_await objection_to(archive, point, points, command));
+  if (!command.accepts_schema_conflicts) {
+    command.options.find_schema_conflict = [&](std::vector<std::string> topics) {
+      return find_schema_conflict(session, point.manifest, std::move(topics));
+    };
+  }
   if (command.only_plans) {
     DOHLE_CO_ASSIGN(auto preview, co_await backup::preview_restore(*session.cluster, archive, point, command.options));
     if (objection) preview.refusals.push_back(*objection);
@@ -165,10 +182,12 @@ Task<Result<int>> restore_from(ArchiveSession session, RestoreCommand command) {
 }
 
 Checked<int> restore_with(const ParsedOptions& options) {
-  RestoreCommand command{
-      .options = {}, .accepts_doubts = options.has("accept-doubts"), .only_plans = options.has("plan")};
+  RestoreCommand command{.options = {},
+                         .accepts_doubts = options.has("accept-doubts"),
+                         .accepts_schema_conflicts = options.has("accept-schema-conflicts"),
+                         .only_plans = options.has("plan")};
   DOHLE_ASSIGN(command.options, restore_options_of(options));
-  DOHLE_ASSIGN(command.at_ms, at_option(options));
+  DOHLE_ASSIGN(command.at, at_option(options));
   for (const auto& [name, patterns] :
        {std::pair("topics", &command.patterns), {"exclude-topics", &command.exclusions}}) {
     for (const std::string& pattern : list_items(options.text(name, ""))) {
@@ -193,6 +212,7 @@ int run_restore(const Arguments& arguments) {
        {"topics", Takes::kText, "regular expressions", "Only these topics, their groups and the schemas."},
        {"exclude-topics", Takes::kText, "regular expressions",
         "Topics not to restore. The ACLs and quotas are restored."},
+       {"exclude-acls", Takes::kNothing, "", "Restore no ACLs, even if the topics are then open to everyone."},
        {"groups", Takes::kText, "regular expressions", "Only the offsets of these groups; '' for none."},
        {"rename", Takes::kText, "old=new", "Another name for a topic. May be repeated.", true},
        {"replication-factor", Takes::kInt, "replicas", "For all topics, instead of the original's."},
@@ -202,6 +222,8 @@ int run_restore(const Arguments& arguments) {
        {"plan", Takes::kNothing, "", "Only show what would be created, left out or refused."},
        {"include-deleted", Takes::kNothing, "", kIncludeDeletedHelp},
        {"skip-damaged", Takes::kNothing, "", "Restore what is intact, name the lost offsets, and exit with 2."},
+       {"accept-schema-conflicts", Takes::kNothing, "",
+        "Restore records whose schema ids mean something else in the target's registry."},
        {"accept-doubts", Takes::kNothing, "", "Restore a point that is not known to be consistent."}});
   return run_dohle_tool(parser, arguments, restore_with);
 }

@@ -198,6 +198,7 @@ class Backups:
                 *(dohle.binary(), 'restore', '--from', self._location, '--to', target.bootstrap_servers),
                 *('--to-config', target.properties_file(target.java_config()), '--groups', ''),
                 *('--topics', re.escape(ORDERS), '--rename', f'{ORDERS}={name}', *options),
+                *('--replication-factor', '1'),
             ],
             env=self._env,
         )

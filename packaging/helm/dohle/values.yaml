@@ -192,7 +192,7 @@ backup:
   secretName: "" # a Secret of environment variables for the store, such as AWS_ACCESS_KEY_ID and AWS_REGION
   keySecretName: "" # a Secret whose entry `key` encrypts the backup; keep a copy outside this cluster
   every: 15m
-  keep: 2d # "" and 0 turn a rule off; without any rule, nothing is pruned
+  keep: 2d # in d, h or s; "" and 0 turn a rule off; without any rule, nothing is pruned
   keepDaily: 7
   keepWeekly: 4
   keepMonthly: 0

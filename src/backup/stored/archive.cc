@@ -153,8 +153,18 @@ Error Archive::error_in(std::string_view key, const Error& cause) const {
                                   cause.code == Errc::kCorrupt ? "is damaged" : "cannot be read", cause.message)};
 }
 
-Task<Result<std::string>> Archive::get_once(std::string key, objects::ByteRange range) {
-  auto bytes = co_await store_.get(prefix_ + key, range);
+template <typename T>
+Task<Result<T>> Archive::with_fallback(std::function<Task<Result<T>>(objects::ObjectStore&)> read) {
+  Result<T> current = co_await read(store_);
+  if (current || versions_.store == nullptr) co_return current;
+  if (!is_damage(current.error()) && objects::is_transient(current.error())) co_return current;
+  Result<T> first = co_await read(*versions_.store);
+  if (first && versions_.on_first_read) std::exchange(versions_.on_first_read, {})();
+  co_return first;
+}
+
+Task<Result<std::string>> Archive::get_once(objects::ObjectStore& store, std::string key, objects::ByteRange range) {
+  auto bytes = co_await store.get(prefix_ + key, range);
   if (bytes) co_return bytes;
   if (bytes.error().code == Errc::kOffsetOutOfRange) co_return std::string();
   if (bytes.error().code == Errc::kNotFound)
@@ -165,9 +175,10 @@ Task<Result<std::string>> Archive::get_once(std::string key, objects::ByteRange 
 }
 
 template <typename T>
-Task<Result<T>> Archive::read_once(std::string key, Result<T> (*decode)(std::string_view)) {
+Task<Result<T>> Archive::read_once(objects::ObjectStore& store, std::string key,
+                                   Result<T> (*decode)(std::string_view)) {
   constexpr bool kIsSummary = std::is_same_v<T, Summary>;
-  auto bytes = co_await get_once(key, {0, kIsSummary ? kMaxSummaryBytes : kMaxEncodedBytes + 1});
+  auto bytes = co_await get_once(store, key, {0, kIsSummary ? kMaxSummaryBytes : kMaxEncodedBytes + 1});
   if (!bytes) co_return fail(bytes.error());
   bytes = codec_.decrypt_frames(key, *bytes, kIsSummary ? 1 : SIZE_MAX);
   Result<T> value = bytes ? decode(*bytes) : fail(bytes.error());
@@ -175,23 +186,23 @@ Task<Result<T>> Archive::read_once(std::string key, Result<T> (*decode)(std::str
   co_return value;
 }
 
-Task<Result<Summary>> Archive::read_summary(std::string key) {
-  co_return co_await with_retries([&] { return read_once(key, decode_summary); });
+template <typename T>
+Task<Result<T>> Archive::read(std::string key, Result<T> (*decode)(std::string_view)) {
+  const auto read_from = [&](objects::ObjectStore& store) { return read_once(store, key, decode); };
+  co_return co_await with_retries([&] { return with_fallback<T>(read_from); });
 }
 
-Task<Result<Manifest>> Archive::read_manifest(std::string key) {
-  co_return co_await with_retries([&] { return read_once(key, decode_manifest); });
-}
+Task<Result<Summary>> Archive::read_summary(std::string key) { return read(std::move(key), decode_summary); }
 
-Task<Result<Index>> Archive::read_index(std::string key) {
-  co_return co_await with_retries([&] { return read_once(key, decode_index); });
-}
+Task<Result<Manifest>> Archive::read_manifest(std::string key) { return read(std::move(key), decode_manifest); }
 
-Task<Result<>> Archive::load_once(LoadedPack& loaded) {
+Task<Result<Index>> Archive::read_index(std::string key) { return read(std::move(key), decode_index); }
+
+Task<Result<>> Archive::load_once(objects::ObjectStore& store, LoadedPack& loaded) {
   const std::vector<Chunk>& chunks = loaded.pack.chunks;
   const auto from = static_cast<std::uint64_t>(chunks.front().position);
   const auto to = static_cast<std::uint64_t>(chunks.back().position + chunks.back().size);
-  if (from < to) loaded.bytes = co_await get_once(loaded.pack.key, {from, to - from});
+  if (from < to) loaded.bytes = co_await get_once(store, loaded.pack.key, {from, to - from});
   if (!loaded.bytes) co_return fail(loaded.bytes.error());
   for (const Chunk& chunk : chunks) {
     if (crc32c(stored_bytes(loaded, chunk)) != chunk.crc32c) co_return fail(Errc::kCorrupt);
@@ -201,7 +212,8 @@ Task<Result<>> Archive::load_once(LoadedPack& loaded) {
 
 Task<Result<LoadedPack>> Archive::read_chunks(Pack pack) {
   LoadedPack loaded{std::move(pack), {}};
-  const Result<> read = co_await with_retries([&] { return load_once(loaded); });
+  const auto load_from = [&](objects::ObjectStore& store) { return load_once(store, loaded); };
+  const Result<> read = co_await with_retries([&] { return with_fallback<void>(load_from); });
   if (!read && !is_damage(read.error())) co_return fail(read.error());
   co_return loaded;
 }
@@ -214,13 +226,18 @@ Result<Bytes> Archive::batches_of(const LoadedPack& loaded, const Chunk& chunk, 
 
 Task<Result<std::vector<objects::ObjectInfo>>> Archive::list(std::string_view folder) {
   std::vector<objects::ObjectInfo> listed;
+  const bool lists_versions =
+      versions_.store != nullptr && (folder != kManifestFolder || versions_.lists_deleted_points);
+  objects::ObjectStore& store = lists_versions ? *versions_.store : store_;
   objects::ListRequest request{.prefix = prefix_ + std::string(folder)};
   do {
-    DOHLE_CO_ASSIGN(objects::ListPage page, co_await with_retries([&] { return store_.list(request); }));
+    DOHLE_CO_ASSIGN(objects::ListPage page, co_await with_retries([&] { return store.list(request); }));
     for (const objects::ObjectInfo& object : page.objects) {
       if (!object.key.starts_with(prefix_)) continue;
       std::string key = object.key.substr(prefix_.size());
-      if (listed.empty() || listed.back().key != key) listed.push_back({std::move(key), object.size});
+      if (listed.empty() || listed.back().key != key) listed.push_back({std::move(key), 0});
+      // A truncated version does not hide a whole one.
+      listed.back().size = std::max(listed.back().size, object.size);
     }
     request.page_token = std::move(page.next_page_token);
   } while (!request.page_token.empty());

@@ -228,6 +228,35 @@ Task<Result<>> verify_point(Archive& archive, const Manifest& manifest, Meter& m
   co_return fail(Errc::kCorrupt, fmt::format("{}", fmt::join(damage_sentences(damage), "\n")));
 }
 
+Task<Result<>> read_records(Archive& archive, const Manifest& manifest, std::vector<std::string> topics, Meter& meter,
+                            std::function<bool(const client::ConsumerRecord&)> visit) {
+  constexpr std::size_t kRecordsAtOnce = 2'048;
+  WantedOffsets wanted;
+  std::map<std::int64_t, TopicPartition> partitions;
+  for (const std::string& name : topics) {
+    want_topic(manifest.topics.at(name), wanted);
+    for (std::int32_t index = 0; const Log& log : manifest.topics.at(name).logs) partitions[log.id] = {name, index++};
+  }
+  bool is_stopped = false;
+  const auto visit_chunk = [&](const Chunk& chunk, Bytes batches) -> Result<> {
+    const Slice frame = Slice::copy_of(batches);
+    client::FetchedRecords fetched(partitions.at(chunk.log), frame, frame.bytes(), chunk.from, chunk.hidden,
+                                   client::IsolationLevel::kReadCommitted, false);
+    while (!fetched.exhausted()) {
+      client::ConsumerRecords taken;
+      if (const auto read = fetched.take(kRecordsAtOnce, taken); !read)
+        return fail(Errc::kCorrupt, read.error().message);
+      is_stopped = !std::all_of(taken.begin(), taken.end(), visit);
+      if (is_stopped) return fail(Errc::kCancelled);
+    }
+    return {};
+  };
+  Damage damage;
+  const ChunkReading reading{.phase = "Checking", .visit = visit_chunk, .damage = &damage};
+  const Result<> read = co_await read_packs(archive, manifest, std::move(wanted), meter, reading);
+  co_return is_stopped ? Result<>{} : read;
+}
+
 Task<Result<Pruned>> prune(Archive& archive, std::int64_t now_ms, Retention retention, bool only_plans) {
   // Before the manifests, so that the run of each of these objects has one.
   DOHLE_CO_ASSIGN(const ObjectSizes sizes, co_await archive.list_data());

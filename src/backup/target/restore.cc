@@ -1,7 +1,6 @@
 #include <backup/restore.h>
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -47,6 +46,7 @@ class Restorer {
     restored_.earlier_topics = checked.earlier_topics;
     Damage* const damage = options_.skips_damage ? &restored_.damage : nullptr;
     meter.begin("Creating topics", 0);
+    DOHLE_CO_TRY(co_await create_acls(std::move(checked.acls.before_writing)));
     DOHLE_CO_TRY(co_await create_topics());
     const auto batches = in_batches(map_keys(plan_));
     for (const auto& names : batches) {
@@ -58,8 +58,8 @@ class Restorer {
     for (const auto& names : batches) {
       DOHLE_CO_TRY(result_of(co_await retry([&] { return open_topics(names); }), "make the topics writable"));
     }
-    // Last, because an ACL may take the rights of this client away.
-    if (!options_.selects_topic) DOHLE_CO_TRY(co_await restore_access());
+    if (!options_.selects_topic) DOHLE_CO_TRY(co_await restore_quotas());
+    DOHLE_CO_TRY(co_await create_acls(std::move(checked.acls.after_writing)));
     restored_.topics = std::ssize(plan_);
     co_return restored_;
   }
@@ -168,23 +168,17 @@ class Restorer {
   }
 
   // Adds what the target lacks, and changes nothing that it has.
-  Task<Result<>> restore_access() {
+  Task<Result<>> restore_quotas() {
     if (mirror::Quotas quotas = point_.manifest.quotas; !quotas.empty()) {
       DOHLE_CO_ASSIGN(const auto present, result_of(co_await mirror::list_quotas(admin_), "read the quotas"));
       std::erase_if(quotas, [&present](const auto& quota) { return present.contains(quota.first); });
       DOHLE_CO_TRY(result_of(co_await mirror::set_quotas(admin_, std::move(quotas)), "restore the quotas"));
     }
-    std::set<security::Acl> acls;
-    for (security::Acl acl : point_.manifest.acls) {
-      if (acl.resource == security::AclResource::kTopic && acl.pattern == security::AclPattern::kLiteral) {
-        acl.name = find_or(options_.new_names, acl.name, acl.name);
-      }
-      acls.insert(std::move(acl));
-    }
-    const auto created = co_await mirror::create_acls(admin_, std::move(acls));
-    // check_restore() has warned about it.
-    if (!created && created.error().code == ErrorCode::kSecurityDisabled) co_return Result<>{};
-    co_return result_of(created, "restore the ACLs");
+    co_return Result<>{};
+  }
+
+  Task<Result<>> create_acls(mirror::Acls acls) {
+    co_return result_of(co_await mirror::create_acls(admin_, std::move(acls)), "restore the ACLs");
   }
 
   client::Cluster& cluster_;

@@ -45,8 +45,7 @@ class RestoreChecker {
 
   Task<Result<CheckedRestore>> run(Archive& archive) {
     DOHLE_CO_TRY(result_of(co_await admin_.refresh_metadata(), "reach the target"));
-    const auto brokers = static_cast<std::int32_t>(cluster_.metadata().nodes.size());
-    DOHLE_CO_ASSIGN(plan_, plan_restore(point_, options_, brokers));
+    DOHLE_CO_ASSIGN(plan_, plan_restore(point_, options_));
     list_unselected_topics();
     DOHLE_CO_TRY(co_await check_existing_topics());
     DOHLE_CO_TRY(co_await for_each_concurrently(map_keys(plan_),
@@ -56,13 +55,13 @@ class RestoreChecker {
     DOHLE_CO_TRY(co_await check_groups());
     DOHLE_CO_TRY(co_await check_access());
     DOHLE_CO_TRY(co_await check_objects(archive));
-    co_return CheckedRestore{std::move(plan_), std::move(preview_), earlier_topics_};
+    DOHLE_CO_TRY(co_await check_schemas());
+    co_return CheckedRestore{std::move(plan_), std::move(preview_), std::ssize(earlier_), std::move(acls_)};
   }
 
  private:
   void refuse(std::string sentence) {
-    if (preview_.refusals.empty() || preview_.refusals.back() != sentence)
-      preview_.refusals.push_back(std::move(sentence));
+    if (std::ranges::count(preview_.refusals, sentence) == 0) preview_.refusals.push_back(std::move(sentence));
   }
 
   void list_unselected_topics() {
@@ -84,17 +83,12 @@ class RestoreChecker {
         const PlannedTopic& topic = plan_.at(name);
         if (link.mirror_source == topic.link) continue;
         if (link.promoted_from == topic.link && link.mirror_source.empty()) {
-          ++earlier_topics_;
+          earlier_.emplace(name, topic);
           preview_.left_out.push_back(fmt::format("topic {}: restored before", name));
         } else if (!topic.is_optional) {
           refuse(conflict_text(name, link));
-        } else if (cluster_.metadata().topic(name)->id == topic.stored->id) {
-          preview_.left_out.push_back(fmt::format("topic {}: the target has it", name));
         } else {
-          options_.warn(
-              fmt::format("The target has another {0}, so schema ids in the records may not resolve. To give "
-                          "a second registry the schemas, restore {0} with --rename",
-                          name));
+          preview_.left_out.push_back(fmt::format("topic {}: the target has it", name));
         }
         plan_.erase(name);
       }
@@ -112,6 +106,11 @@ class RestoreChecker {
     if (is_temporary(validated.error())) co_return fail(error_of(validated.error(), "check the topic " + name));
     if (validated.error().code == ErrorCode::kInvalidConfig && co_await rejects_link(admin_, name, topic.link)) {
       refuse("The target cannot keep offsets: it is not Dohle");
+    } else if (validated.error().code == ErrorCode::kInvalidReplicationFactor && !options_.replicas) {
+      refuse(
+          fmt::format("The target has too few brokers for topics with {} replicas; add brokers, or accept fewer "
+                      "replicas with --replication-factor",
+                      topic.replicas));
     } else {
       refuse(fmt::format("The target cannot create the topic {}: {}", name, validated.error().message));
     }
@@ -140,18 +139,13 @@ class RestoreChecker {
   }
 
   void list_topics() {
-    std::int64_t reduced = 0;
     for (const auto& [name, topic] : plan_) {
-      if (topic.replicas < topic.stored->replicas && !options_.replicas) ++reduced;
       std::int64_t offsets = 0;
       for (const Log& log : topic.stored->logs) offsets += log.end - log.start;
       preview_.created.push_back(fmt::format("topic {}{}: {} partitions, {} replicas, {} offsets", name,
                                              name == topic.source_name ? "" : " from " + topic.source_name,
                                              topic.stored->logs.size(), topic.replicas, offsets));
     }
-    if (reduced > 0)
-      options_.warn(
-          fmt::format("{} topics get fewer replicas than they had, because the target lacks brokers", reduced));
   }
 
   // Any broker checks the group's ACL before it rejects a partition that cannot exist.
@@ -207,19 +201,32 @@ class RestoreChecker {
                                              [this](const std::string& name) { return check_group_rights(name); });
   }
 
-  Task<Result<>> check_access() {
-    std::size_t acls = point_.manifest.acls.size();
-    const std::size_t quotas = point_.manifest.quotas.size();
-    if (acls + quotas == 0) co_return Result<>{};
-    if (options_.selects_topic) {
-      options_.warn(fmt::format(
-          "--topics leaves out the point's {} ACLs and {} quotas; a restore with only --exclude-topics includes them",
-          acls, quotas));
-      co_return Result<>{};
-    }
+  Task<void> check_acls() {
+    const bool is_source = cluster_.metadata().cluster_id == point_.manifest.summary.cluster_id;
+    if (options_.excludes_acls || (point_.manifest.acls.empty() && !is_source)) co_return;
     const auto present = co_await mirror::list_acls(admin_);
-    if (!present && present.error().code == ErrorCode::kSecurityDisabled && std::exchange(acls, 0) > 0)
-      options_.warn("The target has no authorizer: the ACLs are not restored, and everyone has access to everything");
+    if (present || present.error().code != ErrorCode::kSecurityDisabled) {
+      RestorePlan restored = plan_;
+      restored.insert(earlier_.begin(), earlier_.end());
+      acls_ = plan_acls(point_.manifest, restored, options_, present.value_or(mirror::Acls{}), is_source);
+    } else if (!point_.manifest.acls.empty()) {
+      refuse(
+          "The point has ACLs, but the target has no authorizer, so everyone would have access to the restored "
+          "topics; set authorizer.class.name there, or accept that with --exclude-acls");
+    }
+  }
+
+  Task<Result<>> check_access() {
+    co_await check_acls();
+    const std::size_t acls = acls_.before_writing.size() + acls_.after_writing.size();
+    std::size_t quotas = point_.manifest.quotas.size();
+    if (options_.selects_topic && point_.manifest.acls.size() + quotas > 0) {
+      options_.warn(
+          fmt::format("--topics leaves out the point's {} ACLs and {} quotas, except denials on the restored "
+                      "topics; a restore with only --exclude-topics includes them",
+                      point_.manifest.acls.size(), std::exchange(quotas, 0)));
+    }
+    if (acls + quotas == 0) co_return Result<>{};
     protocol::DescribeClusterRequest request;
     request.include_cluster_authorized_operations = true;
     DOHLE_CO_ASSIGN(const auto reply,
@@ -227,7 +234,7 @@ class RestoreChecker {
     // Without Describe, which Alter implies, a broker reports no operation at all.
     const std::int32_t operations = reply->cluster_authorized_operations;
     if (acls > 0 && is_denied(operations, AclOperation::kAlter))
-      refuse("The restore needs Alter on the cluster for the ACLs");
+      refuse("The restore needs Alter on the cluster for the ACLs, or --exclude-acls");
     if (quotas > 0 && operations != 0 && is_denied(operations, AclOperation::kAlterConfigs))
       refuse("The restore needs AlterConfigs on the cluster for the quotas");
     preview_.created.push_back(fmt::format("{} ACLs and {} quotas, unless the target has them", acls, quotas));
@@ -245,13 +252,29 @@ class RestoreChecker {
     co_return Result<>{};
   }
 
+  Task<Result<>> check_schemas() {
+    const std::string& schemas = point_.manifest.schemas_topic;
+    if (!options_.find_schema_conflict || !point_.manifest.topics.contains(schemas)) co_return Result<>{};
+    if (cluster_.metadata().topic(schemas) == nullptr || plan_.contains(schemas) || earlier_.contains(schemas))
+      co_return Result<>{};
+    std::vector<std::string> topics;
+    for (const auto& [name, topic] : plan_) {
+      if (topic.source_name != schemas) topics.push_back(topic.source_name);
+    }
+    if (topics.empty()) co_return Result<>{};
+    DOHLE_CO_ASSIGN(const auto conflict, co_await options_.find_schema_conflict(std::move(topics)));
+    if (conflict) refuse(*conflict);
+    co_return Result<>{};
+  }
+
   client::Cluster& cluster_;
   client::Admin admin_{cluster_};
   const RestorePoint& point_;
   const RestoreOptions& options_;
   RestorePlan plan_;
   RestorePreview preview_;
-  std::int64_t earlier_topics_ = 0;
+  RestorePlan earlier_;  // that an earlier restore has finished
+  AclSteps acls_;
 };
 
 }  // namespace

@@ -14,6 +14,7 @@ struct CheckedRestore {
   RestorePlan plan;  // without the topics that need no work
   RestorePreview preview;
   std::int64_t earlier_topics = 0;  // an earlier restore has finished them
+  AclSteps acls = {};
 };
 // Changes nothing, and reports the warnings. Leaves the target with the metadata of all topics.
 [[nodiscard]] runtime::Task<Result<CheckedRestore>> check_restore(client::Cluster& target, Archive& archive,

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <base/topic_name.h>
 #include <fmt/format.h>
@@ -22,11 +24,8 @@ constexpr auto kKeepingSettings = std::to_array<std::pair<const char*, const cha
 mirror::EffectiveSettings wanted_settings(const Manifest& manifest, const PlannedTopic& topic,
                                           const RestoreOptions& options) {
   mirror::EffectiveSettings wanted = manifest.settings_of(*topic.stored);
-  PropertyMap overrides = options.settings;
-  const auto min_isr = parse_number<std::int32_t>(setting_text(wanted.values, "min.insync.replicas"));
-  if (topic.replicas < topic.stored->replicas && min_isr > topic.replicas)
-    overrides.try_emplace("min.insync.replicas", std::to_string(topic.replicas));
-  for (const auto& [key, value] : overrides) {
+  mirror::limit_min_isr(wanted, topic.stored->replicas, topic.replicas);
+  for (const auto& [key, value] : options.settings) {
     wanted.values[key] = value;
     wanted.origins[key] = mirror::SettingOrigin::kOwn;
   }
@@ -40,9 +39,19 @@ mirror::SettingChanges changes_to_reach(const mirror::EffectiveSettings& wanted,
                                   {.is_migration = true, .keeps_offsets = true, .copies = all});
 }
 
+bool applies_to_topic(const security::Acl& acl, std::string_view topic) {
+  return acl.resource == security::AclResource::kTopic && mirror::matches_name(acl, topic);
+}
+
+// A denial for everyone would keep the restore from reading the records back.
+bool hides_records(const security::Acl& denial) {
+  return (denial.operation == security::AclOperation::kRead || denial.operation == security::AclOperation::kAll) &&
+         (denial.principal != security::kWildcardPrincipal || denial.host != security::kWildcard);
+}
+
 }  // namespace
 
-Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions& options, std::int32_t brokers) {
+Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions& options) {
   const Manifest& manifest = point.manifest;
   const auto is_selected = [&options](const std::string& name) {
     return (!options.selects_topic || options.selects_topic(name)) && !options.excludes_topic(name);
@@ -58,7 +67,7 @@ Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions
     const std::string& new_name = options.new_names.contains(name) ? options.new_names.at(name) : name;
     const PlannedTopic topic{name, &stored,
                              fmt::format("backup/{}/{}/{}", time_text(point.name.time_ms), point.name.run, name),
-                             options.replicas.value_or(std::min(stored.replicas, brokers)), !is_selected(name)};
+                             options.replicas.value_or(stored.replicas), !is_selected(name)};
     if (is_internal_topic(new_name) || !plan.try_emplace(new_name, topic).second)
       return fail(Errc::kInvalidConfig, fmt::format("{} cannot be restored as {}: that name is taken", name, new_name));
   }
@@ -102,6 +111,41 @@ SettingSteps plan_settings(const Manifest& manifest, const PlannedTopic& topic, 
   }
   steps.after_writing[std::string(protocol::kMirrorSourceConfig)] = std::nullopt;
   steps.after_writing[std::string(protocol::kMirrorPromotedFromConfig)] = topic.link;
+  return steps;
+}
+
+AclSteps plan_acls(const Manifest& manifest, const RestorePlan& plan, const RestoreOptions& options,
+                   const mirror::Acls& present, bool is_source) {
+  AclSteps steps;
+  if (options.excludes_acls) return steps;
+  const auto add = [&present](security::Acl acl, mirror::Acls& step) {
+    if (!present.contains(acl)) step.insert(std::move(acl));
+  };
+  const auto renamed = [&options](security::Acl acl) {
+    if (acl.resource == security::AclResource::kTopic && acl.pattern == security::AclPattern::kLiteral)
+      acl.name = find_or(options.new_names, acl.name, acl.name);
+    return acl;
+  };
+  if (!options.selects_topic) {
+    for (const security::Acl& acl : manifest.acls) add(renamed(acl), steps.after_writing);
+  }
+  mirror::Acls denials = manifest.acls;
+  if (is_source) denials.insert(present.begin(), present.end());
+  std::erase_if(denials, [](const security::Acl& acl) { return acl.permission != security::AclPermission::kDeny; });
+  for (const auto& [name, topic] : plan) {
+    if (is_source && options.selects_topic && name == topic.source_name) continue;
+    const auto applies = [&name](const security::Acl& acl) { return applies_to_topic(acl, name); };
+    for (security::Acl denial : denials) {
+      if (!applies_to_topic(denial, topic.source_name) || (applies(denial) && present.contains(denial))) continue;
+      // A pattern that is restored as it is may cover the topic; otherwise it must not reach the target's own topics.
+      if (options.selects_topic || !applies(denial))
+        std::tie(denial.name, denial.pattern) = std::pair(name, security::AclPattern::kLiteral);
+      // With allow.everyone.if.no.acl.found, a topic's first ACL closes it to the restore too.
+      const bool is_early = hides_records(denial) && std::ranges::any_of(present, applies);
+      add(std::move(denial), is_early ? steps.before_writing : steps.after_writing);
+    }
+  }
+  for (const security::Acl& acl : steps.before_writing) steps.after_writing.erase(acl);
   return steps;
 }
 

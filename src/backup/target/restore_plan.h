@@ -6,6 +6,7 @@
 #include <string>
 
 #include <backup/restore.h>
+#include <mirror/migrating/acl_copies.h>
 
 namespace dohle::backup {
 
@@ -19,8 +20,7 @@ struct PlannedTopic {
 };
 using RestorePlan = std::map<std::string, PlannedTopic>;  // by the name on the target
 
-[[nodiscard]] Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions& options,
-                                               std::int32_t brokers);
+[[nodiscard]] Result<RestorePlan> plan_restore(const RestorePoint& point, const RestoreOptions& options);
 
 // With the settings that the original had of its own, and the link.
 [[nodiscard]] mirror::NewTopic topic_to_create(const Manifest& manifest, std::string name, const PlannedTopic& topic,
@@ -35,6 +35,16 @@ struct SettingSteps {
 [[nodiscard]] SettingSteps plan_settings(const Manifest& manifest, const PlannedTopic& topic,
                                          const RestoreOptions& options, const mirror::EffectiveSettings& present,
                                          std::int64_t now_ms);
+
+struct AclSteps {
+  mirror::Acls before_writing;  // without these, the target's ACLs would expose records during the restore
+  mirror::Acls after_writing;   // any of these could take the rights of the restore away
+};
+// The ACLs that the target lacks. A topic gets the denials of its original under any name, also in a restore of some
+// topics. `present` are the target's ACLs; if it `is_source`, they supersede the point's for a topic that keeps its
+// name.
+[[nodiscard]] AclSteps plan_acls(const Manifest& manifest, const RestorePlan& plan, const RestoreOptions& options,
+                                 const mirror::Acls& present, bool is_source);
 
 // With the offsets in the plan's topics only, under their new names. A whole restore also has the groups with only
 // settings.

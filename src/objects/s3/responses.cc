@@ -84,8 +84,7 @@ std::optional<ListPage> listed_page(pugi::xml_node result, const char* entry_nam
     const auto size = parse_unsigned(xml_text(entry.child("Size")));
     const auto modified_ms = parse_time_ms(xml_text(entry.child("LastModified")));
     if (!key || key->empty() || !size || !modified_ms) return std::nullopt;
-    if (out.objects.empty() || out.objects.back().key != *key)
-      out.objects.push_back({std::move(*key), *size, xml_text(entry.child(tag_name)), *modified_ms});
+    out.objects.push_back({std::move(*key), *size, xml_text(entry.child(tag_name)), *modified_ms});
   }
   return out;
 }

@@ -18,7 +18,7 @@ namespace dohle::objects {
 [[nodiscard]] std::string error_code_in(const http::ClientResponse& response);
 // Of ListObjectsV2. Nothing if the listing is incomplete or not valid.
 [[nodiscard]] std::optional<ListPage> parse_listing(std::string_view xml);
-// The same of ListObjectVersions: the first version of each key, with its id as the ETag. The token has the version's
+// The same of ListObjectVersions: all versions, each with its id as the ETag. The token has the version's
 // marker, a line break, and the key's marker.
 [[nodiscard]] std::optional<ListPage> parse_versions(std::string_view xml);
 

@@ -246,22 +246,21 @@ Result<std::string> S3Client::read_metadata(const std::string& key, const std::s
 }
 
 Result<std::string> S3Client::read(const std::string& key, ByteRange range) {
-  auto current = get(key, range);
-  if (current || current.error().code != Errc::kNotFound || !options_.includes_deleted) return current;
+  if (!options_.reads_first_versions) return get(key, range);
+  std::optional<std::string> oldest;
   ListRequest listing{.prefix = key};
   do {
     DOHLE_ASSIGN(ListPage page, list(listing));
-    if (!page.objects.empty()) {
-      const ObjectInfo& first = page.objects.front();
-      return first.key == key ? get(key, range, "?versionId=" + http::encode_percent(first.etag)) : current;
+    for (ObjectInfo& version : page.objects) {
+      if (version.key == key) oldest = std::move(version.etag);
     }
     listing.page_token = std::move(page.next_page_token);
   } while (!listing.page_token.empty());
-  return current;
+  return get(key, range, oldest ? "?versionId=" + http::encode_percent(*oldest) : "");
 }
 
 http::ClientRequest S3Client::list_request(const ListRequest& listing) const {
-  if (options_.includes_deleted) return request_for("GET", "", versions_query(listing));
+  if (options_.reads_first_versions) return request_for("GET", "", versions_query(listing));
   std::string query;
   if (!listing.page_token.empty()) query = "continuation-token=" + http::encode_percent(listing.page_token) + "&";
   query += fmt::format("encoding-type=url&list-type=2&max-keys={}&prefix={}", listing.max_keys,
@@ -270,7 +269,7 @@ http::ClientRequest S3Client::list_request(const ListRequest& listing) const {
 }
 
 std::optional<ListPage> S3Client::parse_page(std::string_view body) const {
-  return options_.includes_deleted ? parse_versions(body) : parse_listing(body);
+  return options_.reads_first_versions ? parse_versions(body) : parse_listing(body);
 }
 
 }  // namespace dohle::objects

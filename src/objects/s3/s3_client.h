@@ -29,7 +29,7 @@ class S3Client final : public RestClient {
   [[nodiscard]] Result<> check_bucket();
   [[nodiscard]] Result<> put_tags(const std::string& key, const ObjectTags& tags);
   [[nodiscard]] Result<std::string> read_metadata(const std::string& key, const std::string& name);
-  // Like get(), but follows S3Options::includes_deleted.
+  // Like get(), but follows S3Options::reads_first_versions.
   [[nodiscard]] Result<std::string> read(const std::string& key, ByteRange range);
 
   Result<std::string> put(const std::string& key, std::string_view bytes, const WriteCondition& condition,

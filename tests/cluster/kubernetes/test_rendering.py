@@ -143,6 +143,7 @@ def test_backup():
     expect('write_client_properties backup.*--to=s3://vault/a.*--keep-daily=7.*--key-file=', text)
     assert '--keep-monthly' not in text and render('--set=backup=null') == render()
     expect('must be on a volume', render('--set=backup.enabled=true,backup.url=/backups', succeeds=False))
+    expect('keep', render('--set=backup.enabled=true,backup.url=s3://vault,backup.keep=12m', succeeds=False))
 
 
 def test_bad_values():

@@ -70,18 +70,11 @@ def test_minutes_do_not_pass_for_months_and_a_plan_is_exact(source, backup):
         source.write('orders', ['more'])
         shifted(backup, f'-{days}d').take(source)
     files, points = backup.files('*/*'), backup.points()
-    assert 'Nothing was pruned' in backup.run('--prune', '--keep', '6m', code=1)
+    for command in ['--prune'], ['--from', source.address]:
+        assert '--keep-monthly 6 for months, or --keep 360s' in backup.run(*command, '--keep', '6m', code=1)
     plan = backup.run('--prune', '--keep', '360s', '--plan')
     assert backup.files('*/*') == files and re.findall('Remove: (.*)', plan) == points[:-1]
     assert re.search('would remove (.* objects)', plan)[1] in backup.run('--prune', '--keep', '360s')
-    assert 'means 6 minutes' in backup.take(source, '--keep', '6m')
-
-
-@needs_faketime
-@pytest.mark.parametrize('rules', [[], ['--keep-daily', 1]])
-def test_a_daily_schedule_with_minutes_fails_its_first_prune(source, backup, rules):
-    shifted(backup, '-1d').take(source, '--keep', '6m')
-    assert 'Nothing was pruned' in backup.take(source, '--keep', '6m', *rules, code=1)
 
 
 @needs_faketime
@@ -175,7 +168,8 @@ def test_a_locked_bucket_is_restored_after_plain_deletes(source, target, sandbox
         minio.request('DELETE', f'{bucket.name}/{key}')
     assert points[0] in backup.run('--list', code=None)
     assert '--include-deleted' in backup.run('--verify', code=1)
-    assert 'noncurrent versions' in backup.restore(target)
+    choice = ['--at', points[-1]] if folder.startswith('all') else []
+    assert 'noncurrent versions' in backup.restore(target, *choice)
     assert target.read('orders') == source.read('orders')
     backup.take(source)
     if not folder:  # The new point does not know the deleted ones.
@@ -184,6 +178,36 @@ def test_a_locked_bucket_is_restored_after_plain_deletes(source, target, sandbox
     assert f'{points[0]} consistent' in backup.run('--list', '--include-deleted')
     backup.restore(target, '--at', points[0], '--rename', 'orders=early')
     assert target.values('early') == [b'first'] * 10
+
+
+@pytest.mark.parametrize(('folder', 'size'), [('', None), ('data/', None), ('data/', 0), ('manifests/', 1)])
+def test_a_locked_bucket_is_restored_after_overwrites(source, target, sandbox, minio, folder, size):
+    bucket = minio.create_bucket(f'locked-{secrets.token_hex(4)}', is_locked=True)
+    backup = Backup(sandbox, f's3://{bucket.name}', minio.env)
+    backup.take(source)
+    for key in 2 * bucket.keys(folder):
+        body = os.urandom(len(minio.request('GET', f'{bucket.name}/{key}').content) if size is None else size)
+        minio.request('PUT', f'{bucket.name}/{key}', body=body)
+    assert '--include-deleted' in backup.run('--verify', code=1)
+    assert 'intact' in backup.run('--verify', '--include-deleted')
+    assert 'noncurrent versions' in backup.restore(target)
+    assert target.read('orders') == source.read('orders')
+
+
+def test_a_missing_pack_does_not_change_the_point(source, target, sandbox, minio):
+    bucket = minio.create_bucket(f'locked-{secrets.token_hex(4)}', is_locked=True)
+    backup = Backup(sandbox, f's3://{bucket.name}', minio.env)
+    backup.take(source)
+    packs = [key for key in bucket.keys() if key.endswith('.pack')]
+    source.write('orders', ['wrong'])
+    backup.take(source)
+    good, later = backup.points()
+    for key in [*packs, bucket.keys('manifests/')[-1]]:
+        minio.request('DELETE', f'{bucket.name}/{key}')
+    assert f'--include-deleted --at {good}' in backup.run('--verify', code=1)
+    assert f'--at {later}, or the newest remaining one with --at {good}' in backup.restore(target, code=1)
+    assert f'Restore point {good}' in backup.restore(target, '--at', good)
+    assert target.values('orders') == [b'first'] * 10
 
 
 @needs_faketime

@@ -270,9 +270,6 @@ def test_a_restored_topic_brings_its_schemas(source, target, backup):
     backup.take(source, '--topics', 'a,b')
     backup.restore(target, '--topics', 'a')
     assert sorted(target.topics()) == ['_schemas', 'a']
-    target.delete('_schemas')
-    target.create('_schemas')
-    assert 'schema ids in the records may not resolve' in backup.restore(target, '--topics', 'b')
     assert 'has backups of the cluster' in backup.take(target, code=1)
 
 

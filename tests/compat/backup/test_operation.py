@@ -77,7 +77,19 @@ def test_a_narrow_run_leaves_the_other_series_alone(source, target, backup, orde
     full = backup.points()
     assert 'Left 2 points of other selections' in backup.take(source, '--topics', 'small', '--keep', '1ms')
     assert backup.points()[:-1] == full
-    assert f'such as orders, that you can restore with --at {full[-1]}' in backup.restore(target, '--plan')
+    assert f'such as orders, that you can restore with --at {full[-1]}' in backup.restore(target, code=1)
+    assert not target.topics()
+    narrow = backup.points()[-1]
+    backup.restore(target, '--plan', '--at', '9999-01-01T00:00:00Z', code=1)
+    backup.restore(target, '--plan', '--topics', 'small')
+    backup.restore(target, '--at', narrow)
+    assert list(target.topics()) == ['small']
+
+
+def test_a_time_includes_its_whole_second(source, target, backup, orders):
+    backup.take(source)
+    [point] = backup.points()
+    assert f'Restore point {point}' in backup.restore(target, '--plan', '--at', re.sub(r'\.\d+', '', point))
 
 
 def test_an_encrypted_backup_is_private_and_needs_its_key(source, target, backup, orders, sandbox):

@@ -15,7 +15,7 @@
 namespace dohle::backup {
 
 struct RestoreOptions {
-  // If it is set, the ACLs and quotas are not restored, and the schemas only if the target lacks their topic.
+  // If it is set, only ACLs that deny are restored, no quotas, and the schemas only if the target lacks their topic.
   std::function<bool(std::string_view)> selects_topic = {};
   std::function<bool(std::string_view)> excludes_topic = [](std::string_view /*name*/) { return false; };
   std::function<bool(std::string_view)> selects_group = [](std::string_view /*name*/) { return true; };
@@ -23,6 +23,10 @@ struct RestoreOptions {
   std::optional<std::int32_t> replicas = {};
   PropertyMap settings = {};  // for every topic
   bool skips_damage = false;  // offsets in damaged or missing objects become gaps
+  bool excludes_acls = false;
+  // Unless it is empty, it is called if the target keeps a schemas topic of its own. It gets the names that the
+  // restored topics have in the point, and may return a reason to reject the restore.
+  std::function<runtime::Task<Result<std::optional<std::string>>>(std::vector<std::string>)> find_schema_conflict = {};
   // Gets a sentence for each thing that differs from the source, and that the user has to know.
   std::function<void(const std::string&)> warn = [](const std::string& /*sentence*/) {};
 };

@@ -33,9 +33,9 @@ struct S3Options {
   std::string canned_acl = {};
   std::string storage_class = {};
   bool sends_md5 = false;  // in addition to the SHA-256 that is signed
-  // In a bucket with versioning, list() and get() ignore delete markers, and use the newest version of each object.
-  // The first key of a page may then repeat the last one of the previous page.
-  bool includes_deleted = false;
+  // In a bucket with versioning: list() returns every version of each object, newest first, and get() reads the
+  // oldest. Both ignore delete markers. This recovers objects that are written only once.
+  bool reads_first_versions = false;
 
   Timeouts timeouts = {};        // for each attempt
   std::int64_t max_retries = 3;  // after transient errors

@@ -6,6 +6,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -71,6 +72,14 @@ struct LoadedPack {
   Result<std::string> bytes;  // from the first of the chunks on; an error if the pack is missing
 };
 
+// The noncurrent versions that a bucket with versioning or Object Lock keeps. Since no key is written twice, the first
+// version of an object is the one that the backup wrote.
+struct Versions {
+  objects::ObjectStore* store = nullptr;  // with S3Options::reads_first_versions
+  bool lists_deleted_points = false;
+  std::function<void()> on_first_read = {};
+};
+
 class Archive {
  public:
   // `prefix` is empty or ends with a slash. The store outlives this object. Packs are compressed and encrypted on the
@@ -78,6 +87,10 @@ class Archive {
   Archive(objects::ObjectStore& store, std::string prefix, Codec codec = {},
           std::vector<std::unique_ptr<runtime::IoThread>> encoders = {})
       : store_(store), prefix_(std::move(prefix)), codec_(std::move(codec)), encoders_(std::move(encoders)) {}
+
+  // From now on, an object that is missing or cannot be decoded is read from its first version, and listings include
+  // deleted objects. For an archive that is only read. The store outlives this object.
+  void fall_back_to(Versions versions) { versions_ = std::move(versions); }
 
   // The URL of an object, or of the archive.
   [[nodiscard]] std::string name_of(std::string_view key = {}) const;
@@ -107,13 +120,19 @@ class Archive {
 
  private:
   [[nodiscard]] Error error_in(std::string_view key, const Error& cause) const;
-  runtime::Task<Result<std::string>> get_once(std::string key, objects::ByteRange range);
-  runtime::Task<Result<>> load_once(LoadedPack& loaded);
   template <typename T>
-  runtime::Task<Result<T>> read_once(std::string key, Result<T> (*decode)(std::string_view));
+  runtime::Task<Result<T>> with_fallback(std::function<runtime::Task<Result<T>>(objects::ObjectStore&)> read);
+  runtime::Task<Result<std::string>> get_once(objects::ObjectStore& store, std::string key, objects::ByteRange range);
+  runtime::Task<Result<>> load_once(objects::ObjectStore& store, LoadedPack& loaded);
+  template <typename T>
+  runtime::Task<Result<T>> read_once(objects::ObjectStore& store, std::string key,
+                                     Result<T> (*decode)(std::string_view));
+  template <typename T>
+  runtime::Task<Result<T>> read(std::string key, Result<T> (*decode)(std::string_view));
   runtime::Task<Result<>> write_once(std::string key, std::string_view bytes, bool reads_back);
 
   objects::ObjectStore& store_;
+  Versions versions_;
   std::string prefix_;
   Codec codec_;
   std::vector<std::unique_ptr<runtime::IoThread>> encoders_;

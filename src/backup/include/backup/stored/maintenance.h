@@ -53,6 +53,12 @@ struct Damage {
 // the damage.
 [[nodiscard]] runtime::Task<Result<>> verify_point(Archive& archive, const Manifest& manifest, Meter& meter);
 
+// Visits the records that a restore would write to these topics of the point, until `visit` returns false. Skips those
+// in damaged objects, which a restore does not write either.
+[[nodiscard]] runtime::Task<Result<>> read_records(Archive& archive, const Manifest& manifest,
+                                                   std::vector<std::string> topics, Meter& meter,
+                                                   std::function<bool(const client::ConsumerRecord&)> visit);
+
 struct Pruned {
   std::int64_t points = 0;
   std::int64_t objects = 0;                    // packs and indexes
