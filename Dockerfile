@@ -25,6 +25,8 @@ COPY --chown=appuser:root config /opt/kafka/config
 COPY --chown=appuser:root docker /etc/kafka/docker
 RUN /etc/kafka/docker/install-commands /usr/local/bin /usr/bin /bin
 USER appuser
+# A published port reaches the container's own address, so a node that is started with an example file must listen there.
+RUN sed -i '/^listeners=/s|//localhost:|//:|g' /opt/kafka/config/server.properties /opt/kafka/config/controller.properties
 
 FROM runtime AS prebuilt
 COPY build/image/dohle /opt/kafka/bin/dohle

@@ -34,10 +34,7 @@ strip "$node/usr/bin/dohle"
 mkdir -p "$node/etc" "$node/lib/systemd/system" "$node/DEBIAN"
 mv "$node/usr/etc/dohle" "$node/etc/dohle"
 rmdir "$node/usr/etc"
-# The settings of the checkout, with a place for the data, and for this machine alone until its owner says otherwise.
-sed -i -e 's|^log.dirs=.*|log.dirs=/var/lib/dohle/data|' \
-  -e 's|^listeners=.*|# A fresh installation serves this machine only. For others write PLAINTEXT://:9092 here, and a name they can resolve below.\nlisteners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093|' \
-  "$node/etc/dohle/server.properties"
+sed -i 's|^log.dirs=.*|log.dirs=/var/lib/dohle/data|' "$node/etc/dohle/server.properties"
 cp "$here/dohle.service" "$here/dohle-backup.service" "$node/lib/systemd/system/"
 install -m 600 "$here/backup.env" "$node/etc/dohle/"
 sed "s/@SETTINGS_CHECKSUM@/$(sha256sum <"$node/etc/dohle/server.properties")/" "$here/postinst" >"$node/DEBIAN/postinst"

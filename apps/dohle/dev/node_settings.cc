@@ -41,8 +41,8 @@ Result<PropertyMap> generated_node_settings(const DevOptions& options, const Dev
   PropertyMap out{
       {"process.roles", "broker"},
       {"node.id", std::to_string(id)},
-      {"listeners", "PLAINTEXT://" + host_and_port(options.host, port)},
-      {"advertised.listeners", "PLAINTEXT://" + host_and_port(options.client_host(options.host), port)},
+      {"listeners", "PLAINTEXT://" + host_and_port(options.listen_host(), port)},
+      {"advertised.listeners", "PLAINTEXT://" + host_and_port(options.client_host(options.listen_host()), port)},
       {"controller.listener.names", "CONTROLLER"},
       {"log.dirs", layout.directory},
       {"log.dir.reserve.bytes", "0"},
@@ -72,7 +72,7 @@ Result<PropertyMap> generated_node_settings(const DevOptions& options, const Dev
     out["leader.imbalance.check.interval.seconds"] = "5";
   }
   if (options.metrics_port) {
-    out["metrics.listener"] = host_and_port(options.http_host(), port_of_node(*options.metrics_port, id));
+    out["metrics.listener"] = host_and_port(options.listen_host(), port_of_node(*options.metrics_port, id));
   }
   for (const auto& [key, value] : options.overrides) out[key] = value;
   return out;
@@ -81,17 +81,12 @@ Result<PropertyMap> generated_node_settings(const DevOptions& options, const Dev
 PropertyMap configured_node_settings(const DevOptions& options, const broker::config::ServerConfig& file) {
   using broker::config::Endpoint;
   const auto with_host = [&](const Endpoint& listener) {
-    const auto* advertised = find_by(file.advertised_broker_listeners(), &Endpoint::listener, listener.listener);
-    if (advertised == nullptr) {
-      advertised = find_by(file.advertised_controller_listeners(), &Endpoint::listener, listener.listener);
-    }
-    const bool is_local = advertised != nullptr && (advertised->host == "localhost" || advertised->host == "127.0.0.1");
-    const std::string host = listener.host.value_or(is_local ? options.http_host() : options.host);
+    const std::string host = listener.host.value_or(options.listen_host());
     return fmt::format("{}://{}", listener.listener, host_and_port(host, listener.port));
   };
   PropertyMap out = file.originals();
   out["listeners"] = fmt::format("{}", fmt::join(to_vector(file.listeners(), with_host), ","));
-  if (options.metrics_port) out["metrics.listener"] = host_and_port(options.http_host(), *options.metrics_port);
+  if (options.metrics_port) out["metrics.listener"] = host_and_port(options.listen_host(), *options.metrics_port);
   return out;
 }
 

@@ -24,7 +24,7 @@ struct DevLayout {
 
 // The settings of node `id`, which counts from 1, without --config.
 [[nodiscard]] Result<PropertyMap> generated_node_settings(const DevOptions& options, const DevLayout& layout, int id);
-// The settings with --config. A listener without a host gets --host, or 127.0.0.1 if it is advertised as that address.
+// The settings with --config. A listener without a host gets --host, by default 127.0.0.1.
 [[nodiscard]] PropertyMap configured_node_settings(const DevOptions& options, const broker::config::ServerConfig& file);
 // Adds what the other servers and the sample need, unless it is set. `registry_url` may be empty.
 void add_platform_settings(const DevOptions& options, const std::string& registry_url, PropertyMap& settings);

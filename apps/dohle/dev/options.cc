@@ -96,7 +96,7 @@ each server's address when that server is ready. docs/DEV.md has the details.
   --data DIR                 keep the data in DIR, and start on it again (default: a temporary directory)
   --nodes N                  a cluster of N nodes, on consecutive ports (default: 1, or as many as DIR has)
   --config FILE              take the node's settings, listeners and directories from a server.properties
-  --host HOST                the address on which all servers listen
+  --host HOST                the address on which all servers listen (default 127.0.0.1)
   --port PORT                the broker's port (default 9092); 0 takes a free one, with --json for all servers
   --metrics PORT             serve metrics for Prometheus on this port
   --shards N                 the number of shards (default 1)
@@ -106,9 +106,8 @@ each server's address when that server is ready. docs/DEV.md has the details.
 
 Variables change the other servers' settings: CONNECT_PLUGIN_PATH is the worker's plugin.path.
 
-There is no authentication. By default the broker listens on all interfaces, so anyone who can reach this host can
-read, write and delete its data; the other servers listen on 127.0.0.1. --host 127.0.0.1 accepts only local
-connections.
+There is no authentication. With --host 0.0.0.0 or another address that is not a loopback address, anyone who can
+reach this host can read, write and delete the data.
 )";
 }
 

@@ -32,8 +32,8 @@ struct DevOptions {
   bool exit_on_eof = false;
 
   [[nodiscard]] bool has_services() const { return connect || registry || console || rest; }
-  // Where the HTTP servers listen.
-  [[nodiscard]] std::string http_host() const { return host.empty() ? "127.0.0.1" : host; }
+  // Where the servers listen.
+  [[nodiscard]] std::string listen_host() const { return host.empty() ? "127.0.0.1" : host; }
   // Where a client on this machine reaches a server that listens on `bound_host`.
   [[nodiscard]] std::string client_host(const std::string& bound_host) const;
 };

@@ -34,7 +34,7 @@ Result<DevService> reserve_service(const DevOptions& options, std::string_view n
   DevService out{.overrides = with_variables({}, prefix)};
   const std::string variable = prefix + "LISTENERS";
   std::vector<std::string> listeners = list_items(out.overrides["listeners"]);
-  http::Url url{.host = options.http_host()};
+  http::Url url{.host = options.listen_host()};
   if (listeners.empty()) {
     listeners.emplace_back();
     // A test reads its addresses from the JSON, and leaves the usual ports to other programs.

@@ -22,6 +22,14 @@ def listening_hosts(pid):
     )
 
 
+def test_dev_and_the_example_settings_listen_on_loopback(dohle):
+    dev = dohle.run('exec bin/dohle.sh "dev" --port 0').prints('localhost:')  # quoted, so that it gets no --host
+    assert listening_hosts(dev.process.pid) == ['127.0.0.1'] * 2
+    dohle.run(FORMAT).succeeds()
+    node = dohle.run('exec bin/kafka-server-start.sh config/server.properties').prints('Kafka Server started')
+    assert listening_hosts(node.process.pid) == ['127.0.0.1'] * 2
+
+
 def test_host_applies_to_every_server(dohle):
     dohle.environment = {name: value for name, value in dohle.environment.items() if not name.endswith('_LISTENERS')}
     dev = dohle.run('exec bin/dohle.sh dev --metrics 0 --host=127.0.0.71 --connect --registry --console')
