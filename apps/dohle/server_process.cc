@@ -10,12 +10,14 @@
 
 #include <base/collections.h>
 #include <base/log.h>
+#include <base/property_lists.h>
 #include <client/audit_topic.h>
 #include <runtime/expiry_warnings.h>
 #include <runtime/live/allocator.h>
 #include <runtime/live/descriptor_reserve.h>
 #include <runtime/live/host_addresses.h>
 #include <runtime/live/live_shards.h>
+#include <runtime/live/private_files.h>
 #include <runtime/live/readable.h>
 #include <runtime/live/standard_input.h>
 #include <runtime/live/system.h>
@@ -45,6 +47,23 @@ std::size_t open_segments(std::size_t shards) {
   constexpr std::size_t kFewest = 64;
   constexpr std::size_t kMost = 16384;  // an open file takes memory, also the system's
   return std::clamp(runtime::process_usage().max_files * 9 / 20 / shards, kFewest, kMost);
+}
+
+// A log directory that is not formatted is left alone, because its path may be a mistake.
+void make_directories_private(const broker::config::ServerConfig& config) {
+  const auto files = runtime::make_system_files();
+  std::vector<std::string> directories = config.log_dirs();
+  directories.push_back(config.metadata_log_dir());
+  for (const std::string& directory : directories) {
+    if (files->exists(runtime::join_path(directory, "meta.properties"))) runtime::deny_other_users(directory);
+  }
+  // Tiered storage in a directory, in either notation.
+  constexpr std::string_view kFileScheme = "file://";
+  const PropertyMap& settings = config.originals();
+  const std::string_view url = setting_text(settings, "remote.log.storage.url");
+  const std::string_view root =
+      url.starts_with(kFileScheme) ? url.substr(kFileScheme.size()) : setting_text(settings, "rsm.config.storage.root");
+  if (!root.empty()) runtime::deny_other_users(std::string(root));
 }
 
 // What ends the process: a signal, or a failure that it cannot outlive. On shard 0.
@@ -219,6 +238,7 @@ runtime::Task<int> serve(runtime::LiveShards& shards, ServerProcess process, End
 void enable_schema_validation(security::RecordValidatorFactory factory) { record_validator_factory = factory; }
 
 int run_server_process(ServerProcess process) {
+  std::ranges::for_each(process.nodes, make_directories_private);
   Ending ending;
   runtime::LiveOptions options;
   options.shards = shard_count(process.nodes.front());

@@ -220,7 +220,7 @@ int flags_of(OpenMode mode) {
 }
 
 int open_path(const std::string& path, int flags) {
-  constexpr mode_t kMode = 0644;
+  constexpr mode_t kMode = 0640;  // see live/private_files.h
   return retry_file_call([&] { return ::open(path.c_str(), flags | O_CLOEXEC, kMode); });
 }
 
@@ -291,7 +291,21 @@ class LiveFileSystem final : public FileSystem {
   }
 
   [[nodiscard]] Result<> create_directories(const std::string& path) override {
-    return retry_filesystem_call(path, [&](auto& error) { std::filesystem::create_directories(path, error); });
+    // As with `mkdir -p -m`, missing parents get the usual mode: other users may have directories of their own there.
+    constexpr mode_t kMode = 0770;
+    const auto create = [&] { return retry_file_call([&] { return ::mkdir(path.c_str(), kMode); }) == 0; };
+    const std::filesystem::path directory(path);
+    const auto parent = (directory.has_filename() ? directory : directory.parent_path()).parent_path();
+    if (create()) return {};
+    if (errno == ENOENT && !parent.empty()) {
+      DOHLE_TRY(retry_filesystem_call(path, [&](auto& error) { std::filesystem::create_directories(parent, error); }));
+      if (create()) return {};
+    }
+    const int error = errno;
+    struct stat info{};
+    if (::stat(path.c_str(), &info) != 0) return system_failure(path, error);
+    if (!S_ISDIR(info.st_mode)) return system_failure(path, ENOTDIR);
+    return {};
   }
 
   // Not by readdir(): it takes 32 KiB for each directory, and a start looks into very many.

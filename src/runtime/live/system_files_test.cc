@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <runtime/live/private_files.h>
 #include <runtime/live/system.h>
 
 namespace dohle::runtime {
@@ -149,6 +150,40 @@ TEST_F(SystemFiles, AnAppendOutlivesAPageThatIsGone) {
     EXPECT_EQ(read_file(*fs, path).value(), std::string(100, '\0') + "b");
     for (std::uint64_t at = 101; at < 200; ++at) ASSERT_TRUE(file->append_at(at, as_bytes("a"), kBlocksEnd));
   }
+}
+
+mode_t mode_of(const std::string& path) {
+  struct stat info{};
+  EXPECT_EQ(::stat(path.c_str(), &info), 0) << path;
+  return info.st_mode & ALLPERMS;
+}
+
+TEST_F(SystemFiles, OtherUsersHaveNoAccessWhateverTheUmask) {
+  const mode_t previous = ::umask(0);
+  const bool is_created = fs->create_directories(root + "/a/b/") && write_file_atomically(*fs, path, "");
+  ::umask(previous);
+  ASSERT_TRUE(is_created);
+  EXPECT_EQ(mode_of(root + "/a"), 0777U);
+  EXPECT_EQ(mode_of(root + "/a/b"), 0770U);
+  EXPECT_EQ(mode_of(path), 0640U);
+  EXPECT_TRUE(fs->create_directories(root + "/a/b"));
+  EXPECT_FALSE(fs->create_directories(path));
+  EXPECT_FALSE(fs->create_directories(path + "/c"));
+}
+
+TEST_F(SystemFiles, DenyingOtherUsersKeepsTheGroupAndSharedDirectories) {
+  for (const auto& [before, after] : {std::pair(02775U, 02770U), std::pair(01777U, 01777U)}) {
+    ASSERT_EQ(::chmod(root.c_str(), before), 0);
+    deny_other_users(root);
+    EXPECT_EQ(mode_of(root), after);
+  }
+}
+
+TEST_F(SystemFiles, ALinkOfAnotherUserFailsTheOwnerCheck) {
+  ASSERT_EQ(::symlink(root.c_str(), path.c_str()), 0);
+  EXPECT_TRUE(check_owner(path));
+  if (::lchown(path.c_str(), ::geteuid() + 1, ::getegid()) != 0) GTEST_SKIP() << "needs root";
+  EXPECT_EQ(check_owner(path).error().code, Errc::kPermissionDenied);
 }
 
 TEST_F(SystemFiles, DirectoriesAndNames) {

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <runtime/future.h>
+#include <runtime/live/private_files.h>
 
 #include "audit/audit_format.h"
 
@@ -36,6 +37,16 @@ Result<> rotate_audit_file(runtime::FileSystem& files, const AuditFileSettings& 
   while (last < settings.count && files.exists(numbered(last))) ++last;
   for (int to = last; to > 0; --to) DOHLE_TRY(files.rename(numbered(to - 1), numbered(to)));
   return {};
+}
+
+// The directory is not changed, because other programs may log there too.
+void make_audit_files_private(const AuditFileSettings& settings) {
+  for (const std::string& path : {settings.path, settings.path + ".changes"}) {
+    runtime::deny_other_users(path);
+    for (int number = 1; number <= settings.count; ++number) {
+      runtime::deny_other_users(fmt::format("{}.{}", path, number));
+    }
+  }
 }
 
 // The file is opened for each append, so that another program may move or remove it at any time.
@@ -129,7 +140,9 @@ Result<std::unique_ptr<AuditOutput>> open_audit_file(runtime::Shards& shards, Au
     return cannot_open(made.error());
   auto lock = files.lock(settings.path + ".lock");
   if (!lock) return cannot_open(lock.error());
-  if (const auto file = files.open(settings.path, runtime::OpenMode::kCreate); !file) return cannot_open(file.error());
+  const auto file = files.open(settings.path, runtime::OpenMode::kCreate);
+  if (!file) return cannot_open(file.error());
+  if ((*file)->descriptor() >= 0) make_audit_files_private(settings);  // not in a simulated file system
   return std::make_unique<AuditFile>(shards, std::move(settings), std::move(*lock));
 }
 

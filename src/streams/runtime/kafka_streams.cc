@@ -166,6 +166,7 @@ Result<KafkaStreams> KafkaStreams::open(const Topology& topology, const Settings
   STREAMS_TRY(detail::check_rocksdb_version());
   STREAMS_ASSIGN(auto plan, detail::plan_topology(topology, settings));
   STREAMS_ASSIGN(auto config, detail::StreamsConfig::parse(settings, plan->graph.has_patterns()));
+  STREAMS_TRY(detail::make_state_directory_private(config.state_dir, plan->application_id));
   auto core = std::make_unique<detail::KafkaStreamsCore>(plan, std::move(config), std::move(listeners));
   STREAMS_TRY(core->instance.directory.lock(*runtime::make_system_random()));
   return KafkaStreams(std::move(core));

@@ -23,6 +23,9 @@ class ReentrantListener : public ::testing::Test {
       if (auto socket = server_.shard().network().listen({"127.0.0.1", 0}, 16)) socket_ = std::move(*socket);
     });
     ASSERT_TRUE(socket_);
+    // As an earlier release left it.
+    std::filesystem::create_directories(directory_ + "/app");
+    std::filesystem::permissions(directory_ + "/app", std::filesystem::perms::all);
     StreamsBuilder builder;
     builder.stream<std::string, std::string>("in").to("out");
     auto opened = KafkaStreams::open(builder.build(),
@@ -31,6 +34,7 @@ class ReentrantListener : public ::testing::Test {
                                       {"state.dir", directory_}},
                                      {.on_state_change = [this](State state, State /*previous*/) { reenter(state); }});
     ASSERT_TRUE(opened) << opened.error().message;
+    EXPECT_EQ(std::filesystem::status(directory_ + "/app").permissions(), std::filesystem::perms{0770});
     streams_ = std::make_unique<KafkaStreams>(std::move(*opened));
   }
 

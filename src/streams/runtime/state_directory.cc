@@ -5,8 +5,11 @@
 #include <utility>
 
 #include <base/log.h>
+#include <runtime/live/private_files.h>
+#include <runtime/live/system.h>
 
 #include "core/try.h"
+#include "runtime/streams_config.h"
 
 namespace dohle::v1::streams::detail {
 namespace {
@@ -16,6 +19,23 @@ Error directory_error(const std::string& path, const dohle::Error& cause) {
 }
 
 }  // namespace
+
+Result<> make_state_directory_private(const std::string& state_dir, const std::string& application_id) {
+  const std::string path = runtime::join_path(state_dir, application_id);
+  if (const auto created = runtime::make_system_files()->create_directories(path); !created) {
+    return directory_error(path, created.error());
+  }
+  if (state_dir == StreamsConfig().state_dir) {
+    for (const std::string& directory : {state_dir, path}) {
+      auto owned = runtime::check_owner(directory);
+      if (owned) continue;
+      owned.error().message += "; set state.dir to a directory of your own";
+      return directory_error(path, owned.error());
+    }
+  }
+  runtime::deny_other_users(path);
+  return {};
+}
 
 StateDirectory::StateDirectory(runtime::FileSystem& files, std::string path, StateOpener opener)
     : files_(files), path_(std::move(path)), opener_(std::move(opener)) {}

@@ -16,6 +16,10 @@
 
 namespace dohle::v1::streams::detail {
 
+// Creates the application's directory in the system's file system, and denies other users access to it. The default
+// state.dir is in /tmp, where anybody could have prepared it, so it is rejected if it belongs to another user.
+[[nodiscard]] Result<> make_state_directory_private(const std::string& state_dir, const std::string& application_id);
+
 class StateDirectory {
  public:
   enum class Release : std::uint8_t {
