@@ -63,12 +63,12 @@ class AuthenticationTest : public testing::Test, public security::CredentialStor
     return {};
   }
 
-  static security::SettingLookup plain_settings(const std::string& options) {
-    return [options](std::string_view name) -> std::optional<std::string> {
+  [[nodiscard]] security::SettingLookup plain_settings(const std::string& options) const {
+    return [options, max_reauth_ms = reauth_ms](std::string_view name) -> std::optional<std::string> {
       if (name.ends_with("sasl.jaas.config"))
         return "org.apache.kafka.common.security.plain.PlainLoginModule required " + options + ";";
       if (name == "sasl.mechanism" || name == "sasl.enabled.mechanisms") return "PLAIN";
-      return name == "connections.max.reauth.ms" ? std::optional("10000") : std::nullopt;
+      return name == "connections.max.reauth.ms" ? std::optional(max_reauth_ms) : std::nullopt;
     };
   }
   // Without `users`, TLS alone.
@@ -121,6 +121,7 @@ class AuthenticationTest : public testing::Test, public security::CredentialStor
   static runtime::Task<std::vector<Errc>> all_of(std::vector<runtime::Task<Errc>> calls) {
     co_return co_await runtime::start_all(std::move(calls));
   }
+  std::string reauth_ms = "10000";
   AuthenticationCounts counts() { return server->counts_on(0).authentications["L"]; }
   void TearDown() override {
     if (peer) shards.run(0, [this] { return peer->close(); });
@@ -182,11 +183,28 @@ TEST_F(AuthenticationTest, RequestsKeepTheirOrderAcrossReauthentications) {
   EXPECT_GT(counts().successful_reauthentications, 10);
 }
 
-TEST_F(AuthenticationTest, RemovedUserIsServedOnlyUntilTheSessionEnds) {
+TEST_F(AuthenticationTest, RemovedUserIsDisconnectedButAChangedPasswordIsNot) {
+  reauth_ms = "0";
   listen("user_alice=secret");
   connect(authority.trust(), "secret");
   ASSERT_EQ(call(), kServed);
+  listener->replace(listener_with("user_alice=next"));
+  shards.advance(seconds(60));
+  EXPECT_EQ(call(), kServed);
+  listener->replace(std::make_shared<ListenerSecurity>());  // a closed listener
+  shards.advance(seconds(60));
+  EXPECT_EQ(call(), kServed);
   listener->replace(listener_with("user_bob=secret"));
+  shards.advance(seconds(6));
+  EXPECT_EQ(counts().expired, 1);
+  EXPECT_NE(call(), kServed);
+}
+
+TEST_F(AuthenticationTest, OldPasswordIsServedOnlyUntilTheSessionEnds) {
+  listen("user_alice=secret");
+  connect(authority.trust(), "secret");
+  ASSERT_EQ(call(), kServed);
+  listener->replace(listener_with("user_alice=next"));
   EXPECT_EQ(call(), kServed);
   shards.advance(seconds(11));
   EXPECT_NE(call(), kServed);
@@ -210,7 +228,7 @@ TEST_F(MovingAuthenticationTest, SessionAndItsExpiryMoveWithTheConnection) {
   EXPECT_EQ(counts().successful, 1);
   EXPECT_GT(server->counts_on(1).moves, 10);
   EXPECT_GT(server->counts_on(1).authentications["L"].successful_reauthentications, 0);
-  listener->replace(listener_with("user_bob=secret"));
+  listener->replace(listener_with("user_alice=next"));
   shards.advance(seconds(11));
   EXPECT_NE(call(), kServed);
 }

@@ -69,8 +69,15 @@ SaslSession::Route SaslSession::route(Bytes frame) {
   return now > *expires_at_ ? Route::kExpired : Route::kServe;
 }
 
+bool SaslSession::is_revoked() const {
+  if (!is_authenticated()) return false;
+  // A closed listener has no SASL server, and keeps its connections.
+  const auto current = security_->get();
+  return !current->sasl.empty() && current->sasl.at(shard_->id())->is_revoked(*mechanism_, *identity_);
+}
+
 runtime::Task<SaslSession::Outcome> SaslSession::handle(Slice frame) {
-  Outcome out{.is_reauthentication = user_.has_value()};
+  Outcome out{.is_reauthentication = identity_.has_value()};
   if (frames_ > kMaxAuthenticationFrames) {
     out.failure = "the SASL exchange has too many messages";
     co_return out;
@@ -160,10 +167,10 @@ runtime::Task<security::SaslServerStep> SaslSession::evaluate(Bytes message, Out
   } else {
     step = co_await exchange_->evaluate(std::string(as_text(message)));
   }
-  if (step.state == StepState::kAuthenticated && user_ && *user_ != step.identity.user) {
+  if (step.state == StepState::kAuthenticated && identity_ && identity_->user != step.identity.user) {
     step.state = StepState::kFailed;
     step.cause = step.error_message = fmt::format(
-        "Cannot change principals during re-authentication from User.{}: User.{}", *user_, step.identity.user);
+        "Cannot change principals during re-authentication from User.{}: User.{}", identity_->user, step.identity.user);
   }
   if (!step.cause.empty()) pending_cause_ = fmt::format("{}: {}", to_string(*mechanism_), step.cause);
   if (step.state == StepState::kFailed) claimed_user_ = step.identity.user;
@@ -186,7 +193,7 @@ std::int64_t SaslSession::begin_session(const security::SaslIdentity& identity) 
     expires_at_ = shard_->clock().now() + std::chrono::milliseconds(*lifetime_ms);
   }
   state_ = State::kAuthenticated;
-  user_ = identity.user;
+  identity_ = identity;
   pending_cause_.clear();
   exchange_.reset();
   server_.reset();

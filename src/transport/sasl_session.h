@@ -43,6 +43,8 @@ class SaslSession {
   [[nodiscard]] runtime::Task<Outcome> handle(Slice frame);
   // False again during a re-authentication.
   [[nodiscard]] bool is_authenticated() const { return state_ == State::kAuthenticated; }
+  // Whether the listener's current settings or the cluster no longer have the credential of the last login.
+  [[nodiscard]] bool is_revoked() const;
   // Only while it is authenticated: an exchange belongs to its shard.
   void move_to(runtime::Shard& shard) { shard_ = &shard; }
   // Why the mechanism has turned the client down, if the client may have left before that became a failure.
@@ -69,7 +71,7 @@ class SaslSession {
   std::unique_ptr<security::SaslServerExchange> exchange_;
   std::string pending_cause_;
   std::string claimed_user_;
-  std::optional<std::string> user_;  // set by the first authentication
+  std::optional<security::SaslIdentity> identity_;  // of the last successful authentication
   std::optional<runtime::MonotonicTime> expires_at_;
   std::optional<runtime::MonotonicTime> reauthenticated_at_;
 };

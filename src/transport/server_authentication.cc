@@ -50,9 +50,7 @@ Result<bool> ServerConnection::start_sasl(const Slice& frame) {
     case SaslSession::Route::kServe:
       return false;
     case SaslSession::Route::kExpired:
-      ++server_->authentications(listener_).expired;
-      server_->log_failure(fmt::format("Closed the connection of {} at {} on {}: its SASL session has expired",
-                                       principal, peer_.to_string(), listener_));
+      record_session_end("its SASL session has expired");
       return fail(Errc::kClosed);
     case SaslSession::Route::kAuthenticate:
       break;
@@ -93,6 +91,12 @@ runtime::Task<void> ServerConnection::authenticate(std::uint64_t number, Slice f
     audit_login(std::nullopt, outcome.is_reauthentication);
   }
   complete(number, std::move(outcome.response), {});
+}
+
+void ServerConnection::record_session_end(std::string_view why) {
+  ++server_->authentications(listener_).expired;
+  server_->log_failure(
+      fmt::format("Closed the connection of {} at {} on {}: {}", principal, peer_.to_string(), listener_, why));
 }
 
 void ServerConnection::report_failure(std::string_view why, bool is_reauthentication) {

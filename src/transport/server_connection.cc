@@ -367,6 +367,9 @@ void ServerConnection::check_time(runtime::MonotonicTime now) {
   if (authenticate_by_ && !authenticated_ && !is_closed_ && now > *authenticate_by_) {
     report_failure("the client did not authenticate in time");
     close();
+  } else if (sasl_ != nullptr && !is_closed_ && sasl_->is_revoked()) {
+    record_session_end("the credential with which it logged in was deleted or has expired");
+    close();
   } else if (input_.splitter().in_frame() && is_awaiting_bytes_ && silent > options.body_timeout) {
     close("timed out in the middle of a request");
   } else if (input_.splitter().in_body() && holds_others_up(now)) {

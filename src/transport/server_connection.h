@@ -55,7 +55,7 @@ class ServerConnection final : public ConnectionContext,
   void admitted();
   // Its turn has come: sends what is ready, all of it at once.
   void send_answers();
-  // Closes the connection when it has been idle, or silent inside a frame, for too long.
+  // Closes the connection when it has been idle, or silent inside a frame, for too long, or its user was deleted.
   void check_time(runtime::MonotonicTime now);
   // Buffers may have room for another request.
   void room_again();
@@ -94,6 +94,8 @@ class ServerConnection final : public ConnectionContext,
   // True if the frame belongs to the SASL exchange, and not to the sink.
   [[nodiscard]] Result<bool> start_sasl(const Slice& frame);
   [[nodiscard]] runtime::Task<void> authenticate(std::uint64_t number, Slice frame, Charge charge);
+  // Counts and logs that the server closes an authenticated connection.
+  void record_session_end(std::string_view why);
   // Records the failure, and notifies the sink.
   void report_failure(std::string_view why, bool is_reauthentication = false);
   // Counts, audits and logs the first failure of the connection.

@@ -109,6 +109,8 @@ Handled stream_events(const Call& call, ConsumerInstance& reader, PollOptions op
     if (options.timeout_ms <= 0) break;
     auto polled = co_await reader.poll(call.proxy.schemas, options, OnUndecodable::kReport);
     if (!polled && polled.error().code == kTooManyRequests) polled = PolledRecords();  // a stream keeps waiting
+    const Outcome<> login = co_await call.proxy.identities.check_again(call.request);
+    if (!login) polled = std::unexpected(login.error());
     if (!polled) {
       co_await call.stream.write(kEventsMediaType,
                                  fmt::format("event: failure\ndata: {}\n\n", polled.error().to_json().dump()));

@@ -225,6 +225,7 @@ Task<Outcome<>> run_produce_stream(const Call& call) {
     if (call.proxy.is_stopping) co_return reject(kUnavailable, "The proxy is shutting down");
     if (call.proxy.now_ms() >= end_ms) co_return reject(408, "The stream has reached its maximum duration");
     call.memory.resize(pending_bytes + part->size());
+    DOHLE_CO_TRY(co_await call.proxy.identities.check_again(call.request));
     DOHLE_CO_TRY(co_await call.wait_for_memory(call.memory, v3_decoded_bytes(call.memory.bytes())));
     splitter.feed(*part);
   }

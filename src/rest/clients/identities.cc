@@ -53,6 +53,11 @@ client::ProducerConfig shared_by_callers(client::ProducerConfig config) {
   return config;
 }
 
+bool is_connected(const client::Cluster& cluster) {
+  return std::ranges::any_of(cluster.metadata().nodes | std::views::keys,
+                             [&cluster](std::int32_t node) { return cluster.is_connected(node); });
+}
+
 Task<void> close_identity(std::shared_ptr<Identity> identity, runtime::Gate::Pass pass) {
   const auto inside = std::move(pass);
   co_await identity->close();
@@ -218,16 +223,28 @@ Task<Outcome<std::shared_ptr<Identity>>> Identities::find(const http::Request& r
     logins_[authorization] = std::move(created);
   }
   const Login login = logins_.at(authorization);
-  if (login.is_verified) co_return login.identity;
-  const auto verified = co_await login.identity->admin().refresh_metadata(std::vector<std::string>());
+  // Brokers close the connections of a deleted user, so the verdict holds only while the identity is connected.
+  client::Admin& admin = login.identity->admin();
+  if (login.is_verified && is_connected(admin.cluster())) co_return login.identity;
+  // A login that was verified gets one attempt, and is not rejected because of an outage.
+  const std::vector<std::string> no_topics;
+  auto check = login.is_verified ? admin.cluster().refresh_metadata(no_topics) : admin.refresh_metadata(no_topics);
+  const auto checked = co_await std::move(check);
+  const bool is_rejected = !checked && (!login.is_verified || checked.error().is_authentication_failure());
   if (const auto entry = logins_.find(authorization);
       entry != logins_.end() && entry->second.identity == login.identity) {
     entry->second.is_verified = true;
-    if (!verified) logins_.erase(entry);
+    if (is_rejected) logins_.erase(entry);
   }
-  if (!verified) co_return std::unexpected(verified.error());
+  if (is_rejected) co_return std::unexpected(checked.error());
   if (login.token && login.token->expires_ms >= login.consumer_token->expires_ms) *login.consumer_token = *login.token;
   co_return login.identity;
+}
+
+Task<Outcome<>> Identities::check_again(const http::Request& request) {
+  const auto found = co_await find(request);
+  if (!found && found.error().code == kNotAuthenticated) co_return std::unexpected(found.error());
+  co_return Outcome<>();
 }
 
 Task<void> Identities::close() {

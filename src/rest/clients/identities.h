@@ -68,8 +68,11 @@ class Identities {
   // `config` outlives this object.
   Identities(runtime::Shard& shard, const ProxyConfig& config);
 
-  // With login.propagation.enable, Kafka checks the request's login, and its verdict is kept for a few minutes.
+  // With login.propagation.enable, Kafka checks the request's login. A deleted user is rejected within seconds, and a
+  // changed password within a few minutes.
   [[nodiscard]] runtime::Task<Outcome<std::shared_ptr<Identity>>> find(const http::Request& request);
+  // For an open stream. Fails only with kNotAuthenticated, so that a stream survives an outage of Kafka.
+  [[nodiscard]] runtime::Task<Outcome<>> check_again(const http::Request& request);
   // Of callers.
   [[nodiscard]] std::size_t size() const { return open_.size(); }
   [[nodiscard]] runtime::Task<void> close();

@@ -88,6 +88,33 @@ TEST_F(PasswordMechanisms, DelegationTokenActsAsItsOwnerUntilItExpires) {
   EXPECT_THAT(outcome(), HasSubstr("has expired"));
 }
 
+TEST_F(PasswordMechanisms, ScramLoginIsRevokedByDeletionButNotByRotation) {
+  constexpr SaslMechanism kMechanism = SaslMechanism::kScramSha512;
+  const SaslIdentity identity{.user = "ben"};
+  add_user(kMechanism, "ben", "first");
+  add_user(SaslMechanism::kScramSha256, "ben", "first");
+  EXPECT_FALSE(server->is_revoked(kMechanism, identity));
+  add_user(kMechanism, "ben", "second");
+  EXPECT_FALSE(server->is_revoked(kMechanism, identity));
+  users.erase({kMechanism, "ben"});
+  EXPECT_TRUE(server->is_revoked(kMechanism, identity));
+  EXPECT_TRUE(server->is_revoked(SaslMechanism::kGssapi, identity)) << "the mechanism is not enabled";
+}
+
+TEST_F(PasswordMechanisms, TokenLoginIsRevokedWhenTheTokenExpiresEarlyOrIsRemoved) {
+  constexpr SaslMechanism kMechanism = SaslMechanism::kScramSha512;
+  token = {"without-password", delegation_token_hmac("key", "token"), shards.clock().wall_ms() + 60'000};
+  const std::string options = "username=token tokenauth=true password=\"" + base64_encode(token->hmac) + '"';
+  make_client({{"sasl.mechanism", "SCRAM-SHA-512"}, {"sasl.jaas.config", jaas_of("scram.ScramLoginModule", options)}})
+      .value();
+  const SaslIdentity identity = log_in().value().identity;
+  EXPECT_FALSE(server->is_revoked(kMechanism, identity));
+  token->expires_at_ms = shards.clock().wall_ms();
+  EXPECT_TRUE(server->is_revoked(kMechanism, identity));
+  token.reset();
+  EXPECT_TRUE(server->is_revoked(kMechanism, identity));
+}
+
 TEST_F(PasswordMechanisms, Cve2017x12610RejectsForeignAuthorizationId) {
   EXPECT_EQ(step(*server->begin(SaslMechanism::kPlain), "anna\0anna\0canary"s).identity.user, "anna");
   EXPECT_THAT(step(*server->begin(SaslMechanism::kPlain), "root\0anna\0canary"s).error_message,

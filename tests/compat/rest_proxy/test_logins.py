@@ -1,6 +1,7 @@
 """Passwords and bearer tokens that the proxy passes to Kafka."""
 
 import base64
+import http.client
 import json
 import time
 
@@ -8,7 +9,7 @@ import dohle
 import pytest
 from deployment import acls
 from deployment.clients import Clients
-from fixtures import eventually_equal
+from fixtures import WAIT_S, eventually, eventually_equal
 
 from .api import Api, error_of, values
 
@@ -98,6 +99,43 @@ def test_instance_outlives_its_first_token(secured):
     assert error_of(with_token(secured, 'reader').request('GET', instance)) == 40403
     second.call('POST', f'{instance}/subscription', {'topics': ['events']})
     assert values(second.poll(instance)) == [1]
+
+
+def follow(api, topic):
+    path = f'/topics/{topic}/partitions/0/records?offset=latest&format=json'
+    return api.request('GET', path, headers={'Accept': 'text/event-stream'}, stream=True)
+
+
+def test_event_stream_ends_with_its_token(secured):
+    first = with_token(secured, 'owner', 5)
+    stream = follow(first, 'events')
+    with_token(secured, 'owner').get('/topics')  # the stream's consumer now logs in with the newer token
+    eventually_equal(lambda: first.request('GET', '/topics').status_code, 401)
+    with_token(secured, 'owner').produce('events', ['late'])
+    assert b'40101' in stream.content and b'late' not in stream.content
+
+
+def test_deleted_user_is_rejected_and_its_streams_end(secured):
+    clients = Clients(secured)
+    clients.create_topic('leaving')
+    clients.grant('leaver', [*acls.producer('leaving'), *acls.consumer('leaving', 'team')])
+    secured.run('configs', '--alter', '--user', 'leaver', '--add-config', 'SCRAM-SHA-512=[password=secret]')
+    api = Api(secured.rest_url, ('leaver', 'secret'))
+    eventually(lambda: api.send('leaving', [{}]).ok)
+    events = follow(Api(secured.rest_url, ('leaver', 'secret')), 'leaving')
+    stream = http.client.HTTPConnection(api.url.removeprefix('http://'), timeout=WAIT_S)
+    stream.putrequest('POST', '/v3/clusters/any/topics/leaving/records')
+    stream.putheader('Transfer-Encoding', 'chunked')
+    stream.putheader('Authorization', 'Basic ' + base64.b64encode(b'leaver:secret').decode())
+    stream.endheaders(b'2\r\n{}\r\n')
+    reports = stream.getresponse()
+    assert json.loads(reports.readline())['error_code'] == 200
+
+    secured.run('configs', '--alter', '--user', 'leaver', '--delete-config', 'SCRAM-SHA-512')
+    assert b'40101' in events.content
+    eventually_equal(lambda: api.request('GET', '/topics').status_code, 401)
+    stream.send(b'2\r\n{}\r\n')
+    assert [json.loads(line)['error_code'] for line in reports.read().splitlines()] == [40101]
 
 
 def test_idle_logins_make_room_and_keep_their_instances(secured):

@@ -1,6 +1,7 @@
 #include <controller/security/scram_control.h>
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,6 +9,7 @@
 #include <metadata/error_responses.h>
 #include <metadata/scram.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
+#include <protocol/messages/remove_delegation_token_record.h>
 #include <protocol/messages/remove_user_scram_credential_record.h>
 #include <protocol/messages/user_scram_credential_record.h>
 
@@ -78,6 +80,22 @@ void write(const Change& change, RecordList& out) {
           0);
 }
 
+bool deletes_last_credential(const ControlView& view, const Change& change) {
+  if (change.deletion == nullptr) return false;
+  const bool is_sha256 = change.deletion->mechanism == std::to_underlying(ScramMechanism::kSha256);
+  const ScramMechanism other = is_sha256 ? ScramMechanism::kSha512 : ScramMechanism::kSha256;
+  return !view.image.security().scram.contains(ScramKey{std::to_underlying(other), change.deletion->name.str()});
+}
+
+void remove_tokens_of(const ControlView& view, const std::set<std::string>& owners, RecordList& out) {
+  for (auto [id, token] : view.image.security().delegation_tokens) {
+    if (!owners.contains(token->owner)) continue;
+    protocol::RemoveDelegationTokenRecord record;
+    record.token_id = token->id;
+    out.add(record, 0);
+  }
+}
+
 }  // namespace
 
 Decision<protocol::AlterUserScramCredentialsResponse> alter_scram_credentials(const ControlView& view,
@@ -86,12 +104,16 @@ Decision<protocol::AlterUserScramCredentialsResponse> alter_scram_credentials(co
   for (const auto& deletion : request.deletions) note(view, deletion, &Change::deletion, changes);
   for (const auto& upsertion : request.upsertions) note(view, upsertion, &Change::upsertion, changes);
   Decision<protocol::AlterUserScramCredentialsResponse> decision;
+  std::set<std::string> deleted_principals;
   for (const auto& [user, change] : changes) {
     auto& result = decision.response.results.emplace_back();
     result.user = user;
     set_error(result, change.error);
-    if (!change.error.failed()) write(change, decision.records);
+    if (change.error.failed()) continue;
+    write(change, decision.records);
+    if (deletes_last_credential(view, change)) deleted_principals.insert("User:" + user);
   }
+  remove_tokens_of(view, deleted_principals, decision.records);
   return decision;
 }
 

@@ -7,7 +7,8 @@
 
 namespace dohle::metadata {
 
-// Each user succeeds or fails alone, and is named once, whatever the mechanism.
+// Each user succeeds or fails alone, and is named once, whatever the mechanism. Unlike in Kafka, deleting a user's last
+// credential also removes the delegation tokens that it owns.
 [[nodiscard]] Decision<protocol::AlterUserScramCredentialsResponse> alter_scram_credentials(
     const ControlView& view, const protocol::AlterUserScramCredentialsRequest& request);
 

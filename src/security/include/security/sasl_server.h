@@ -48,6 +48,7 @@ struct SaslIdentity {
   std::string user;  // the principal is "User:" and this
   bool token_authenticated = false;
   std::optional<std::int64_t> expires_at_ms;  // wall clock; of an OAuth or delegation token (KIP-368)
+  std::string token_id = {};                  // of the delegation token, if `token_authenticated`
 };
 
 struct SaslServerStep {
@@ -110,6 +111,10 @@ class SaslServer {
   [[nodiscard]] std::int64_t max_reauth_ms(SaslMechanism mechanism) const;
   // Null if the mechanism is not enabled. `is_reauthentication` only changes the text of errors.
   [[nodiscard]] std::unique_ptr<SaslServerExchange> begin(SaslMechanism mechanism, bool is_reauthentication = false);
+  // Whether the credential of an earlier login is gone: the user was deleted, the delegation token has expired or the
+  // mechanism is disabled. A changed password does not count, so that a rotation interrupts no client. No I/O, so it is
+  // false for the users of LDAP, Kerberos and OAuth issuers.
+  [[nodiscard]] bool is_revoked(SaslMechanism mechanism, const SaslIdentity& identity) const;
 
  private:
   struct Impl;

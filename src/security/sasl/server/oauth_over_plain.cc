@@ -48,17 +48,16 @@ class OAuthOverPlainServer final : public SingleStepMechanism {
           fmt::format("user '{}' asked to act as '{}'", abbreviated(*user), abbreviated(*authorization_id)),
           kForeignAuthorizationId);
     }
-    auto name = co_await authenticate(*user, password);
-    // As in Kafka, a PLAIN session does not end with its token; connections.max.reauth.ms limits it.
-    if (name) co_return authenticated_step({.user = std::move(*name)}, "");
-    SaslServerStep step = failed_login(*user, fmt::format("user '{}': {}", abbreviated(*user), name.error().message));
-    step.is_retriable = is_unavailable(name.error());
+    auto login = co_await authenticate(*user, password);
+    if (login) co_return authenticated_step(std::move(*login), "");
+    SaslServerStep step = failed_login(*user, fmt::format("user '{}': {}", abbreviated(*user), login.error().message));
+    step.is_retriable = is_unavailable(login.error());
     co_return step;
   }
 
  private:
-  // Returns the name of the principal. The arguments must outlive the task.
-  runtime::Task<Result<std::string>> authenticate(std::string_view user, std::string_view password) {
+  // Unlike in Kafka, the session ends with the token. The arguments must outlive the task.
+  runtime::Task<Result<SaslIdentity>> authenticate(std::string_view user, std::string_view password) {
     const bool is_token = take_prefix(password, "$accessToken:") || !tokens_;
     std::string token(password);
     if (!is_token) {
@@ -75,7 +74,7 @@ class OAuthOverPlainServer final : public SingleStepMechanism {
       co_return fail(Errc::kPermissionDenied, fmt::format("the token is for '{}'", abbreviated(valid.subject.name)));
     }
     if (!settings_.takes_user_from_token) valid.subject.name = user;
-    co_return std::move(valid.subject.name);
+    co_return SaslIdentity{.user = std::move(valid.subject.name), .expires_at_ms = valid.subject.expires_at_ms};
   }
 
   const OAuthOverPlainSettings& settings_;

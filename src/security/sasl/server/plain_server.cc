@@ -63,6 +63,9 @@ class PlainServer final : public PasswordServer {
     }
     co_return std::string(user);
   }
+  [[nodiscard]] bool is_revoked(const SaslIdentity& identity) const override {
+    return !passwords_.contains(identity.user);
+  }
 
  private:
   const PropertyMap& passwords_;

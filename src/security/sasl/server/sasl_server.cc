@@ -135,4 +135,9 @@ std::unique_ptr<SaslServerExchange> SaslServer::begin(SaslMechanism mechanism, b
   return std::make_unique<GuardedServerExchange>(impl_->mechanisms[index]->begin(), mechanism, is_reauthentication);
 }
 
+bool SaslServer::is_revoked(SaslMechanism mechanism, const SaslIdentity& identity) const {
+  const std::size_t index = impl_->config->index_of(mechanism);
+  return index == impl_->mechanisms.size() || impl_->mechanisms[index]->is_revoked(identity);
+}
+
 }  // namespace dohle::security

@@ -24,6 +24,12 @@ class ScramServer final : public ServerMechanism {
 
   std::unique_ptr<SaslServerExchange> begin() override;
 
+  [[nodiscard]] bool is_revoked(const SaslIdentity& identity) const override {
+    if (!identity.token_authenticated) return !context_.credentials.find_scram(mechanism_, identity.user);
+    const auto token = context_.credentials.find_token(identity.token_id);
+    return !token || token->expires_at_ms <= context_.shard->clock().wall_ms();
+  }
+
   [[nodiscard]] SaslMechanism mechanism() const { return mechanism_; }
   [[nodiscard]] const ServerContext& context() const { return context_; }
 
@@ -89,7 +95,10 @@ class ScramServerExchange final : public SaslServerExchange {
         account.problem = "has expired";
       } else {
         account.token_password = base64_encode(token->hmac);
-        account.identity = {.user = token->owner, .token_authenticated = true, .expires_at_ms = token->expires_at_ms};
+        account.identity = {.user = token->owner,
+                            .token_authenticated = true,
+                            .expires_at_ms = token->expires_at_ms,
+                            .token_id = first_.user};
       }
     } else if (const auto credential = context.credentials.find_scram(server_.mechanism(), first_.user); !credential) {
       account.problem = fmt::format("has no {} credential", to_string(server_.mechanism()));

@@ -34,6 +34,7 @@ class ServerMechanism {
   virtual void cancel() {}
   [[nodiscard]] virtual JwksCache* key_set() { return nullptr; }
   [[nodiscard]] virtual std::unique_ptr<SaslServerExchange> begin() = 0;
+  [[nodiscard]] virtual bool is_revoked(const SaslIdentity& /*identity*/) const { return false; }
 };
 
 // A mechanism whose exchanges have one step, and therefore no state.
