@@ -74,16 +74,24 @@ std::string joined_parameter(const PropertyMap& providers, std::string_view endi
   return fmt::format("{}", fmt::join(values, separator));
 }
 
-// `request` with the limits that the file sets, on each provider that is not exactly as the file declares it.
-PropertyMap with_limits_of_file(PropertyMap request, const std::set<std::string>& names, const PropertyMap& of_file) {
+// `request` with the limits that the file sets, on each provider that does not have its own limit from the file. A
+// provider without any limit could read every file or variable of the node, so it is rejected.
+Result<PropertyMap> with_limits_of_file(PropertyMap request, const std::set<std::string>& names,
+                                        const PropertyMap& of_file) {
   for (const std::string& name : names) {
     const std::string prefix = fmt::format("{}.{}.", kProviderList, name);
-    if (settings_under(request, prefix) == settings_under(of_file, prefix)) continue;
-    for (const auto& [parameter, separator] :
-         {std::pair("param.allowed.paths", ","), std::pair("param.allowlist.pattern", "|")}) {
-      std::string limit = joined_parameter(of_file, parameter, separator);
-      if (!limit.empty()) request[prefix + parameter] = std::move(limit);
+    const bool is_environment = setting_text(request, prefix + "class").ends_with(".EnvVarConfigProvider");
+    const std::string parameter = is_environment ? "param.allowlist.pattern" : "param.allowed.paths";
+    const bool is_as_in_file = settings_under(request, prefix) == settings_under(of_file, prefix);
+    if (is_as_in_file && !setting_text(of_file, prefix + parameter).empty()) continue;
+    std::string limit = joined_parameter(of_file, parameter, is_environment ? "|" : ",");
+    if (limit.empty()) {
+      return fail(Errc::kInvalidConfig,
+                  fmt::format("dynamic settings may use the config provider '{}' only if the broker's properties file "
+                              "limits it; set {}{} there",
+                              name, prefix, parameter));
     }
+    request[prefix + parameter] = std::move(limit);
   }
   return request;
 }
@@ -99,9 +107,8 @@ Result<> check_token_files(const std::string& key, std::string_view value, const
     if (!option.starts_with("oauth.") || !ends_with_any(option, kTokenFileOptions)) continue;
     if (std::ranges::count(allowed, path) > 0) continue;
     return fail(Errc::kInvalidConfig,
-                fmt::format("{}: because allowed.paths is set, a token or assertion file in a dynamic JAAS entry must "
-                            "be listed in -D{}",
-                            key, kAllowedFiles));
+                fmt::format("{}: a token or assertion file in a dynamic JAAS entry must be listed in -D{}", key,
+                            kAllowedFiles));
   }
   return {};
 }
@@ -123,7 +130,6 @@ Result<> check_variable_allowed(std::string_view name, std::string_view value) {
 }
 
 Result<> check_dynamic_logins(const PropertyMap& sasl, const PropertyMap& file, const PropertyMap& system_properties) {
-  const bool limits_files = !joined_parameter(file, "param.allowed.paths", ",").empty();
   for (const auto& [key, value] : sasl) {
     if (!key.starts_with("listener.name.") || !key.ends_with("sasl.jaas.config")) continue;
     const auto is_same = [&](const auto& entry) { return entry.second == value && ascii_lower(entry.first) == key; };
@@ -131,7 +137,7 @@ Result<> check_dynamic_logins(const PropertyMap& sasl, const PropertyMap& file, 
     if (trimmed_setting(value).empty()) {
       return fail(Errc::kInvalidConfig, key + " is empty; delete the setting to return to the static configuration");
     }
-    if (limits_files) DOHLE_TRY(check_token_files(key, value, system_properties));
+    DOHLE_TRY(check_token_files(key, value, system_properties));
   }
   return {};
 }
@@ -169,9 +175,8 @@ Result<config::ServerConfig> DynamicVariables::resolve(const VariableResolver& r
     if (entry.first.starts_with(kProviderList)) request.insert(entry);
   }
   // Both the provider's own limits and those of the file have to allow a value.
-  if (PropertyMap limited = with_limits_of_file(request, names, file_providers_); limited != request) {
-    DOHLE_TRY(resolver(std::move(limited)));
-  }
+  DOHLE_ASSIGN(PropertyMap limited, with_limits_of_file(request, names, file_providers_));
+  if (limited != request) DOHLE_TRY(resolver(std::move(limited)));
   DOHLE_ASSIGN(const PropertyMap resolved, resolver(std::move(request)));
   PropertyMap settings = settings_;
   for (const auto& [key, variable] : unresolved_) {

@@ -21,7 +21,7 @@ namespace dohle::broker {
 [[nodiscard]] Result<> check_variable_allowed(std::string_view name, std::string_view value);
 
 // kInvalidConfig if a JAAS entry among a listener's `sasl` settings is not that of the `file`, and either is empty,
-// which would restore the users of the JAAS file, or sends a file to an issuer in spite of the file's allowed.paths.
+// which would restore the users of the JAAS file, or sends a file to an issuer that the JVM options do not list.
 [[nodiscard]] Result<> check_dynamic_logins(const PropertyMap& sasl, const PropertyMap& file,
                                             const PropertyMap& system_properties);
 
@@ -37,8 +37,8 @@ class DynamicVariables {
   DynamicVariables(const config::NodeConfig& node, std::string_view listener);
 
   [[nodiscard]] bool empty() const { return unresolved_.empty(); }
-  // The node's settings with the values of these variables. Blocks. kInvalidConfig if a provider is not declared or
-  // not allowed, or has no value. Only a password may be empty.
+  // The node's settings with the values of these variables. Blocks. kInvalidConfig if a provider is not declared, not
+  // allowed or not limited by the file, or has no value. Only a password may be empty.
   [[nodiscard]] Result<config::ServerConfig> resolve(const VariableResolver& resolver,
                                                      const PropertyMap& system_properties) const;
   // `error`, which the resolved settings have caused, or a substitute if it could quote a value.

@@ -2,6 +2,7 @@
 
 #include <base/property_lists.h>
 #include <base/trim.h>
+#include <fmt/format.h>
 
 namespace dohle::connect {
 namespace {
@@ -19,7 +20,41 @@ std::string_view find_reference(std::string_view text) {
   return {};
 }
 
+// The setting that would limit the worker's provider `name`; empty if it is set, or if the class is not Kafka's.
+std::string missing_provider_limit(const PropertyMap& worker, const std::string& name) {
+  const std::string prefix = fmt::format("config.providers.{}.", name);
+  const std::string_view type = setting_text(worker, prefix + "class");
+  if (!type.starts_with("org.apache.kafka.common.config.provider.")) return "";
+  const std::string limit =
+      prefix + (type.ends_with(".EnvVarConfigProvider") ? "param.allowlist.pattern" : "param.allowed.paths");
+  return setting_text(worker, limit).empty() ? limit : "";
+}
+
 }  // namespace
+
+Result<> check_provider_limits(const PropertyMap& settings, const PropertyMap& worker) {
+  constexpr std::string_view kAutomaticProviders = "-Dorg.apache.kafka.automatic.config.providers";
+  const bool may_declare =
+      !worker.contains("plugin.path") || setting_text(worker, "java.options").contains(kAutomaticProviders);
+  const std::vector<std::string> providers = list_items(setting_text(worker, "config.providers"));
+  for (const auto& [key, value] : settings) {
+    if (!may_declare && key.ends_with("config.providers") && !trimmed(value).empty()) {
+      return fail(Errc::kInvalidConfig,
+                  fmt::format("{} could read any file of the worker; declare the provider in the worker's settings, or "
+                              "list its class in {} in java.options",
+                              key, kAutomaticProviders));
+    }
+    for (const std::string& name : providers) {
+      if (!value.contains(fmt::format("${{{}:", name))) continue;
+      const std::string limit = missing_provider_limit(worker, name);
+      if (limit.empty()) continue;
+      return fail(Errc::kInvalidConfig,
+                  fmt::format("{} refers to the config provider '{}', which has no limit; set {} on the worker", key,
+                              name, limit));
+    }
+  }
+  return {};
+}
 
 ResolvedConfig::ResolvedConfig(const PropertyMap& settings, const ConfigLookup& look_up) {
   for (const auto& [key, value] : settings) {

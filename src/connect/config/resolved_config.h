@@ -33,6 +33,11 @@ class ResolvedConfig {
   std::vector<std::pair<std::string, std::string>> found_;  // what is concealed, and what stands for it
 };
 
+// For settings that a user of the REST API has sent; call it before any reference is looked up. kInvalidConfig if they
+// could read any file or variable of the worker: through one of Kafka's providers for which `worker` sets no limit, or
+// by declaring providers of their own, which Java plug-ins would instantiate (CVE-2024-31141).
+[[nodiscard]] Result<> check_provider_limits(const PropertyMap& settings, const PropertyMap& worker);
+
 // "${file:/etc/secrets.properties:password}" and nothing else, which is no secret.
 [[nodiscard]] bool is_reference(std::string_view value);
 

@@ -52,5 +52,32 @@ TEST(ResolvedConfig, ShowsReferencesAsTheyAre) {
   EXPECT_EQ(shown(keys, "password", "a${env:A}"), kHidden);
 }
 
+TEST(ProviderLimits, SubmittedSettingsNeedAProviderWithALimit) {
+  for (const auto& [type, limit] : {std::pair("File", "allowed.paths"), std::pair("Directory", "allowed.paths"),
+                                    std::pair("EnvVar", "allowlist.pattern")}) {
+    const std::string key = std::string("config.providers.p.param.") + limit;
+    PropertyMap worker{
+        {"config.providers", "vault, p"},
+        {"config.providers.vault.class", "com.example.Vault"},
+        {"config.providers.p.class", std::string("org.apache.kafka.common.config.provider.") + type + "ConfigProvider"},
+        {key, " "}};
+    const PropertyMap settings{{"password", "a${vault:b}${p:c}"}};
+    EXPECT_TRUE(check_provider_limits({{"topic", "${topic}-${vault:a:b}"}}, worker));
+    const auto rejected = check_provider_limits(settings, worker);
+    ASSERT_FALSE(rejected) << type;
+    EXPECT_TRUE(rejected.error().message.contains(key));
+    worker[key] = "/";
+    EXPECT_TRUE(check_provider_limits(settings, worker));
+  }
+}
+
+TEST(ProviderLimits, SubmittedSettingsDeclareNoProviderForJavaPlugins) {
+  PropertyMap worker{{"plugin.path", "/plugins"}};
+  const PropertyMap settings{{"producer.override.config.providers", "own"}};
+  EXPECT_FALSE(check_provider_limits(settings, worker));
+  worker["java.options"] = "-Dorg.apache.kafka.automatic.config.providers=com.example.Vault";
+  EXPECT_TRUE(check_provider_limits(settings, worker));
+}
+
 }  // namespace
 }  // namespace dohle::connect

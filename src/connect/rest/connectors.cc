@@ -8,6 +8,7 @@
 #include <connect/plugins.h>
 #include <http/url.h>
 
+#include "config/resolved_config.h"
 #include "data/json_members.h"
 #include "plugins/validation.h"
 #include "rest/java_requests.h"
@@ -116,6 +117,9 @@ std::optional<Reply> RestFace::store_config(const std::string& name, PropertyMap
   if (before) restore_hidden(keys_of(before->config), before->config, config);
   if (const auto named = config.try_emplace("name", name); named.first->second != name) {
     return refusal(400, fmt::format("The settings name another connector, {}, than {}", named.first->second, name));
+  }
+  if (const auto limited = check_provider_limits(config, herder_.options().worker); !limited) {
+    return refusal(400, "Connector configuration is invalid: " + limited.error().message);
   }
   const Plugin* plugin = herder_.options().find_plugin(config["connector.class"]);
   const auto fallback = plugin == nullptr ? std::nullopt : fall_back_to_jar(*plugin, config, herder_.options().look_up);

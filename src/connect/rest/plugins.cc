@@ -4,6 +4,7 @@
 
 #include <connect/plugins.h>
 
+#include "config/resolved_config.h"
 #include "plugins/converter_plugins.h"
 #include "plugins/transform_chain.h"
 #include "rest/java_requests.h"
@@ -119,6 +120,9 @@ Reply RestFace::validate_config(const http::Request& request) {
   const Plugin* plugin = find_plugin(name);
   auto config = properties_in(request);
   if (!config) return refusal(400, "The body cannot be read: " + config.error().message);
+  if (const auto limited = check_provider_limits(*config, herder_.options().worker); !limited) {
+    return refusal(400, limited.error().message);
+  }
   if (plugin != nullptr) fall_back_to_jar(*plugin, *config, herder_.options().look_up);
   if (runs_in_java(*config, plugin)) return java_validation(name, *config, herder_.options().look_up);
   if (!allows(*plugin)) return refusal(404, disabled_plugin_text(*plugin));

@@ -53,6 +53,7 @@ def kafka(request):
                 **QUICK_FAILOVER,
                 'config.providers': 'env,reverse',
                 'config.providers.env.class': 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+                'config.providers.env.param.allowlist.pattern': 'MARK',
                 'config.providers.reverse.class': 'probe.Probes$Reverse',
                 'group.id': '${reverse:srekrow}',
             }

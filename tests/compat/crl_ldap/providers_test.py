@@ -14,6 +14,15 @@ PASSWORDS = [*KEY_STORE, 'sasl.enabled.mechanisms=PLAIN', f'{JAAS}={PLAIN} user_
 os.mkdir(SECRETS)
 
 
+def declare(name, kind):
+    prefix = f'config.providers.{name}'
+    return [
+        f'config.providers={name}',
+        f'{prefix}.class={PROVIDERS}.{kind}ConfigProvider',
+        f'{prefix}.param.allowed.paths={SECRETS}',
+    ]
+
+
 def add(*settings):
     pathlib.Path('change').write_text('\n'.join(settings))
     return configs('--alter', '--add-config-file', 'change')
@@ -34,7 +43,7 @@ def accepted(node, *passwords):
 def test_values_follow_their_files_and_are_never_stored():
     node = Node(
         {'SECURE': 'SASL_SSL'},
-        [*PASSWORDS, 'config.providers=file', f'config.providers.file.class={PROVIDERS}.FileConfigProvider'],
+        [*PASSWORDS, *declare('file', 'File')],
     )
     variable, store = f'${{file:{SECRETS}/users:anna}}', os.path.abspath(shutil.copy('node.pem', 'store-secret.pem'))
     replace(f'{SECRETS}/users', f'anna=first-secret\nstore={store}\nentry={PLAIN} user_anna="whole-secret";'.encode())
@@ -68,12 +77,7 @@ def test_values_follow_their_files_and_are_never_stored():
 def test_a_change_cannot_disclose_a_value_or_exceed_the_limits_of_the_file():
     node = Node(
         {'SECURE': 'SASL_SSL'},
-        [
-            *PASSWORDS,
-            'config.providers=file',
-            f'config.providers.file.class={PROVIDERS}.FileConfigProvider',
-            f'config.providers.file.param.allowed.paths={SECRETS}',
-        ],
+        [*PASSWORDS, *declare('file', 'File'), 'config.providers.env.param.allowlist.pattern=ANNA'],
     )
     for path in f'{SECRETS}/users', 'outside':
         replace(path, b'anna=inner-secret')
@@ -111,6 +115,18 @@ def test_a_change_cannot_disclose_a_value_or_exceed_the_limits_of_the_file():
     assert configs('--alter', '--delete-config', 'config.providers.env.class')[0] == 1
 
 
+def test_a_provider_without_a_limit_serves_no_dynamic_setting():
+    node = Node({'SECURE': 'SASL_SSL'}, [*PASSWORDS, *declare('file', 'File')[:-1]])
+    replace(f'{SECRETS}/users', b'anna=inner-secret')
+    assert node.start(ANNA='env-secret')
+    assert 'config.providers.file.param.allowed.paths' in add(password(f'${{file:{SECRETS}/users:anna}}'))[1]
+    own = 'config.providers=env', f'config.providers.env.class={PROVIDERS}.EnvVarConfigProvider'
+    assert (
+        'allowlist.pattern' in add(password('${env:ANNA}'), *own, 'config.providers.env.param.allowlist.pattern=.*')[1]
+    )
+    assert accepted(node, 'inner-secret', 'env-secret') == ['former-secret']
+
+
 def test_a_change_cannot_send_any_file_as_a_token():
     def introspect_with(path):
         options = f'oauth.check.issuer="false" oauth.introspection.endpoint.uri="http://127.0.0.1:{HTTP}/" oauth.server.bearer.token.location="{path}"'
@@ -123,7 +139,7 @@ def test_a_change_cannot_send_any_file_as_a_token():
             )
         )
 
-    node = Node({'SECURE': 'SASL_SSL'}, [*PASSWORDS, f'config.providers.file.param.allowed.paths={SECRETS}'])
+    node = Node({'SECURE': 'SASL_SSL'}, PASSWORDS)
     assert node.start(KAFKA_OPTS='-Dorg.apache.kafka.sasl.oauthbearer.allowed.files=token -Doauth.http.retries=2')
     assert 'allowed.files' in introspect_with('node.key')[1] and introspect_with('token')[0] == 0
     assert logs(node, 'it only applies with oauth.jwks.endpoint.uri', 'variable overrides it')
@@ -134,7 +150,7 @@ def test_an_empty_or_hanging_file_does_not_keep_older_credentials():
     replace(f'{SECRETS}/entry', f'{PLAIN} user_anna="first-secret";'.encode())
     node = Node(
         {'SECURE': 'SASL_SSL'},
-        [*PASSWORDS[:-1], 'config.providers=dir', f'config.providers.dir.class={PROVIDERS}.DirectoryConfigProvider'],
+        [*PASSWORDS[:-1], *declare('dir', 'Directory')],
     )
     assert node.start(KAFKA_OPTS='-Djava.security.auth.login.config=jaas')
     assert add(f'{JAAS}=')[0] == 1 and add(f'{JAAS}=${{dir:{SECRETS}:entry}}')[0] == 0
