@@ -133,7 +133,9 @@ external:
 
 networkPolicy:
   enabled: true # only the nodes reach the replication and controller listeners
-  clients: [] # NetworkPolicy peers that may reach the client listener, Connect, the registry, the REST proxy and the console; empty allows all
+  clients: [] # NetworkPolicy peers that may reach the client listener, Connect, the registry, the REST proxy and the console
+  # If it is empty, all pods of the release's namespace may. [{namespaceSelector: {}}] allows all namespaces.
+  monitoring: [] # further peers that may reach the metrics port, such as [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
 
 # A Job applies these, and the users of sasl.secretName, at each installation and upgrade. If a change is rejected, the upgrade fails.
 provisioning:
@@ -202,7 +204,7 @@ backup:
 
 # For the Prometheus Operator.
 metrics:
-  podMonitor: false
+  podMonitor: false # needs networkPolicy.monitoring
   rules: "" # --set-file metrics.rules=packaging/monitoring/alerts.yml creates a PrometheusRule
   labels: {} # by which Prometheus selects them
 

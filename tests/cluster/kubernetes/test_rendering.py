@@ -56,8 +56,27 @@ def test_network_policy_follows_the_roles_of_listeners():
     assert nodes == {9091, 9093, 9096} and {9092, 9095} <= clients - nodes
 
 
+def test_network_policy_admits_only_its_namespace_by_default():
+    def peers(*settings):
+        """By port, apart from the release's own pods. None admits everybody."""
+        (policy,) = parse(render(*settings, '--show-only=templates/network-policy.yaml'))
+        return {
+            each['port']: rule.get('from') and [peer for peer in rule['from'] if 'instance' not in str(peer)]
+            for rule in policy['spec']['ingress']
+            for each in rule['ports']
+        }
+
+    own, shop, prometheus = {'podSelector': {}}, *({'namespaceSelector': {'matchLabels': {'a': b}}} for b in 'bc')
+    assert peers() == {9091: [], 9093: [], **{port: [own] for port in (9092, 8081, 8082, 8083, 9000, 9404)}}
+    chosen = peers(f'--set-json=networkPolicy={json.dumps({"clients": [shop], "monitoring": [prometheus]})}')
+    assert (chosen[9092], chosen[9404]) == ([shop], [shop, prometheus])
+    assert peers('--set=external.enabled=true,external.allowWithoutSasl=true,external.type=NodePort')[9094] is None
+
+
 def test_monitoring():
+    expect('networkPolicy.monitoring', render('--set=metrics.podMonitor=true', succeeds=False))
     monitoring = render(
+        '--set=networkPolicy.monitoring[0].namespaceSelector.matchLabels.name=monitoring',
         '--set=metrics.podMonitor=true,connect.enabled=true,metrics.labels.release=x,fullnameOverride=kafka',
         f'--set-file=metrics.rules={ROOT}/packaging/monitoring/alerts.yml',
     )
@@ -111,7 +130,7 @@ def test_tiered_storage():
 def test_reused_values():
     """The chart renders without the values that an earlier release lacks, as with --reuse-values."""
     absent = 'commonLabels=null,image.digest=null,tls.caOverlapSeconds=null,broker.initContainers=null,external.externalTrafficPolicy=null,tieredStorage=null'
-    absent += ',listeners=null,activeListeners=null,dnsWaitSeconds=null'
+    absent += ',listeners=null,activeListeners=null,dnsWaitSeconds=null,networkPolicy.monitoring=null'
     assert render(f'--set=tls.secretName=tls,{absent}') == render('--set=tls.secretName=tls')
 
 

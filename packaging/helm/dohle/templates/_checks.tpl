@@ -132,6 +132,9 @@ mode={{ .Values.mode }} controllers={{ .Values.controller.replicas }} clusterId=
     {{- fail "Any pod could use the REST proxy's Kafka credentials: set networkPolicy.clients, or login.propagation.enable or rest.password.file in rest.config, or else rest.allowWithoutLogin." }}
   {{- end }}
 {{- end }}
+{{- if and $values.metrics.podMonitor $values.networkPolicy.enabled (not $values.networkPolicy.monitoring) }}
+  {{- fail "The network policy could block Prometheus: with metrics.podMonitor, list its pods or its namespace in networkPolicy.monitoring." }}
+{{- end }}
 {{- /* By label: under a new name, the release would start on empty volumes. */}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
   {{- $installed := regexReplaceAll " tls=[a-z]+" (dig "metadata" "annotations" "dohle/fixed" "" .) "" }}

@@ -1,5 +1,7 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $release := include "dohle.selector" (list . "") | fromYaml }}
+{{- /* A pod selector alone selects pods of the release's namespace. */}}
+{{- $clients := append (.Values.networkPolicy.clients | default (list (dict "podSelector" dict))) (dict "podSelector" (dict "matchLabels" $release)) }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -28,8 +30,10 @@ spec:
         - port: 8082
         - port: 8083
         - port: 9000
-      {{- with .Values.networkPolicy.clients }}
-      from: {{ append . (dict "podSelector" (dict "matchLabels" $release)) | toJson }}
-      {{- end }}
-    - ports: [{port: 9094}, {port: 9404}]
+      from: {{ toJson $clients }}
+    - ports: [{port: 9404}]
+      from: {{ concat $clients (.Values.networkPolicy.monitoring | default list) | toJson }}
+    {{- if .Values.external.enabled }}
+    - ports: [{port: 9094}]
+    {{- end }}
 {{- end }}
