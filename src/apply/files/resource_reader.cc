@@ -209,7 +209,12 @@ void ResourceReader::read_acls(const Field& rules, const std::string& principal)
     if (acl.host.empty() || (acl.host.contains('/') && !security::IpNetwork::parse(acl.host))) {
       rule["host"].reject("must be \"*\", an IP address or a CIDR block");
     } else if (acl.host != security::kWildcard && !acl.host.contains('/') && !security::IpAddress::parse(acl.host)) {
-      rule["host"].warn("is not an IP address, so the ACL matches no client");
+      constexpr const char* kProblem = "is not an IP address, so the ACL matches no client";
+      if (acl.permission == security::AclPermission::kDeny) {
+        rule["host"].reject(kProblem);
+      } else {
+        rule["host"].warn(kProblem);
+      }
     }
     std::vector<Field> operations = rule["operations"].items();
     if (rule["operation"].is_set()) operations.push_back(rule["operation"]);

@@ -76,6 +76,13 @@ TEST(ResourceReader, WarnsAboutHostNames) {
   }
 }
 
+TEST(ResourceReader, RejectsADenialOfAHostName) {
+  const auto result = read_text(header_of("KafkaUser") +
+                                "  authorization:\n"
+                                "    acls: [{resource: {type: cluster}, operation: All, type: deny, host: localhost}]");
+  EXPECT_THAT(result.errors, ElementsAre(HasSubstr("matches no client")));
+}
+
 TEST(ResourceReader, LimitsAliasesAndDepth) {
   std::string doubling = "- &a0 x\n";
   std::string nesting = doubling;

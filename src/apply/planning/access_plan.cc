@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <fmt/ranges.h>
+#include <security/ip_address.h>
 
 namespace dohle::apply {
 namespace {
@@ -33,6 +34,11 @@ void plan_acls(Planner& planner) {
       planner.plan.warnings.push_back(planner.message(
           owner,
           acl_text(acl) + " denies nobody on Apache Kafka before 4.4, which takes a CIDR block for a host name"));
+    }
+    const auto address = security::IpAddress::parse(acl.host);
+    if (acl.permission == security::AclPermission::kDeny && address && address->to_string() != acl.host) {
+      planner.reject(owner, fmt::format("{} denies nobody on Apache Kafka, which compares hosts as text; write {}",
+                                        acl_text(acl), address->to_string()));
     }
     planner.plan.changes.push_back({creation_step(acl), CreateAcl{acl}, '+', owner, acl_text(acl)});
   }

@@ -214,11 +214,9 @@ void mark_widened_access(Planner& planner, const AccessModel& model) {
     if (acl.permission == security::AclPermission::kDeny && !planner.declared.locations.contains(change.owner) &&
         model.has_grant_for_everyone(acl.resource)) {
       change.harm = "an ACL of User:* may then allow it to the removed user";
-    } else if (model.may_become_open(acl) && model.hides_default_access()) {
-      planner.plan.warnings.push_back(
-          describe_problem(planner.declared, change, fmt::format("{}; the brokers hide whether it is true", kOpens)));
     } else if (model.may_become_open(acl)) {
       change.harm = kOpens;
+      if (model.hides_default_access()) change.harm += ", and the brokers hide whether it is true";
     }
   }
 }

@@ -121,8 +121,7 @@ TEST_F(PlanTest, HiddenDefaultAccessBlocksNoTopicAcl) {
                      AclOperation::kRead, AclPermission::kAllow}};
   EXPECT_THAT(plan().errors, IsEmpty());
   observed_.acls.swap(declared_.acls);
-  EXPECT_THAT(plan().changes.back().harm, IsEmpty());
-  EXPECT_THAT(plan().warnings, ElementsAre(HasSubstr("brokers hide")));
+  EXPECT_THAT(plan().changes.back().harm, HasSubstr("brokers hide"));
 }
 
 TEST_F(PlanTest, HiddenDefaultAccessLetsTheCallerConfirmTheFirstClusterAcl) {
@@ -130,6 +129,12 @@ TEST_F(PlanTest, HiddenDefaultAccessLetsTheCallerConfirmTheFirstClusterAcl) {
   declared_.acls = {on_cluster("User:app", AclOperation::kDescribe)};
   EXPECT_THAT(plan().errors, IsEmpty());
   EXPECT_THAT(plan().changes.back().harm, HasSubstr("unless you are a super user"));
+}
+
+TEST_F(PlanTest, RejectsADenialInANotationThatKafkaIgnores) {
+  declared_.acls = {{security::AclResource::kTopic, "t", security::AclPattern::kLiteral, "User:app", "2001:db8::5",
+                     AclOperation::kRead, AclPermission::kDeny}};
+  EXPECT_THAT(plan().errors, ElementsAre(HasSubstr("write 2001:db8:0:0:0:0:0:5")));
 }
 
 TEST_F(PlanTest, WarnsThatOlderKafkaIgnoresADenialOfACidrBlock) {

@@ -60,10 +60,11 @@ void for_each_prefix(const TypeIndex& index, std::string_view name, const Visit&
 }
 
 // Kafka compares a host without a slash as text with Java's form of the client's address, so "::1" matches nothing.
-std::optional<IpNetwork> hosts_of(const std::string& host) {
-  if (host.contains('/')) return IpNetwork::parse(host);
-  const auto address = IpAddress::parse(host);
-  if (!address || address->to_string() != host) return std::nullopt;
+// An ALLOW keeps that meaning, so that a stored one grants no more than in Kafka. A DENY matches in any notation.
+std::optional<IpNetwork> hosts_of(const Acl& acl) {
+  if (acl.host.contains('/')) return IpNetwork::parse(acl.host);
+  const auto address = IpAddress::parse(acl.host);
+  if (!address || (acl.permission != AclPermission::kDeny && address->to_string() != acl.host)) return std::nullopt;
   return IpNetwork{.address = *address, .prefix_bits = address->bytes().size() * 8};
 }
 
@@ -152,7 +153,7 @@ void AclSet::change_entries(const Acl& acl, const Change& change) {
 
 void AclSet::add(const Uuid& id, Acl acl) {
   remove(id);
-  const auto hosts = hosts_of(acl.host);
+  const auto hosts = hosts_of(acl);
   const auto stored = std::make_shared<const StoredAcl>(StoredAcl{std::move(acl), id, hosts});
   by_id_.set(id, stored);
   change_entries(*stored, [&](Entries& entries) { entries.set(stored, true); });

@@ -31,7 +31,9 @@ struct NaiveAuthorizer {
         {"10.0.0.0/23", {"10.0.0.1", "::ffff:10.0.0.1", "10.0.1.255"}},
         {"0:0:0:0:0:0:0:1", {"::1"}},
         {"::/0", {"::1"}},
-        {"::1", {}}};
+        {"::1", {"::1"}}};
+    // Only a DENY matches in a notation other than Java's.
+    if (acl.host == "::1" && acl.permission == AclPermission::kAllow) return false;
     return (acl.principal == caller.principal || acl.principal == "User:*") &&
            (acl.host == "*" || kClientsOfHost.at(acl.host).contains(caller.host));
   }
