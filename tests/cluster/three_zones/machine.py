@@ -42,7 +42,8 @@ ENVIRONMENT = {'PATH': '/usr/sbin:/usr/bin:/sbin:/bin', 'DOHLE_BINARY': '/usr/bi
 def service_script(name):
     """What systemd does for a unit of the package, without its sandboxing."""
     if name == 'prometheus':
-        return 'exec prometheus --config.file=/etc/prometheus/prometheus.yml --storage.tsdb.path=/var/lib/prometheus'
+        files = '--config.file=/etc/prometheus/prometheus.yml --storage.tsdb.path=/var/lib/prometheus'
+        return f'. /etc/default/prometheus; exec prometheus {files} $ARGS'
     parser = configparser.ConfigParser(interpolation=None)
     parser.read(ROOT / f'packaging/debian/{name}.service')
     unit = parser['Service']
