@@ -1,6 +1,7 @@
 #include "dohle/container_bitnami.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include <base/ascii.h>
@@ -120,7 +121,10 @@ void add_certificates(const ContainerInput& input, DraftSettings& settings) {
     return backslash_escaped(input.read_file(path).value_or(""));
   };
   const std::string keystore = path_of("keystore." + ascii_lower(type));
-  settings.set_default("ssl.client.auth", settings.take("tls.client.auth", keystore.empty() ? "" : "required"));
+  // The default has no effect on SASL_SSL listeners, and a node with only those would reject it.
+  const bool has_ssl = std::ranges::count(listener_protocols(settings) | std::views::values, "ssl") > 0;
+  const bool is_required = has_ssl && !keystore.empty();
+  settings.set_default("ssl.client.auth", settings.take("tls.client.auth", is_required ? "required" : ""));
   settings.set_default("ssl.key.password", password);
   settings.set_default("ssl.truststore.location",
                        settings.take("tls.truststore.file", path_of("truststore." + ascii_lower(type))));

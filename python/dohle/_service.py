@@ -55,7 +55,8 @@ class Service(Process):
 
     def _require_login(self, passwords: Mapping[str, str]) -> None:
         file = self.directory / 'passwords'
-        file.write_text(''.join(f'{user}: {password}\n' for user, password in passwords.items()), encoding='utf-8')
+        lines = (f'{user}: {{noop}}{password}\n' for user, password in passwords.items())
+        file.write_text(''.join(lines), encoding='utf-8')
         self.settings['rest.password.file'] = file
         user, password = next(iter(passwords.items()))
         self._headers['Authorization'] = 'Basic ' + base64.b64encode(f'{user}:{password}'.encode()).decode()

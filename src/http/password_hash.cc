@@ -107,6 +107,14 @@ Result<std::string> deobfuscated(std::string_view text) {
   return password;
 }
 
+// `htpasswd -d` writes 13 digits of six bits without a prefix. The last two bits are zero.
+bool looks_like_des_hash(std::string_view text) {
+  constexpr std::string_view kDigits = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+  constexpr std::size_t kHashSize = 13;
+  return text.size() == kHashSize && text.find_first_not_of(kDigits) == std::string_view::npos &&
+         kDigits.find(text.back()) % 4 == 0;
+}
+
 // {scheme}..., $id$...$..., and the forms of Django, Werkzeug and newer versions of Jetty.
 bool looks_like_hash(std::string_view text) {
   const std::string lower = ascii_lower(text);
@@ -170,6 +178,9 @@ Result<PasswordHash> PasswordHash::parse(std::string_view text) {
     password = text;
   } else if (looks_like_hash(text)) {
     return parse_crypt_hash(text);
+  } else if (looks_like_des_hash(text)) {
+    return fail(Errc::kInvalidConfig,
+                "put CRYPT: in front of a hash from htpasswd -d, or {noop} in front of a plain password like this one");
   }
   if (password.empty()) return fail(Errc::kInvalidConfig, "there is no password; write `user: password`");
   return of_plain(password);

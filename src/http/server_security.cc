@@ -5,8 +5,6 @@
 #include <utility>
 
 #include <base/base64.h>
-#include <base/log.h>
-#include <base/settings_file.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 #include <http/url.h>
@@ -14,25 +12,6 @@
 #include "text.h"
 
 namespace dohle::http {
-namespace {
-
-// A DES hash is 13 digits of six bits, and the last two bits are zero. It has no prefix, so it is taken as a password.
-void warn_about_bare_hashes(const std::string& path, std::string_view text) {
-  constexpr std::string_view kDigits = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-  constexpr std::size_t kHashSize = 13;
-  for (const auto& [user, line] : parse_settings_file(text).value_or(PropertyMap())) {
-    const std::string_view password = trimmed(std::string_view(line).substr(0, line.find(',')));
-    if (password.size() != kHashSize || password.find_first_not_of(kDigits) != std::string_view::npos ||
-        kDigits.find(password.back()) % 4 != 0)
-      continue;
-    log::warn("http",
-              "{}: the entry of user {} is used as a plain password. If it is a hash from htpasswd -d, put CRYPT: in "
-              "front of it, and otherwise {{noop}}",
-              path, user);
-  }
-}
-
-}  // namespace
 
 runtime::Task<BasicAuthentication::Verdict> BasicAuthentication::check(const Request& request,
                                                                        PasswordVerifier& verifier) const {
@@ -63,7 +42,6 @@ Result<PasswordFile> load_password_file(const std::string& path, PasswordFile::F
   auto users = text ? PasswordFile::parse(*text, format) : fail(text.error());
   if (!users)
     return fail(Errc::kInvalidConfig, fmt::format("cannot load the password file {}: {}", path, users.error().message));
-  warn_about_bare_hashes(path, *text);
   return users;
 }
 

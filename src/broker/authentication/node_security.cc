@@ -43,19 +43,45 @@ Result<> check_listener_override(const config::ServerConfig& config, const std::
                           key, setting));
 }
 
-// Settings with which the node would be more open than Kafka is with the same file.
+// Kafka ignores ssl.client.auth=required where it does not apply, and admits clients without a certificate.
+Result<> check_required_certificates(const config::ServerConfig& config) {
+  const auto is_required = [&config](const std::string& key) {
+    return ascii_lower(config::trim(find_or(config.originals(), key))) == "required";
+  };
+  bool applies = false;  // the general setting, or the override of a listener
+  bool is_ignored = false;
+  for (const config::Endpoint& endpoint : config.listeners()) {
+    const ListenerSettings settings(config, endpoint.listener);
+    const std::string key = fmt::format("listener.name.{}.ssl.client.auth", ascii_lower(endpoint.listener));
+    if (!settings.has_tls() && is_required(key)) {
+      return fail(Errc::kInvalidConfig,
+                  fmt::format("{} is required, but that listener does not use TLS; change its protocol, or remove the "
+                              "setting",
+                              key));
+    }
+    if (settings.has_tls()) (settings.ignores_client_auth() ? is_ignored : applies) = true;
+  }
+  if (applies || !is_required("ssl.client.auth")) return {};
+  return fail(Errc::kInvalidConfig,
+              fmt::format("ssl.client.auth is required, but no listener would ask for a certificate; {}, or remove the "
+                          "setting",
+                          is_ignored ? "on SASL_SSL it needs the prefix listener.name.LISTENER."
+                                     : "give a listener the protocol SSL"));
+}
+
+// Settings with which the node would be more open than the file says.
 Result<> check_restrictions(const config::ServerConfig& config) {
   const config::TextMap& file = config.originals();
   const auto is_set = [&file](const std::string& key) { return !config::trim(find_or(file, key)).empty(); };
   for (const auto& [key, value] : file) {
     if (key.starts_with("listener.name.")) DOHLE_TRY(check_listener_override(config, key, config::trim(value)));
   }
-  // Without an authorizer they only cause a warning: such files were accepted before there was security.
   for (const char* key : {"create.topic.policy.class.name", "alter.config.policy.class.name"}) {
-    if (!is_set(key) || !is_set("authorizer.class.name")) continue;
-    return fail(Errc::kInvalidConfig, fmt::format("{} is set, but Java classes cannot be loaded; use ACLs", key));
+    if (!is_set(key)) continue;
+    return fail(Errc::kInvalidConfig,
+                fmt::format("{} is set, but Java classes cannot be loaded; remove it, and use ACLs", key));
   }
-  return {};
+  return check_required_certificates(config);
 }
 
 std::map<std::string, ListenerUse> listener_uses(const config::ServerConfig& config) {

@@ -28,6 +28,12 @@ TEST(RestListeners, AreForThisMachineAloneUnlessAskedOtherwise) {
   EXPECT_EQ(named.urls.front().host, "");
   EXPECT_EQ(named.advertised, "worker-1:8083");
   EXPECT_FALSE(named.is_local_only);
+  EXPECT_TRUE(named.needs_login);
+  EXPECT_FALSE(listeners({{"rest.advertised.host.name", "worker-1"}, {"listeners", "http://:8083"}}).needs_login);
+
+  const RestListeners local = listeners({{"rest.advertised.host.name", "localhost"}});
+  EXPECT_EQ(local.urls.front().host, "127.0.0.1");
+  EXPECT_FALSE(local.needs_login);
 }
 
 TEST(RestListeners, AreNamedWhereTheyMakeNoSense) {

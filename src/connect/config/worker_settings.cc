@@ -5,6 +5,7 @@
 
 #include <base/property_lists.h>
 #include <fmt/format.h>
+#include <http/browser_guard.h>
 #include <http/rest_options.h>
 
 namespace dohle::connect {
@@ -118,8 +119,10 @@ Result<RestListeners> rest_listeners(const PropertyMap& worker, const std::strin
   }
   const std::string& advertised = config.text("rest.advertised.host.name");
   if (out.urls.empty()) {
-    out.is_local_only = advertised.empty();
-    out.urls.push_back({.host = out.is_local_only ? "127.0.0.1" : "", .port = kDefaultRestPort});
+    const std::string address = advertised.empty() || advertised == "localhost" ? "127.0.0.1" : advertised;
+    out.is_local_only = http::is_loopback(address);
+    out.needs_login = !out.is_local_only;
+    out.urls.push_back({.host = out.is_local_only ? address : "", .port = kDefaultRestPort});
   }
   const http::Url& first = out.urls.front();
   const bool is_any = first.host.empty() || first.host == "0.0.0.0" || first.host == "::";

@@ -29,6 +29,7 @@ struct RestListeners {
   std::vector<http::Url> urls;
   std::string advertised;      // host:port
   bool is_local_only = false;  // nobody has said otherwise
+  bool needs_login = false;    // only rest.advertised.host.name opens it to other machines
   http::ServerOptions options = {};
 };
 // listeners, rest.advertised.host.name and rest.advertised.port. `host` is this machine's name.

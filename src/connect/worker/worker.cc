@@ -199,6 +199,11 @@ Result<std::vector<std::uint16_t>> listen(runtime::Shard& shard, Worker& worker,
   const security::RestAccess& access = worker.rest().access();
   DOHLE_ASSIGN(options.security,
                security::connect_rest_security({settings, has_https, shard.files(), !access.grants.empty()}));
+  if (listeners.needs_login && !listeners.urls.empty() && !options.security.basic) {
+    return fail(Errc::kInvalidConfig,
+                "rest.advertised.host.name would open the REST API to anyone who can reach this machine; set "
+                "rest.password.file, or listeners=http://:8083 to allow that");
+  }
   options.security.observer = security::rest_audit(access.audit_log);
   for (const http::Url& url : listeners.urls) {
     const runtime::Endpoint endpoint = url.endpoint();

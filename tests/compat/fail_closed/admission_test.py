@@ -212,6 +212,14 @@ for token in OPAQUE:
     )
 
 expect('over PLAIN, an opaque token with punctuation', lambda: connect('LOOKUP').plain('app', 'a|b:c'), 'app')
+if PRODUCT != 'kafka':  # documented differences
+    expect('without a valid type, a refresh token', lambda: connect('LOOKUP').plain('app', 'refresh'), None)
+
+    def session_ends_with_its_token():
+        client = connect('BUILT').plain('app', '$accessToken:' + issuer.token(exp=int(time.time()) + 5))
+        eventually(lambda: not client.is_served())
+
+    case('over PLAIN, a session ends with its token', session_ends_with_its_token)
 # NAMED comes last: Strimzi keeps the principals that its builder did not take, and would give them to later logins on BUILT.
 for listener in 'BUILT', 'NAMED':
     for what, name, password, user in [

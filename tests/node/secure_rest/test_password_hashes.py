@@ -3,7 +3,6 @@
 import base64
 import hashlib
 import random
-import re
 import shutil
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
@@ -80,20 +79,13 @@ def test_password_logs_in_and_its_hash_does_not(broker, sandbox, pki):
     ] == [200, 401]
 
 
-def test_hash_without_a_prefix_gets_one_warning(broker, sandbox):
-    bare = {f'bare{number}': system_hash(sandbox, f'secret{number}', 'de') for number in range(8)}
-    users = {**bare, 'crypt': 'CRYPT:' + bare['bare0'], 'noop': '{noop}' + bare['bare0'], 'plain': 'secret'}
-    (sandbox.directory / 'users').write_text(''.join(f'{user}:{text}\n' for user, text in users.items()))
-    console = broker.start_console({'password.file': sandbox.directory / 'users'})
-    assert (
-        request(
-            f'{console.url}/api/v1/clusters/local/login', 'POST', json={'user': 'plain', 'password': 'secret'}
-        ).status_code
-        == 200
-    )
-    assert console.stop() == 0
-    assert re.findall(r'user (\w+) is used as a plain password', console.log) == list(bare)
-    assert not any(text in console.log for text in bare.values())
+def test_hash_without_a_prefix_prevents_startup(broker, sandbox):
+    for number in range(3):
+        bare = system_hash(sandbox, f'secret{number}', 'de')
+        (sandbox.directory / 'users').write_text(f'ann:{bare}\n')
+        output = failure_with(broker, sandbox, f'rest.password.file={sandbox.directory}/users')
+        assert 'user ann: put CRYPT: in front' in output and bare not in output
+    assert start_registry(broker, sandbox, f'ann:CRYPT:{bare}\nben:{{noop}}{bare}\n').stop() == 0
 
 
 def test_slow_hash_is_computed_once_and_delays_no_other_request(broker, sandbox):

@@ -1,6 +1,7 @@
 // Token validation as Strimzi's JaasServerOauthValidatorCallbackHandler does it: by signature, or by introspection
 // (RFC 7662).
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <optional>
 #include <string>
@@ -136,6 +137,20 @@ bool has_strimzi_audience(const Json* claim, const std::string& audience) {
   return std::ranges::count(claim->items(), Json(audience)) > 0;
 }
 
+// An introspection endpoint also reports refresh tokens and ID tokens as active. Issuers differ in the name of the
+// claim with the type, and in the type of their access tokens, so the other types are listed.
+Result<> check_is_access_token(const Json& claims) {
+  constexpr std::array<std::string_view, 5> kOtherTypes{"refresh", "refresh_token", "offline", "id", "id_token"};
+  for (const std::string_view name : {"typ", "token_type", "token_use"}) {
+    const std::string type = ascii_lower(claims.text_of(name));
+    if (std::ranges::count(kOtherTypes, type) == 0) continue;
+    return fail(Errc::kPermissionDenied,
+                fmt::format("the token's '{}' claim is {}, so it is not an access token (oauth.valid.token.type)", name,
+                            describe_claim(claims, name)));
+  }
+  return {};
+}
+
 // Returns the time of expiry.
 Result<std::int64_t> check_strimzi_claims(const Json& claims, const StrimziValidatorSettings& settings,
                                           std::int64_t now_ms) {
@@ -162,6 +177,7 @@ Result<std::int64_t> check_strimzi_claims(const Json& claims, const StrimziValid
   if (settings.token_type && !is_claim(type, *settings.token_type)) {
     return wrong(type, settings.jwks ? "oauth.check.access.token.type" : "oauth.valid.token.type");
   }
+  if (settings.introspection && !settings.token_type) DOHLE_TRY(check_is_access_token(claims));
   if (settings.audience && !has_strimzi_audience(claims.find("aud"), *settings.audience)) {
     return wrong("aud", "oauth.check.audience");
   }

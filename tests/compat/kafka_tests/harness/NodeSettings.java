@@ -48,6 +48,8 @@ final class NodeSettings {
     values.putIfAbsent("offsets.adjustment.enable", "false");
     replacePrincipalBuilder();
     replaceTestPlugins();
+    // Kafka ignores this setting without an SSL listener, and Dohle rejects it.
+    if (bound.keySet().stream().noneMatch(name -> protocols.get(name) == SecurityProtocol.SSL)) values.remove("ssl.client.auth");
     values.forEach((key, value) -> {
       if (TEST_CLASS.matcher(value).find()) Unsupported.note("a Java class in " + key);
     });
