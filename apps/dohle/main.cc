@@ -8,6 +8,7 @@
 #include "dohle/command.h"
 #include "dohle/connect.h"
 #include "dohle/server_process.h"
+#include "tools/doctor/recover.h"
 #include "tools/doctor/restore_disks.h"
 #include "tools/reassignment/balance.h"
 #include "tools/tools.h"
@@ -77,6 +78,8 @@ constexpr std::array kPlatformCommands{
     Command{kStorage, "dump-log", "kafka-dump-log", "show what is in log segments, indexes and snapshots",
             run_dump_log},
     Command{kStorage, "metadata-shell", "kafka-metadata-shell", "browse a metadata snapshot", run_metadata_shell},
+    Command{kStorage, "recover", "", "replay a crashed node's commit journal, so that Apache Kafka can start",
+            run_recover},
     Command{kStorage, "restore-disks", "",
             "check a stopped node's restored directories, and prepare them for the start", run_restore_disks},
     Command{kStorage, "restore-records", "", "write records that a replica had to truncate back to a topic",

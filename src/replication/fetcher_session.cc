@@ -36,6 +36,13 @@ void FetcherSession::acknowledge(const TopicIdPartition& id, const FetchPosition
   changed_.insert(id);
 }
 
+void FetcherSession::report_log_start(const TopicIdPartition& id, Offset log_start) {
+  Entry* const entry = find_or_null(entries_, id);
+  if (entry == nullptr || !entry->wanted || entry->wanted->log_start >= log_start) return;
+  entry->wanted->log_start = log_start;
+  repeat(id);
+}
+
 void FetcherSession::repeat(const TopicIdPartition& id) {
   Entry* const entry = find_or_null(entries_, id);
   if (entry == nullptr || !entry->wanted) return;

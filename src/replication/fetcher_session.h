@@ -32,6 +32,8 @@ class FetcherSession {
   void want(const TopicIdPartition& id, const FetchPosition& position, std::optional<std::uint32_t> limit = {});
   // The durable position of a wanted partition has advanced. Where possible, the leader's cursor stays ahead of it.
   void acknowledge(const TopicIdPartition& id, const FetchPosition& position);
+  // The durable log start offset of a wanted partition has advanced.
+  void report_log_start(const TopicIdPartition& id, Offset log_start);
   // The next request reports the position of a wanted partition, although it has not changed.
   void repeat(const TopicIdPartition& id);
   // Not from now on. What still comes for it is not for us.

@@ -314,8 +314,10 @@ Result<Offset> Partition::delete_records_before(Offset offset) {
 runtime::Task<Result<>> Partition::wait_deleted_before(Offset start, runtime::Duration timeout) {
   auto keep = shared_from_this();
   DOHLE_CO_TRY(check_leader(kNoLeaderEpoch));
-  if (in_sync_.low_watermark(log_->log_start(), *host_) >= start) co_return Result<>{};
   const auto pass = gate_.enter();
+  DOHLE_CO_TRY(co_await log_->store_log_start());
+  DOHLE_CO_TRY(check_leader(kNoLeaderEpoch));
+  if (in_sync_.low_watermark(log_->log_start(), *host_) >= start) co_return Result<>{};
   if (deletions_ == nullptr) deletions_ = std::make_unique<OffsetWaiters>();
   co_return co_await deletions_->wait(start, timeout);
 }

@@ -25,7 +25,7 @@ FetchPosition Partition::position() const {
   return {.leader_epoch = epoch_,
           .from = log_->log_end(),
           .last_epoch = log_->latest_epoch().value_or(kNoLeaderEpoch),
-          .log_start = log_->log_start()};
+          .log_start = log_->stored_log_start()};
 }
 
 bool Partition::stands_at(const FetchPosition& asked) const {

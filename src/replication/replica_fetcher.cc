@@ -228,6 +228,7 @@ Task<void> ReplicaFetcher::resume(Claim claim, Result<> before) {
     followed.state.resume();
     session_->want(partition.id(), partition.position(),
                    is_throttled(partition) ? std::optional(host_.fetch_limit(partition)) : std::nullopt);
+    store_log_start_soon(partition);
     co_return send_changes();
   }
 }
@@ -359,7 +360,8 @@ Task<void> ReplicaFetcher::accept(std::shared_ptr<const Answer> answer) {
     if (next == asked.from && followed->state.phase() == FetchState::Phase::kIdle && partition.stands_at(asked)) {
       followed->clear_failures();
       partition.take_marks(marks_of(*data));
-      session_->acknowledge(id, partition.position());  // the leader waits to hear that records are deleted here too
+      session_->acknowledge(id, partition.position());
+      store_log_start_soon(partition);
     } else {
       followed->state.on_row_received();
       if (followed->appends == nullptr) followed->appends = std::make_unique<runtime::Mutex>();
@@ -412,12 +414,34 @@ Task<void> ReplicaFetcher::work(std::shared_ptr<const Answer> answer, std::size_
     if (done && appended && appended->from <= partition.log().log_end() && !is_throttled(partition)) {
       followed.state.on_row_durable();
       session_->acknowledge(partition.id(), *appended);
+      store_log_start_soon(partition);
     } else {
       runtime::spawn(resume(pause(claim.followed), std::move(done)));
     }
   }
   round->streaming[row] = {};
   if (--round->missing == 0) round->done.try_set();
+}
+
+void ReplicaFetcher::store_log_start_soon(const Partition& partition) {
+  const storage::Log& log = partition.log();
+  if (log.stored_log_start() == log.log_start() || !storing_log_start_.insert(partition.id()).second) return;
+  runtime::spawn(store_log_start(partition.id()));
+}
+
+Task<void> ReplicaFetcher::store_log_start(TopicIdPartition id) {
+  const auto self = shared_from_this();
+  const auto pass = gate_.enter();
+  for (bool is_stored = true; is_stored && !stop_.stopped();) {
+    const auto at = followed_.find(id);
+    if (at == followed_.end()) break;
+    storage::Log& log = at->second->partition->log();
+    session_->report_log_start(id, log.stored_log_start());
+    send_changes();
+    if (log.stored_log_start() == log.log_start()) break;
+    is_stored = (co_await log.store_log_start()).has_value();
+  }
+  storing_log_start_.erase(id);
 }
 
 bool ReplicaFetcher::is_throttled(const Partition& partition) const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -19,6 +20,9 @@ class OfflineShards final : public runtime::Shards, private runtime::Shard {
   auto run(F work) {
     return shards_.run(0, std::move(work));
   }
+
+  // Their clock is simulated. Work that stores a time needs the real one.
+  void set_wall_ms(std::int64_t wall_ms) { shards_.clock().set_wall_ms(wall_ms); }
 
   [[nodiscard]] std::size_t size() const override { return 1; }
   [[nodiscard]] Shard& at(std::size_t /*id*/) override { return *this; }

@@ -139,6 +139,7 @@ storage::LogManagerConfig log_manager_config(const ServerConfig& server) {
   out.journal_bytes = static_cast<std::uint64_t>(v.get_long("log.dir.journal.bytes"));
   out.reserve_bytes = static_cast<std::uint64_t>(v.get_long("log.dir.reserve.bytes"));
   out.cleaner = cleaner_config(server);
+  out.erase_delay_ms = v.get_long("log.erase.delay.ms");
   out.stray_retention_ms = v.get_long("log.stray.retention.ms");
   out.truncation_guard = {.retention_ms = v.get_long("log.truncated.retention.ms"),
                           .retention_bytes = static_cast<std::uint64_t>(v.get_long("log.truncated.retention.bytes"))};

@@ -37,6 +37,7 @@
 #include "node/node_health.h"
 #include "node/quorum_part.h"
 #include "node/restore_detector.h"
+#include "node/topic_deletions.h"
 #include "node/watchdog.h"
 #include "quotas/connection_quotas.h"
 #include "remote/tiered_storage.h"
@@ -164,6 +165,7 @@ class NodeOfRoles final : public Node {
   std::unique_ptr<LimitResolver> limit_resolver_;
   std::unique_ptr<DynamicConfig> connection_limits_;
   std::vector<transport::ListenerOptions> open_listeners_;
+  std::unique_ptr<TopicDeletions> topic_deletions_;
   std::unique_ptr<ElectionCounts> elections_;
   std::unique_ptr<ClientTelemetry> telemetry_;
   std::unique_ptr<Watchdog> watchdog_;
@@ -464,6 +466,7 @@ runtime::Task<Result<>> NodeOfRoles::load_logs() {
     const auto* topic = image->topics().find(name);
     return topic == nullptr ? std::nullopt : std::optional(topic->id);
   };
+  options.has_topic = [image](const TopicId& id) { return image->topics().find(id) != nullptr; };
   // With a single replica the operator chooses between its logs.
   options.directory_of = [image, self = config_.node_id()](const TopicPartition& partition) -> std::optional<Uuid> {
     const auto* topic = image->topics().find(partition.topic);
@@ -576,6 +579,7 @@ runtime::Task<Result<>> NodeOfRoles::join_quorum(Uuid incarnation) {
                                "this node alone: the directory needs kafka-storage.sh format --standalone",
                                logs_->metadata_directory().path()));
   }
+  topic_deletions_ = std::make_unique<TopicDeletions>(quorum_->metadata(0), *logs_);
   broker_ = std::make_unique<BrokerPart>(BrokerPart::Parts{.shards = shards_,
                                                            .logs = *logs_,
                                                            .quorum = *quorum_,
@@ -745,6 +749,7 @@ runtime::Task<void> NodeOfRoles::stop() {
   if (delay_reporter_) co_await delay_reporter_->stop();
   if (metrics_) co_await metrics_->stop();
   elections_.reset();
+  topic_deletions_.reset();
   if (telemetry_) quorum_->metadata(0).remove_listener(telemetry_.get());
   if (logs_) logs_->stop_making_logs();
   if (watchdog_) co_await watchdog_->stop();

@@ -11,6 +11,8 @@
 #include <atomic>
 #include <cerrno>
 #include <filesystem>
+#include <map>
+#include <memory>
 #include <mutex>
 
 #include <runtime/live/system.h>
@@ -254,6 +256,28 @@ void add_entry(int directory, const dirent64& entry, FileSystem::NamesFiles size
   entries.push_back({std::string(name), is_directory, is_directory ? 0 : static_cast<std::uint64_t>(info.st_size)});
 }
 
+// syncfs reports a write error once to each descriptor that was open at the time. A descriptor that is opened after
+// any program has received the error never reports it. So this one stays open, callers take turns, and the error stays.
+class HeldDirectory {
+ public:
+  HeldDirectory(int descriptor, std::string path) : file_(descriptor, std::move(path)) {}
+  // Returns an errno, or 0.
+  [[nodiscard]] int sync_file_system() {
+    const std::scoped_lock turn(syncing_);
+    if (::syncfs(file_.descriptor()) != 0) error_ = errno;
+    return error_;
+  }
+
+ private:
+  LiveFile file_;
+  std::mutex syncing_;
+  int error_ = 0;
+};
+
+std::string_view without_trailing_slashes(std::string_view path) {
+  return path.substr(0, path.find_last_not_of('/') + 1);
+}
+
 // Calls `sync` with a descriptor of the directory.
 Result<> sync_through(const std::string& path, int (*sync)(int)) {
   const int descriptor = open_path(path, O_RDONLY | O_DIRECTORY);
@@ -266,6 +290,7 @@ Result<> sync_through(const std::string& path, int (*sync)(int)) {
 class LiveFileLock final : public FileLock {
  public:
   explicit LiveFileLock(int descriptor) : descriptor_(descriptor) {}
+  void keep(std::shared_ptr<HeldDirectory> directory) { directory_ = std::move(directory); }
   // Closing is not enough: a child process that another thread is starting shares the open file until its exec.
   ~LiveFileLock() override {
     struct flock request{};
@@ -279,6 +304,7 @@ class LiveFileLock final : public FileLock {
 
  private:
   int descriptor_;
+  std::shared_ptr<HeldDirectory> directory_;
   pid_t owner_ = ::getpid();
 };
 
@@ -378,7 +404,10 @@ class LiveFileSystem final : public FileSystem {
   [[nodiscard]] Result<> sync_directory(const std::string& path) override { return sync_through(path, ::fsync); }
   [[nodiscard]] Result<> sync_all(const std::string& path) override {
     file_system_syncs.fetch_add(1, std::memory_order_relaxed);
-    return sync_through(path, ::syncfs);
+    const auto held = held_directory(path);
+    if (held == nullptr) return sync_through(path, ::syncfs);
+    if (const int error = held->sync_file_system(); error != 0) return system_failure(path, error);
+    return {};
   }
 
   // A lock of the open file: it stands against Kafka's process-wide fcntl locks, against other open files of this
@@ -394,6 +423,8 @@ class LiveFileSystem final : public FileSystem {
       if (errno == EAGAIN || errno == EACCES) return fail(Errc::kLocked, path + " is locked by another process");
       return system_failure(path, errno);
     }
+    DOHLE_ASSIGN(auto directory, hold_directory(path.contains('/') ? path.substr(0, path.rfind('/') + 1) : "."));
+    held->keep(std::move(directory));
     return held;
   }
 
@@ -410,6 +441,27 @@ class LiveFileSystem final : public FileSystem {
     const LiveFile file(descriptor, path);
     return is_reusable_file(descriptor);
   }
+
+ private:
+  [[nodiscard]] Result<std::shared_ptr<HeldDirectory>> hold_directory(const std::string& path) {
+    const int descriptor = open_path(path, O_RDONLY | O_DIRECTORY);
+    if (descriptor < 0) return system_failure(path, errno);
+    auto held = std::make_shared<HeldDirectory>(descriptor, path);
+    const std::scoped_lock guard(locked_directories_mutex_);
+    std::erase_if(locked_directories_, [](const auto& entry) { return entry.second.expired(); });
+    locked_directories_.insert_or_assign(std::string(without_trailing_slashes(path)), held);
+    return held;
+  }
+
+  // Null unless a file in it is locked.
+  [[nodiscard]] std::shared_ptr<HeldDirectory> held_directory(const std::string& directory) {
+    const std::scoped_lock guard(locked_directories_mutex_);
+    const auto at = locked_directories_.find(without_trailing_slashes(directory));
+    return at == locked_directories_.end() ? nullptr : at->second.lock();
+  }
+
+  std::mutex locked_directories_mutex_;
+  std::map<std::string, std::weak_ptr<HeldDirectory>, std::less<>> locked_directories_;
 };
 
 }  // namespace

@@ -50,6 +50,7 @@ Result<BatchCleaner::Verdict> BatchCleaner::judge(const records::BatchView& batc
       &decompressor_));
   for (const Facts& record : facts_) {
     const bool kept = !is_aborted && keeps(batch, record);
+    has_kept_tombstones_ |= kept && record.key && record.is_tombstone;
     out.kept.push_back(kept);
     out.count += kept ? 1 : 0;
     out.needs_horizon |= kept && record.key && record.is_tombstone && !batch.has_delete_horizon();

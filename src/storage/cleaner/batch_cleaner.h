@@ -36,6 +36,7 @@ class BatchCleaner {
   // Appends to `out` what is left: the batch as it is, one with fewer records or with none, or nothing. A batch without
   // records keeps its place and its producer's number.
   [[nodiscard]] Result<> clean(const records::BatchView& batch, std::vector<std::uint8_t>& out);
+  [[nodiscard]] bool has_kept_tombstones() const { return has_kept_tombstones_; }
 
  private:
   struct Verdict {
@@ -62,6 +63,7 @@ class BatchCleaner {
   CleanedTransactions& transactions_;
   records::Decompressor decompressor_;
   std::vector<Facts> facts_;  // of a batch
+  bool has_kept_tombstones_ = false;
 };
 
 }  // namespace dohle::storage

@@ -11,6 +11,7 @@ double CleaningPlan::dirty_ratio() const {
 }
 
 bool CleaningPlan::is_due(const LogConfig& config) const {
+  if (has_expired_tombstones) return true;
   return dirty_bytes > 0 && (is_overdue || dirty_ratio() > config.min_cleanable_dirty_ratio);
 }
 
@@ -33,6 +34,9 @@ CleaningPlan plan_cleaning(const std::vector<CleanableSegment>& segments, const 
     const std::int64_t first = segments[i].first_timestamp;
     plan.is_overdue |= first > 0 && first < input.now_ms - std::max<std::int64_t>(config.max_compaction_lag_ms, 0);
   }
+  // At most as often as max.compaction.lag.ms makes a busy log due, and never without that setting.
+  const std::int64_t wait_ms = std::max(config.delete_retention_ms, config.max_compaction_lag_ms);
+  plan.has_expired_tombstones = plan.clean_bytes > 0 && input.tombstones_kept_ms < input.now_ms - wait_ms;
   return plan;
 }
 

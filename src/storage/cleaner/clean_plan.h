@@ -22,6 +22,7 @@ struct CleaningInput {
   Offset cleaned_end;  // where the last cleaning ended
   Offset settled_end;  // what is below will not change any more: it is committed, stable and durable
   std::int64_t now_ms = 0;
+  std::int64_t tombstones_kept_ms = kMaxLong;  // when the last cleaning began, if it kept any
 };
 
 struct CleaningPlan {
@@ -30,6 +31,8 @@ struct CleaningPlan {
   std::uint64_t clean_bytes = 0;
   std::uint64_t dirty_bytes = 0;
   bool is_overdue = false;  // max.compaction.lag.ms has passed
+  // The clean part is due by itself: an idle log would otherwise keep the keys of its tombstones for ever.
+  bool has_expired_tombstones = false;
 
   [[nodiscard]] double dirty_ratio() const;
   [[nodiscard]] bool is_due(const LogConfig& config) const;

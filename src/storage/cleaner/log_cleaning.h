@@ -54,6 +54,7 @@ class LogCleaning {
 
   [[nodiscard]] std::uint64_t bytes_read() const { return walk_.bytes_read(); }
   [[nodiscard]] double table_use() const;
+  [[nodiscard]] bool has_kept_tombstones() const { return cleaner_ && cleaner_->has_kept_tombstones(); }
 
  private:
   [[nodiscard]] Result<bool> note_keys_of(const records::BatchView& batch);

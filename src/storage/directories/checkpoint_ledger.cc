@@ -7,6 +7,8 @@ namespace dohle::storage {
 
 namespace {
 
+constexpr std::size_t kLogStarts = 1;
+
 void add_limit(OffsetMap& limits, const TopicPartition& partition, Offset limit) {
   Offset& known = limits.try_emplace(partition, limit).first->second;
   known = std::min(known, limit);
@@ -47,6 +49,7 @@ bool CheckpointLedger::lower(const TopicPartition& partition, const LogCheckpoin
     const Offset limit = by_file.at(file);
     const auto exceeds = [&](const Content& content) { return content && offset_of(*content, partition) > limit; };
     collecting.at(file) = std::min(collecting.at(file), limit);
+    apply_limit(state.floors, partition, limit);
     if (exceeds(state.initial)) add_limit(state.initial_limits, partition, limit);
     if (!exceeds(state.written) && !exceeds(state.writing)) continue;
     add_limit(state.limits, partition, limit);
@@ -55,12 +58,23 @@ bool CheckpointLedger::lower(const TopicPartition& partition, const LogCheckpoin
   return needs_write;
 }
 
-void CheckpointLedger::begin_collecting() { limits_while_collecting_.clear(); }
+void CheckpointLedger::raise_log_start(const TopicPartition& partition, Offset start) {
+  File& state = files_.at(kLogStarts);
+  state.floors.insert_or_assign(partition, std::max(start, offset_of(state.floors, partition)));
+  state.has_new_floors = true;
+}
+
+void CheckpointLedger::begin_collecting() {
+  limits_while_collecting_.clear();
+  File& starts = files_.at(kLogStarts);
+  if (!starts.has_new_floors && !starts.needs_rewrite && starts.writing == nullptr) starts.floors.clear();
+}
 
 std::shared_ptr<const OffsetMap> CheckpointLedger::begin_write(std::size_t file, std::optional<OffsetMap> collected,
                                                                std::span<const TopicPartition> unopened) {
   File& state = files_.at(file);
-  if (!collected && state.limits.empty() && !state.needs_rewrite) return nullptr;
+  if (!collected && state.limits.empty() && !state.has_new_floors && !state.needs_rewrite) return nullptr;
+  state.has_new_floors = false;
   state.writing_limits = std::exchange(state.limits, {});
   OffsetMap next;
   if (collected) {
@@ -73,6 +87,9 @@ std::shared_ptr<const OffsetMap> CheckpointLedger::begin_write(std::size_t file,
   } else {
     next = *state.written;
     for (const auto& [partition, limit] : state.writing_limits) apply_limit(next, partition, limit);
+  }
+  for (const auto& [partition, floor] : state.floors) {
+    next.insert_or_assign(partition, std::max(floor, offset_of(next, partition)));
   }
   if (!state.needs_rewrite && next == *state.written) return nullptr;
   state.writing = std::make_shared<const OffsetMap>(std::move(next));

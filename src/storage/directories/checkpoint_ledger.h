@@ -31,6 +31,9 @@ class CheckpointLedger {
 
   // The partition's entries must not exceed `limits`. True if a file has to be written for that.
   bool lower(const TopicPartition& partition, const LogCheckpoint& limits);
+  // The partition's log start offset must be at least `start`, until it is lowered. The file has to be written for
+  // that.
+  void raise_log_start(const TopicPartition& partition, Offset start);
   // Call before collecting the logs' offsets for begin_write(). Limits that arrive later are applied to those offsets.
   void begin_collecting();
 
@@ -50,6 +53,8 @@ class CheckpointLedger {
     Content writing;            // null between writes
     OffsetMap limits;           // that `written` or `writing` exceed
     OffsetMap writing_limits;   // that `writing` satisfies
+    OffsetMap floors;           // until they are written, and offsets are collected that include them
+    bool has_new_floors = false;
     bool needs_rewrite = false;
     [[nodiscard]] Offset initial_entry(const TopicPartition& partition) const;
   };

@@ -25,6 +25,18 @@ TEST_F(Ledger, WritesNothingWhileEntriesAreWithinTheirLimits) {
   EXPECT_EQ(ledger.initial(first).log_start, Offset(50));
 }
 
+TEST_F(Ledger, ARaisedLogStartSurvivesOlderCollectedOffsetsButNotItsLog) {
+  ledger.begin_collecting();
+  ledger.raise_log_start(first, Offset(60));
+  ledger.raise_log_start(second, Offset(9));
+  ASSERT_NE(ledger.begin_write(kStarts, std::nullopt), nullptr);
+  ledger.end_write(kStarts, true);
+  EXPECT_TRUE(ledger.lower(second, {}));
+  const auto written = ledger.begin_write(kStarts, OffsetMap{{first, Offset(50)}, {second, Offset(7)}});
+  ASSERT_NE(written, nullptr);
+  EXPECT_EQ(*written, (OffsetMap{{first, Offset(60)}}));
+}
+
 TEST_F(Ledger, OneWriteServesAllLimits) {
   EXPECT_TRUE(ledger.lower(first, {}));
   EXPECT_TRUE(ledger.lower(second, {.log_start = Offset(3)}));

@@ -13,6 +13,7 @@
 #include "directories/start_reserve.h"
 #include "files/checkpoint_file.h"
 #include "files/clean_marker.h"
+#include "files/kafka_guard.h"
 #include "files/log_files.h"
 #include "files/log_summaries.h"
 #include "files/settled_clock_file.h"
@@ -126,6 +127,10 @@ Result<std::unique_ptr<LogDirectory>> LogDirectory::open(const std::string& path
       return fail(made.error().code, fmt::format("log directory {} cannot be created: {}", path, made.error().message));
     }
   }
+  // From the lock on, sync_all() reports every write error of the file system, and also an earlier one that nobody has
+  // received yet. That one must not fail a repaired disk: recovery writes again what it may concern.
+  const bool has_crashed = files.exists(out->path_of(kLockFile)) && !files.exists(out->path_of(kCleanMarkerFile));
+  if (has_crashed) static_cast<void>(files.sync_all(path));
   auto lock = files.lock(runtime::join_path(path, kLockFile));
   if (!lock) {
     if (lock.error().code == Errc::kLocked) {
@@ -187,7 +192,18 @@ runtime::Task<void> LogDirectory::set_lost_records(bool has_lost_records) {
 
 runtime::Task<void> LogDirectory::begin_journal(std::uint64_t file_bytes) {
   journal_.reset();
-  return disk_.commit_log().begin_journal(file_bytes);
+  return disk_.commit_log().begin_journal(file_bytes, clean_);
+}
+
+runtime::Task<Result<>> LogDirectory::set_kafka_guard(bool is_guarded) {
+  const auto done = co_await runtime::run_on(disk_.background(), [this, is_guarded]() -> Result<> {
+    if (!meta_) return {};
+    DOHLE_ASSIGN(const std::string text, runtime::read_file(files_, path_of(kMetaPropertiesFile)));
+    if (has_kafka_guard(text) == is_guarded) return {};
+    return write_whatever_happens(kMetaPropertiesFile, is_guarded ? with_kafka_guard(text) : without_kafka_guard(text));
+  });
+  if (!done && done.error().code == Errc::kIo) disk_.report_failure(done.error());
+  co_return done;
 }
 
 Result<> LogDirectory::begin_use() {
@@ -255,6 +271,13 @@ runtime::Task<LogCheckpoint> LogDirectory::initial_checkpoint(TopicPartition par
 runtime::Task<Result<>> LogDirectory::lower_checkpoints(TopicPartition partition, LogCheckpoint limits) {
   return runtime::submit_to(owner_, [this, name = std::move(partition), limits] {
     return lower_checkpoints_on_owner(name, limits);
+  });
+}
+
+runtime::Task<Result<>> LogDirectory::raise_log_start(TopicPartition partition, Offset start) {
+  return runtime::submit_to(owner_, [this, name = std::move(partition), start] {
+    ledger_->raise_log_start(name, start);
+    return write_checkpoints_on_owner({});
   });
 }
 

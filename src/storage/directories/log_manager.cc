@@ -113,6 +113,8 @@ std::int64_t LogManager::previous_broker_epoch() const {
   return epoch;
 }
 
+void LogManager::on_topic_deleted(TopicId id) { state_->deleted_topics.insert(id); }
+
 void LogManager::stop_making_logs() { state_->names.close(); }
 
 ShardLogs& LogManager::on(std::size_t shard) { return *state_->shard_logs.at(shard); }
@@ -182,7 +184,7 @@ runtime::Task<std::vector<DirectoryDescription>> LogManager::describe() {
   co_return out;
 }
 
-runtime::Task<Result<>> LogManager::shutdown(std::int64_t broker_epoch) {
+runtime::Task<Result<>> LogManager::shutdown(std::optional<std::int64_t> broker_epoch) {
   return State::shutdown(state_.get(), broker_epoch);
 }
 
@@ -268,8 +270,11 @@ void LogManager::State::sweep_truncated_files() {
   for (const auto& slot : slots) {
     if (slot->directory->offline() || !slot->truncated->may_have_files()) continue;
     slot->directory->disk().run_in_background(
-        [truncated = slot->truncated, &files = shards.at(0).files(), wall_ms] { truncated->sweep(files, wall_ms); });
+        [truncated = slot->truncated, &files = shards.at(0).files(), wall_ms, deleted = deleted_topics] {
+          truncated->sweep(files, wall_ms, deleted);
+        });
   }
+  deleted_topics.clear();
 }
 
 runtime::Task<void> LogManager::State::upkeep_loop(State* self) {
@@ -298,7 +303,7 @@ runtime::Task<void> LogManager::State::checkpoint_loop(State* self) {
     const Due due{.recovery_points = clock.now() >= recovery_at, .log_starts = clock.now() >= start_at};
     if (due.recovery_points) {
       static_cast<void>(co_await keep_clock(self));
-      for (const auto& directory : self->directories) directory->disk().commit_log().settle_journal();
+      for (const auto& directory : self->directories) directory->disk().commit_log().end_journal_period();
     }
     static_cast<void>(co_await checkpoint(self, due));
     if (due.recovery_points) recovery_at = after(config.recovery_checkpoint_interval_ms);
@@ -306,7 +311,19 @@ runtime::Task<void> LogManager::State::checkpoint_loop(State* self) {
   }
 }
 
-runtime::Task<Result<>> LogManager::State::shutdown(State* self, std::int64_t broker_epoch) {
+// Once its logs are closed and its checkpoints are written.
+runtime::Task<Result<>> LogManager::State::mark_stopped(State* self, LogDirectory* directory,
+                                                        std::optional<std::int64_t> broker_epoch) {
+  const auto slot = std::ranges::find(self->slots, directory, &DirectorySlot::directory);
+  const bool holds_logs = slot != self->slots.end();
+  // The next start must still read the journal, which may have records of a log that there was no space to open.
+  if (holds_logs && (*slot)->unopened.load() > 0 && directory->journal()) co_return Result<>{};
+  auto written = holds_logs ? std::move((*slot)->transaction_indexes) : TransactionIndexFiles{};
+  if (broker_epoch) DOHLE_CO_TRY(co_await directory->write_clean_marker(*broker_epoch, std::move(written)));
+  co_return co_await directory->set_kafka_guard(false);
+}
+
+runtime::Task<Result<>> LogManager::State::shutdown(State* self, std::optional<std::int64_t> broker_epoch) {
   self->stop.stop();
   self->locks.cleaner.close();
   self->locks.scanner.close();
@@ -333,10 +350,7 @@ runtime::Task<Result<>> LogManager::State::shutdown(State* self, std::int64_t br
   for (std::size_t i = 0; i < self->directories.size(); ++i) {
     LogDirectory& directory = *self->directories[i];
     if (self->loaded && result && !directory.offline()) {
-      const auto slot = std::ranges::find(self->slots, &directory, &DirectorySlot::directory);
-      auto written = slot == self->slots.end() ? TransactionIndexFiles{} : std::move((*slot)->transaction_indexes);
-      auto marked = co_await directory.write_clean_marker(broker_epoch, std::move(written));
-      if (!marked) result = std::move(marked);
+      result = co_await mark_stopped(self, &directory, broker_epoch);
     }
     directory.release();
     co_await runtime::submit_to(self->shards.at(directory.owner_shard()),

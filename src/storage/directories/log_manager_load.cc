@@ -292,6 +292,33 @@ Result<> LogManager::State::set_aside(const Found& log) {
   return {};
 }
 
+// As after a restore of the controllers, or with a disk of another installation: these may be the only copies.
+bool LogManager::State::is_of_unknown_topic(const std::string& stray, const LoadOptions& options) const {
+  if (!options.has_topic) return false;
+  auto& files = shards.at(0).files();
+  const auto entries = files.list(stray, begins_with_an_offset);
+  if (entries && bytes_from(*entries, Offset(-1)) == 0) return false;
+  if (const auto id = read_partition_metadata(files, stray).value_or(std::nullopt)) {
+    return !options.has_topic(*id) && !deleted_topics.contains(*id);
+  }
+  const auto name = parse_partition_directory(name_in(stray));
+  return !name || !options.topic_id_of || !options.topic_id_of(name->partition.topic);
+}
+
+void LogManager::State::settle_strays(const LoadOptions& options) {
+  for (auto& [directory, path] : std::exchange(strays, {})) {
+    // A later start may no longer see the topic's deletion in the metadata log.
+    if (shard_logs[0]->is_stray_removal_scheduled(path) || !is_of_unknown_topic(path, options)) {
+      shard_logs[0]->schedule_stray_removal(*directory, std::move(path));
+      continue;
+    }
+    log::warn("storage",
+              "{} has records of a topic that this cluster does not have, and is not known to have deleted. "
+              "It is kept until you remove it",
+              path);
+  }
+}
+
 // A replica that was created again while the directory of its old log was offline has two logs of one topic.
 // After a crash, both can still lack their topic ids.
 Result<> LogManager::State::drop_unassigned_copies(FoundList& found, const LoadOptions& options) {
@@ -392,8 +419,13 @@ runtime::Task<void> LogManager::State::begin_journals(State* self) {
   for (const auto& directory : self->directories) {
     const auto slot =
         std::ranges::find_if(self->slots, [&](const auto& each) { return each->directory == directory.get(); });
-    const bool needed = slot != self->slots.end() && (*slot)->has_unopened.load() && !directory->had_clean_shutdown();
-    if (!needed && !directory->offline()) co_await directory->begin_journal(self->config.journal_bytes);
+    const bool needed = slot != self->slots.end() && (*slot)->unopened.load() > 0 && !directory->had_clean_shutdown();
+    if (directory->offline()) continue;
+    const auto guarded = co_await directory->set_kafka_guard(true);
+    if (!guarded) {
+      log::warn("storage", "log directory {} runs without a journal: {}", directory->path(), guarded.error().message);
+    }
+    if (!needed && !directory->offline()) co_await directory->begin_journal(guarded ? self->config.journal_bytes : 0);
   }
 }
 
@@ -600,9 +632,7 @@ runtime::Task<Result<>> LogManager::State::load(State* self, LoadOptions options
   for (auto& result : results) DOHLE_CO_TRY(result);
   self->report(progress, options, true);
   self->checkpoints.clear();
-  for (auto& [directory, path] : std::exchange(self->strays, {})) {
-    self->shard_logs[0]->schedule_stray_removal(*directory, std::move(path));
-  }
+  self->settle_strays(options);
   co_await sync_recovered(self);
   co_await repair_checkpoints(self);
   co_await begin_journals(self);

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,7 +65,9 @@ class LogManager::State {
   void sweep_truncated_files();
   // Writes down what shard 0 believes the wall clock says.
   [[nodiscard]] static runtime::Task<Result<>> keep_clock(State* self);
-  [[nodiscard]] static runtime::Task<Result<>> shutdown(State* self, std::int64_t broker_epoch);
+  [[nodiscard]] static runtime::Task<Result<>> shutdown(State* self, std::optional<std::int64_t> broker_epoch);
+  [[nodiscard]] static runtime::Task<Result<>> mark_stopped(State* self, LogDirectory* directory,
+                                                            std::optional<std::int64_t> broker_epoch);
   [[nodiscard]] static runtime::Task<std::vector<CollectedOffsets>> gather(State* self);
 
   runtime::Shards& shards;
@@ -83,6 +86,7 @@ class LogManager::State {
   std::optional<Scanned> scanned;                              // by scan(), until load() takes it
   std::vector<std::pair<LogDirectory*, std::string>> strays;   // until the logs are loaded
   std::map<TopicPartition, Uuid> unfinished_moves;
+  std::set<TopicId> deleted_topics;  // until the next sweep of truncated files, which follows the load
   bool lost_records = false;  // since the clean stop; set by scan()
   bool loaded = false;
   runtime::StopSource stop;
@@ -101,6 +105,8 @@ class LogManager::State {
   [[nodiscard]] Result<> settle_moves(Scanned& all);
   void restore_topic_ids(const FoundList& found, const LoadOptions& options);
   [[nodiscard]] Result<> set_aside(const Found& log);
+  [[nodiscard]] bool is_of_unknown_topic(const std::string& stray, const LoadOptions& options) const;
+  void settle_strays(const LoadOptions& options);
   [[nodiscard]] Result<> drop_unassigned_copies(FoundList& found, const LoadOptions& options);
   [[nodiscard]] Result<FoundList> drop_strays(FoundList found, const LoadOptions& options);
   [[nodiscard]] static runtime::Task<Result<>> report_until(State* self, const LoadOptions* options, Progress* progress,

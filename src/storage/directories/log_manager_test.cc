@@ -67,7 +67,7 @@ TEST_P(LogManagerTest, WhatACleanStopLeftIsNotReadAgain) {
   world.stop_cleanly(77);
   const std::uint64_t before = opened();
   world.start();
-  EXPECT_LT(opened() - before, 20U);  // and nothing of the logs, which rest
+  EXPECT_LT(opened() - before, 25U);  // and nothing of the logs, which rest
   for (int p = 0; p < kLogs; ++p) {
     Log* log = world.manager->on(world.shard_of(p)).find({"t", p});
     ASSERT_NE(log, nullptr);

@@ -121,7 +121,7 @@ runtime::Task<Result<Log*>> ShardLogsImpl::create(TopicPartition partition, Topi
     slot->logs.fetch_sub(1);
     co_return fail(log.error());
   }
-  unopened_.erase(partition);
+  if (const auto waiting = unopened_.extract(partition)) directories_[waiting.mapped()]->unopened.fetch_sub(1);
   unopened_replicas_.erase(partition);
   add(*slot, std::move(*log));
   co_return find(partition);
@@ -177,7 +177,7 @@ Result<> ShardLogsImpl::take_in(DirectorySlot& slot, Log::Opened opened) {
 }
 
 void ShardLogsImpl::open_later(DirectorySlot& slot, const TopicPartition& partition, bool is_replicated) {
-  slot.has_unopened.store(true);
+  slot.unopened.fetch_add(1);
   if (is_replicated) unopened_replicas_.insert(partition);
   unopened_.insert_or_assign(partition, index_of(&slot));
 }
@@ -337,6 +337,24 @@ runtime::Task<void> ShardLogsImpl::run_retention(ShardLogsImpl* self, std::int64
     if (!deleted) log::warn("storage", "retention of {}: {}", partition_directory_name(*done), deleted.error().message);
   }
   self->retention_running_ = false;
+  if (!self->stop_.stopped() && !std::exchange(self->erasure_running_, true)) runtime::spawn(run_erasure(self));
+}
+
+// Apart from retention, which must not wait while segments are copied.
+runtime::Task<void> ShardLogsImpl::run_erasure(ShardLogsImpl* self) {
+  const auto pass = self->gate_.enter();
+  std::optional<TopicPartition> done;
+  for (;;) {
+    co_await runtime::maybe_yield();
+    const auto next = done ? self->logs_.upper_bound(*done) : self->logs_.begin();
+    if (next == self->logs_.end() || self->stop_.stopped()) break;
+    done = next->first;
+    const Disk& disk = next->second.slot->directory->disk();
+    if (disk.offline() || disk.is_stalled()) continue;
+    const auto erased = co_await next->second.log->erase_deleted_records(self->config_.erase_delay_ms, self->stop_);
+    if (!erased) log::warn("storage", "erasure in {}: {}", partition_directory_name(*done), erased.error().message);
+  }
+  self->erasure_running_ = false;
 }
 
 void ShardLogsImpl::remove_due_directories(std::int64_t now_ms) {

@@ -30,7 +30,7 @@ namespace dohle::storage {
 struct DirectorySlot {
   LogDirectory* directory = nullptr;
   std::atomic<std::size_t> logs{0};
-  std::atomic<bool> has_unopened{false};     // some had no room to be opened
+  std::atomic<std::size_t> unopened{0};      // logs that have had no room to be opened so far
   std::atomic<bool> has_lost_records{false};  // found by the load
   std::atomic<bool> closed_unsynced{false};  // some logs were, at a clean stop
   bool recovery_points_damaged = false;      // set before any log is opened
@@ -66,6 +66,8 @@ class ShardLogsImpl final : public ShardLogs {
   [[nodiscard]] Result<std::string> rename_to_stray(const LogDirectory& directory, const TopicPartition& partition);
   // Removes it log.stray.retention.ms after the first such call, restarts included.
   void schedule_stray_removal(LogDirectory& directory, std::string path);
+  // Whether an earlier run has called that.
+  [[nodiscard]] bool is_stray_removal_scheduled(const std::string& path);
 
   // shard_moves.cc
   [[nodiscard]] runtime::Task<Result<Log*>> begin_move(TopicPartition partition, Uuid directory) override;
@@ -132,6 +134,7 @@ class ShardLogsImpl final : public ShardLogs {
   [[nodiscard]] runtime::Task<void> run_logged(const char* action, TopicPartition partition,
                                                runtime::Task<Result<>> work);
   [[nodiscard]] static runtime::Task<void> run_retention(ShardLogsImpl* self, std::int64_t wall_ms);
+  [[nodiscard]] static runtime::Task<void> run_erasure(ShardLogsImpl* self);
   // shard_file_checks.cc
   void start_file_checks(std::int64_t now_ms);
   [[nodiscard]] static runtime::Task<void> check_files(ShardLogsImpl* self, std::vector<TopicPartition> due);
@@ -189,6 +192,7 @@ class ShardLogsImpl final : public ShardLogs {
   std::set<TopicPartition> not_cleaned_;                 // what failed is tried again in the next round
   std::int64_t last_retention_ms_ = 0;
   bool retention_running_ = false;
+  bool erasure_running_ = false;
   bool file_checks_running_ = false;
   std::int64_t file_round_ms_ = 0;              // when the last round over all logs began
   std::optional<TopicPartition> file_round_at_;  // the last log that it checked, while it lasts

@@ -94,6 +94,9 @@ runtime::Task<Result<Log*>> ShardLogsImpl::finish_move(TopicPartition partition)
   LogDirectory& to = *copy.slot->directory;
   DOHLE_CO_TRY(co_await copy.log->close());
   DOHLE_CO_TRY(co_await erase_checkpoints(&to, partition));
+  if (const Offset start = current.log->log_start(); start > copy.log->first_segment_base()) {
+    DOHLE_CO_TRY(co_await to.raise_log_start(partition, start));
+  }
   LogSetup setup{.path = runtime::join_path(to.path(), partition_directory_name(partition)),
                  .partition = partition,
                  .topic_id = copy.log->topic_id(),

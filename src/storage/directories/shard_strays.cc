@@ -1,5 +1,5 @@
 // Stray directories: logs that belong to no partition of this node. They are renamed to `-stray` and removed after
-// log.stray.retention.ms, so that an operator has time to recover one.
+// log.stray.retention.ms, so that an operator has time to recover one. Those of an unknown topic are kept.
 #include <algorithm>
 #include <utility>
 
@@ -28,6 +28,10 @@ Result<std::string> ShardLogsImpl::rename_to_stray(const LogDirectory& directory
   log::warn("storage", "{} is not a partition of this node: renaming it to {}", from, to);
   DOHLE_TRY(shard_.files().rename(from, to));
   return to;
+}
+
+bool ShardLogsImpl::is_stray_removal_scheduled(const std::string& path) {
+  return shard_.files().exists(stray_marker_path(path));
 }
 
 void ShardLogsImpl::schedule_stray_removal(LogDirectory& directory, std::string path) {

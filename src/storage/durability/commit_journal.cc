@@ -24,6 +24,10 @@ constexpr std::uint64_t kMostGroupBytes = 1U << 20U;
 constexpr std::size_t kMinDirectBytes = 32U << 10U;
 constexpr std::size_t kZeroBytes = 1U << 20U;
 constexpr std::size_t kMaxNotedFiles = 16U << 10U;
+// Long enough for a steady load to overwrite what it wrote before, so that little is left to erase. Each file is
+// cleared at least every other period, and a record survives one review.
+constexpr std::uint64_t kPeriodsBetweenReviews = 3;
+static_assert((2 * (kPeriodsBetweenReviews + 1)) + 1 < CommitJournal::kMaxRecordPeriods);
 
 // The first block of a file. Groups of another generation behind it do not count.
 constexpr std::uint32_t kFileMagic = 0x444f484a;   // DOHJ
@@ -62,7 +66,7 @@ Result<JournalGeneration> read_header(const runtime::FileRef& file) {
 }
 
 Result<> write_header(const runtime::FileRef& file, JournalGeneration generation) {
-  // Aligned, because after start_over() the sync thread may be writing directly to the file that a checkpoint clears.
+  // Aligned, because during start_over() a checkpoint may be writing directly to the same file.
   alignas(runtime::kDirectIoBlockBytes) std::array<std::uint8_t, kBlockBytes> block{};
   store_be(block.data(), kFileMagic);
   store_be(block.data() + header::kGeneration, generation);
@@ -70,6 +74,27 @@ Result<> write_header(const runtime::FileRef& file, JournalGeneration generation
   store_be(block.data() + header::kCrc, crc32c(covered));
   DOHLE_TRY(file->write_at(0, Bytes(block)));
   return file->sync();
+}
+
+// Groups are written from the start of a file, and erased from its end.
+Result<bool> is_erased(const runtime::FileRef& file) {
+  DOHLE_ASSIGN(const auto first, read_range(file, kBlockBytes, header::kGroupBytes));
+  return std::ranges::all_of(first, [](std::uint8_t byte) { return byte == 0; });
+}
+
+// In synced steps, so that a commit never waits behind much of it in the disk's queue.
+Result<> write_zeros(runtime::File& file, std::uint64_t from, std::uint64_t to) {
+  std::vector<std::uint8_t> buffer(std::min<std::uint64_t>(kZeroBytes, to - from) + runtime::kDirectIoBlockBytes);
+  void* zeros = buffer.data();
+  std::size_t room = buffer.size();
+  std::align(runtime::kDirectIoBlockBytes, 0, zeros, room);
+  while (to > from) {
+    const std::uint64_t bytes = std::min<std::uint64_t>(kZeroBytes, to - from);
+    to -= bytes;
+    DOHLE_TRY(runtime::write_directly(file, to, Bytes(static_cast<const std::uint8_t*>(zeros), bytes)));
+    DOHLE_TRY(file.sync());
+  }
+  return {};
 }
 
 Result<runtime::FileRef> make_file(runtime::FileSystem& fs, const std::string& path, std::uint64_t bytes) {
@@ -100,7 +125,7 @@ Result<> remove_files(runtime::FileSystem& fs, const std::string& directory) {
 }  // namespace
 
 Result<std::unique_ptr<CommitJournal>> CommitJournal::take_over(runtime::FileSystem& fs, const std::string& directory,
-                                                                std::uint64_t file_bytes) {
+                                                                std::uint64_t file_bytes, bool was_stopped_cleanly) {
   std::array<runtime::FileRef, 2> files;
   JournalGeneration newest = 0;
   bool usable = true;
@@ -118,6 +143,10 @@ Result<std::unique_ptr<CommitJournal>> CommitJournal::take_over(runtime::FileSys
   if (!any) return std::unique_ptr<CommitJournal>();
   std::unique_ptr<CommitJournal> out(new CommitJournal(std::move(files), whole_blocks(file_bytes), newest + 1));
   if (usable) DOHLE_TRY(out->open_for_lanes(fs, directory));
+  for (std::size_t which = 0; usable && which < out->files_.size(); ++which) {
+    DOHLE_ASSIGN(const bool is_blank, was_stopped_cleanly ? is_erased(out->files_[which]) : false);
+    if (!is_blank) out->states_[which].records_end.store(out->file_bytes_);
+  }
   const auto cleared = usable ? out->start_over() : Result<>{};
   if (usable && cleared) return out;
   if (!cleared && cleared.error().code == Errc::kIo) return fail(cleared.error());
@@ -188,10 +217,8 @@ Result<bool> CommitJournal::write_group(std::span<CommitRun* const> runs) {
   DOHLE_INVARIANT(position_ % kBlockBytes == 0 && position_ + group_.size() <= file_bytes_);
   store_be(group_.data() + header::kGeneration, generation_);
   store_be(group_.data() + header::kCrc, crc32c(Bytes(group_).subspan(header::kGeneration)));
-  runtime::File& file = *file_of(generation_);
-  const auto written = group_.size() < kMinDirectBytes ? file.write_at(position_, Bytes(group_))
-                                                       : runtime::write_directly(file, position_, group_);
-  if (!written) {
+  if (states_[generation_ % 2].is_being_cleared.load()) return false;
+  if (const auto written = write_at_position(); !written) {
     // Of a file system that writes to new blocks always: the logs' own files may have some.
     if (written.error().code == Errc::kNoSpace) return false;
     return fail(written.error());
@@ -202,6 +229,22 @@ Result<bool> CommitJournal::write_group(std::span<CommitRun* const> runs) {
     note(*run);
   }
   return true;
+}
+
+Result<> CommitJournal::write_at_position() {
+  FileState& state = states_[generation_ % 2];
+  if (state.header.load() != generation_) {
+    DOHLE_TRY(write_header(file_of(generation_), generation_));
+    state.header.store(generation_);
+  }
+  // Before the write, which may fail halfway.
+  const std::uint64_t end = position_ + group_.size();
+  state.records_end.store(std::max(state.records_end.load(), end));
+  runtime::File& file = *file_of(generation_);
+  DOHLE_TRY(group_.size() < kMinDirectBytes ? file.write_at(position_, Bytes(group_))
+                                            : runtime::write_directly(file, position_, group_));
+  state.rewritten_end.store(std::max(state.rewritten_end.load(), end));
+  return {};
 }
 
 // Into group_, in whole blocks; generation and CRC are not there yet. Those that go in are put into encoded_. A log
@@ -272,8 +315,17 @@ void CommitJournal::set_position(std::uint64_t position) {
   used_share_.store(static_cast<double>(position) / static_cast<double>(file_bytes_), std::memory_order_relaxed);
 }
 
-Result<> CommitJournal::turn() {
-  if (position_ == 0 || sealed_ || cleared_.load() + 1 < generation_) return {};
+Result<> CommitJournal::turn() { return position_ == 0 ? Result<>{} : switch_files(); }
+
+// Only clear() erases, so empty generations follow each other until both files are blank.
+Result<> CommitJournal::end_period() {
+  period_.fetch_add(1);
+  const bool has_records = std::ranges::any_of(states_, [](const auto& each) { return each.records_end.load() > 0; });
+  return has_records ? switch_files() : turn();
+}
+
+Result<> CommitJournal::switch_files() {
+  if (sealed_ || cleared_.load() + 1 < generation_) return {};
   DOHLE_TRY(flush(generation_, std::nullopt));  // later flushes cover only the other file
   open_.generation = generation_;
   sealed_ = std::exchange(open_, {});
@@ -282,18 +334,70 @@ Result<> CommitJournal::turn() {
   return {};
 }
 
+// The flag is set before cleared_ is read, and start_over() sets cleared_ before an append reads the flag. So either
+// this call leaves the file alone, or the append does.
 Result<> CommitJournal::clear(JournalGeneration generation) {
-  DOHLE_TRY(write_header(file_of(generation), generation + 2));
+  FileState& state = states_[generation % 2];
+  state.is_being_cleared.store(true);
+  Result<> done;
+  if (cleared_.load() < generation) {
+    done = prepare_file(generation + 2);
+    if (done) done = erase_stale_records(generation % 2);
+  }
+  state.is_being_cleared.store(false);
+  if (done) note_cleared(generation);
+  return done;
+}
+
+void CommitJournal::note_cleared(JournalGeneration generation) {
   JournalGeneration before = cleared_.load();
   while (before < generation && !cleared_.compare_exchange_weak(before, generation)) {
   }
-  return {};
+}
+
+// Invalidates all entries in the file of `generation`.
+Result<> CommitJournal::prepare_file(JournalGeneration generation) {
+  auto written = write_header(file_of(generation), generation);
+  if (written) states_[generation % 2].header.store(generation);
+  return truncate_if_full(generation % 2, std::move(written));
+}
+
+// A copy-on-write file system needs space for an overwrite, but not for a truncation. The file grows again when it can.
+Result<> CommitJournal::truncate_if_full(std::size_t which, Result<> written) {
+  if (written || written.error().code != Errc::kNoSpace) return written;
+  DOHLE_TRY(files_[which]->truncate(0));
+  states_[which].header.store(0);
+  states_[which].records_end.store(0);
+  return files_[which]->sync();
+}
+
+Result<> CommitJournal::erase_stale_records(std::size_t which) {
+  FileState& state = states_[which];
+  if (period_.load() < state.reviewed_in + kPeriodsBetweenReviews) return {};
+  state.reviewed_in = period_.load();
+  return erase_from(which, state.rewritten_end.exchange(0));
+}
+
+Result<> CommitJournal::erase_from(std::size_t which, std::uint64_t position) {
+  FileState& state = states_[which];
+  const std::uint64_t end = state.records_end.load();
+  if (end <= position) return {};
+  auto written = write_zeros(*files_[which], std::max(position, kBlockBytes), end);
+  if (written) state.records_end.store(position);
+  return truncate_if_full(which, std::move(written));
+}
+
+Result<> CommitJournal::erase() {
+  if (position_ > kBlockBytes || cleared_.load() + 1 < generation_) return {};
+  DOHLE_TRY(erase_from(0, 0));
+  return erase_from(1, 0);
 }
 
 // A checkpoint of the generation before may be under way: it writes the same header once more.
 Result<> CommitJournal::start_over() {
-  DOHLE_TRY(write_header(file_of(generation_ + 1), generation_ + 1));
-  DOHLE_TRY(clear(generation_));
+  DOHLE_TRY(prepare_file(generation_ + 1));
+  DOHLE_TRY(prepare_file(generation_ + 2));
+  note_cleared(generation_);
   ++generation_;
   set_position(0);
   open_ = {};

@@ -56,6 +56,20 @@ class CommitJournalTest : public ::testing::Test {
     return std::string(as_text(contents->at(logs[log]->partition, id, segment, position)));
   }
 
+  // As the directory does it.
+  void end_period() {
+    ASSERT_TRUE(journal->end_period());
+    checkpoint();
+  }
+  void checkpoint() {
+    const auto sealed = journal->take_sealed();
+    ASSERT_TRUE(!sealed || journal->clear(sealed->generation));
+  }
+  bool has_on_disk(std::string_view text) {
+    return files().durable_content("/d/.dohle-journal-0")->contains(text) ||
+           files().durable_content("/d/.dohle-journal-1")->contains(text);
+  }
+
   runtime::MemoryShards shards{1};
   std::unique_ptr<CommitJournal> journal;
   std::vector<std::shared_ptr<JournaledLog>> logs;
@@ -260,6 +274,62 @@ TEST_F(CommitJournalTest, StartsOverWhateverACheckpointIsAt) {
   ASSERT_TRUE(journal->clear(sealed->generation));  // of the checkpoint that was under way
   EXPECT_EQ(at(1, 0), "after");
   EXPECT_EQ(journal->cleared(), 3U);
+}
+
+TEST_F(CommitJournalTest, ErasesEachRecordInTimeUnderAnyLoad) {
+  runtime::Random& random = shards.at(0).random();
+  const auto marker = [](int period) { return "period " + std::to_string(period) + ";"; };
+  std::uint64_t position = 0;
+  std::uint64_t most_groups = 0;
+  for (int period = 0; period < 600; ++period) {
+    if (random.below(8) == 0) most_groups = random.below(3) * random.below(20);
+    for (std::uint64_t left = random.below(most_groups + 1); left > 0; --left) {
+      ASSERT_TRUE(append({run(0, position, marker(period))}));
+      ASSERT_EQ(at(0, position), marker(period));
+      position += marker(period).size();
+      checkpoint();
+    }
+    end_period();
+    ASSERT_FALSE(has_on_disk(marker(period + 1 - CommitJournal::kMaxRecordPeriods))) << period;
+  }
+}
+
+TEST_F(CommitJournalTest, ErasesNothingUnderASteadyLoadAndWritesNothingOnceBlank) {
+  constexpr std::uint64_t kPeriods = 20;
+  for (const std::uint64_t groups : {5, 0}) {
+    std::uint64_t writes = 0;
+    for (std::uint64_t period = 0; period < 2 * kPeriods; ++period) {
+      for (std::uint64_t i = 0; i < groups; ++i) ASSERT_TRUE(append({run(0, 0, "steady")}));
+      const std::uint64_t before = files().count(FileOperation::kWrite);
+      end_period();
+      if (period >= kPeriods) writes += files().count(FileOperation::kWrite) - before;
+    }
+    EXPECT_EQ(writes, groups > 0 ? kPeriods : 0);  // the headers
+  }
+}
+
+TEST_F(CommitJournalTest, ErasesWhatAnEarlierRunHasLeft) {
+  for (const bool was_stopped_cleanly : {false, true}) {
+    ASSERT_TRUE(append({run(0, 0, "earlier")}));
+    journal = *CommitJournal::take_over(files(), "/d", kFileBytes, was_stopped_cleanly);
+    for (int period = 0; period < CommitJournal::kMaxRecordPeriods; ++period) end_period();
+    EXPECT_FALSE(has_on_disk("earlier"));
+  }
+}
+
+TEST_F(CommitJournalTest, IsTruncatedWithoutSpaceForAnOverwriteAndGrowsAgain) {
+  ASSERT_TRUE(append({run(0, 0, "before")}));
+  files().inject({.operation = FileOperation::kWrite, .path_part = ".dohle-journal", .error = Errc::kNoSpace});
+  end_period();
+  EXPECT_FALSE(has_on_disk("before"));
+  EXPECT_FALSE(append({run(0, 6, "during")}));
+  ASSERT_TRUE(journal->start_over());
+  EXPECT_FALSE(append({run(0, 12, "during")}));
+  files().clear_faults();
+  ASSERT_TRUE(append({run(0, 18, "after")}));
+  files().crash(CrashLoss::kUnsynced);
+  EXPECT_EQ(at(0, 0), "");
+  EXPECT_EQ(at(0, 18), "after");
 }
 
 }  // namespace

@@ -166,6 +166,12 @@ void CommitLog::settle_journal() {
   });
 }
 
+void CommitLog::end_journal_period() {
+  journal_stage_.thread().post([this] {
+    if (!disk_.offline()) static_cast<void>(settled(journal_.end_period()));
+  });
+}
+
 // A journal takes disk space, so a quiet directory has none.
 void CommitLog::make_journal_if_useful(const Commits& round) {
   std::size_t small_commits = 0;

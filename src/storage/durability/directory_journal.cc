@@ -21,15 +21,16 @@ DirectoryJournal::DirectoryJournal(std::string path, runtime::FileSystem& fs,
                                    std::unique_ptr<runtime::IoThread> checkpoints, Disk& directory)
     : path_(std::move(path)), fs_(fs), directory_(directory), checkpoints_(std::move(checkpoints)) {}
 
-runtime::Task<void> DirectoryJournal::begin(std::uint64_t file_bytes) {
-  const auto begun = co_await runtime::run_on(*checkpoints_, [this, file_bytes] { return take_over(file_bytes); });
+runtime::Task<void> DirectoryJournal::begin(std::uint64_t file_bytes, bool was_stopped_cleanly) {
+  const auto begun = co_await runtime::run_on(
+      *checkpoints_, [this, file_bytes, was_stopped_cleanly] { return take_over(file_bytes, was_stopped_cleanly); });
   if (!begun) directory_.report_failure(begun.error());
 }
 
-Result<> DirectoryJournal::take_over(std::uint64_t file_bytes) {
+Result<> DirectoryJournal::take_over(std::uint64_t file_bytes, bool was_stopped_cleanly) {
   if (const auto space = fs_.space(path_)) file_bytes = std::min(file_bytes, space->total_bytes / kShareOfDisk);
   if (file_bytes < CommitJournal::kLeastFileBytes) file_bytes = 0;
-  DOHLE_ASSIGN(auto earlier, CommitJournal::take_over(fs_, path_, file_bytes));
+  DOHLE_ASSIGN(auto earlier, CommitJournal::take_over(fs_, path_, file_bytes, was_stopped_cleanly));
   if (earlier) {
     use(std::move(earlier));
     return {};
@@ -80,6 +81,14 @@ Result<> DirectoryJournal::settle() {
   return {};
 }
 
+Result<> DirectoryJournal::end_period() {
+  CommitJournal* const journal = journal_.load();
+  if (journal == nullptr) return {};
+  DOHLE_TRY(journal->end_period());
+  checkpoint_sealed();
+  return {};
+}
+
 JournalGeneration DirectoryJournal::cleared() const {
   const CommitJournal* const journal = journal_.load();
   return journal == nullptr ? 0 : journal->cleared();
@@ -112,6 +121,9 @@ runtime::Task<void> DirectoryJournal::end(runtime::IoThread& syncs) {
     if (!settled) directory_.report_failure(settled.error());
     co_await runtime::run_on(*checkpoints_, [] { return true; });
   }
+  const auto erased = co_await runtime::run_on(
+      *checkpoints_, [this] { return directory_.offline() || !exists() ? Result<>{} : journal_.load()->erase(); });
+  if (!erased) directory_.report_failure(erased.error());
 }
 
 }  // namespace dohle::storage

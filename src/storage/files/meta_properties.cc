@@ -4,6 +4,8 @@
 #include <base/properties.h>
 #include <fmt/format.h>
 
+#include "files/kafka_guard.h"
+
 namespace dohle::storage {
 
 namespace {
@@ -19,7 +21,7 @@ Result<MetaProperties> parse_meta_properties(std::string_view text) {
   MetaProperties meta;
   std::optional<std::int32_t> version;
   std::optional<std::int32_t> broker_id;
-  const auto properties = parse_java_properties(text);
+  const auto properties = parse_java_properties(without_kafka_guard(text));
   if (!properties) return fail(Errc::kMalformed, properties.error().message);
   for (const auto& [key, value] : *properties) {
     if (key == "version") {

@@ -7,15 +7,21 @@
 #include <fmt/format.h>
 
 namespace dohle::storage {
+namespace {
+
+// The end of a file's name, before its suffix.
+std::string topic_id_part(TopicId id) { return fmt::format(".{:016x}", id.uuid.low); }
+
+}  // namespace
 
 TruncatedFiles::TruncatedFiles(std::string directory, TruncationGuardConfig config)
     : directory_(std::move(directory)), config_(config) {}
 
 std::string TruncatedFiles::path_stem(const TruncatedHeader& header, LeaderEpoch last_epoch,
                                       std::optional<TopicId> topic_id) const {
-  const std::string name = fmt::format("{}-{}.{}-{}.{}.{:016x}", header.partition.topic.substr(0, kMaxTopicBytesInName),
+  const std::string name = fmt::format("{}-{}.{}-{}.{}{}", header.partition.topic.substr(0, kMaxTopicBytesInName),
                                        header.partition.partition, header.first.value(), header.end.value(),
-                                       last_epoch.value(), topic_id.value_or(TopicId{}).uuid.low);
+                                       last_epoch.value(), topic_id_part(topic_id.value_or(TopicId{})));
   return runtime::join_path(directory_, name);
 }
 
@@ -43,7 +49,7 @@ void TruncatedFiles::note_saved(bool is_committed) {
   may_have_files_ = true;
 }
 
-void TruncatedFiles::sweep(runtime::FileSystem& files, std::int64_t wall_ms) {
+void TruncatedFiles::sweep(runtime::FileSystem& files, std::int64_t wall_ms, const std::set<TopicId>& deleted_topics) {
   const auto entries = files.list(directory_, [](std::string_view name) { return truncated_suffix(name).has_value(); });
   if (!entries) return;
   std::uint64_t kept = 0;
@@ -53,6 +59,11 @@ void TruncatedFiles::sweep(runtime::FileSystem& files, std::int64_t wall_ms) {
     const auto suffix = truncated_suffix(entry.name);
     if (!suffix || entry.is_directory) continue;
     const std::string path = runtime::join_path(directory_, entry.name);
+    const auto is_of_topic = [&](TopicId id) { return entry.name.ends_with(topic_id_part(id).append(*suffix)); };
+    if (std::ranges::any_of(deleted_topics, is_of_topic) && files.remove_file(path)) {
+      log::info("storage", "removed {}, because its topic was deleted", path);
+      continue;
+    }
     const std::int64_t age_ms = wall_ms - files.modified_ms(path).value_or(wall_ms);
     if (config_.retention_ms >= 0 && age_ms > config_.retention_ms && files.remove_file(path)) {
       if (suffix == kCommittedSuffix) {

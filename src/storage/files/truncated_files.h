@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include <runtime/file_system.h>
@@ -32,8 +33,9 @@ class TruncatedFiles {
   [[nodiscard]] bool reserve(std::uint64_t bytes, bool is_committed);
   void note_saved(bool is_committed);
   void note_unsaved(std::int64_t offsets) { unsaved_offsets_ += static_cast<std::uint64_t>(offsets); }
-  // Removes expired files and recounts the others, which an operator may have restored or deleted. Blocks.
-  void sweep(runtime::FileSystem& files, std::int64_t wall_ms);
+  // Removes the files that have expired or belong to `deleted_topics`, and recounts the others, which an operator may
+  // have restored or deleted. Blocks.
+  void sweep(runtime::FileSystem& files, std::int64_t wall_ms, const std::set<TopicId>& deleted_topics = {});
 
  private:
   const std::string directory_;

@@ -8,6 +8,7 @@
 
 #include "files/checkpoint_file.h"
 #include "files/clean_marker.h"
+#include "files/kafka_guard.h"
 #include "files/log_files.h"
 
 namespace dohle::storage {
@@ -62,6 +63,8 @@ Result<StoredDirectory> look_into(runtime::FileSystem& files, const std::string&
   auto meta = read_meta_properties(files, path);
   if (!meta && meta.error().code != Errc::kNotFound) return fail(meta.error());
   if (meta) out.meta = std::move(*meta);
+  out.keeps_kafka_out =
+      has_kafka_guard(runtime::read_file(files, runtime::join_path(path, kMetaPropertiesFile)).value_or(""));
   const auto recovery_points = read_offset_checkpoint(files, runtime::join_path(path, kRecoveryPointFile));
   for (const auto& entry : entries) {
     out.was_stopped_cleanly |= entry.name == kCleanMarkerFile;

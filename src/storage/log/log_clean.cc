@@ -80,12 +80,14 @@ Task<Result<CleaningPlan>> Log::State::plan_cleaning(std::int64_t now_ms, bool d
                   co_await look_until_warm(services.disk, [this](Probe probe) { return describe_cleanable(probe); }));
   Offset settled = std::min(last_stable_offset(), durable.flushed());
   if (!despite_journal) settled = std::min(settled, first_in_journal());
+  if (!tombstones_kept_ms) tombstones_kept_ms = now_ms;  // an earlier run may have kept some
   co_return storage::plan_cleaning(facts,
                                    {.log_start = log_start,
                                     .log_end = log_end,
                                     .cleaned_end = cleaned_end,
                                     .settled_end = settled,
-                                    .now_ms = now_ms},
+                                    .now_ms = now_ms,
+                                    .tombstones_kept_ms = *tombstones_kept_ms},
                                    config);
 }
 
@@ -112,7 +114,7 @@ Task<Result<CleaningReport>> Log::State::clean(CleaningLimits limits, std::int64
   CleaningReport report{.end = cleaned_end};
   // The cleanup policy can change at any wait, also while this log waited for its turn.
   const auto is_wanted = [&] { return config.cleanup_compact && !abandoned; };
-  if (plan.dirty_bytes == 0 || !is_wanted() || !left_behind.empty()) co_return report;
+  if ((plan.dirty_bytes == 0 && !plan.has_expired_tombstones) || !is_wanted() || !left_behind.empty()) co_return report;
   const std::uint64_t cuts = journaled_log->cuts;
   const bool keeps_tombstones = !may_remove_tombstones(limits);
   LogCleaning::Setup work{.files = services.files,
@@ -143,7 +145,7 @@ Task<Result<CleaningReport>> Log::State::clean(CleaningLimits limits, std::int64
   };
   DOHLE_CO_ASSIGN(const bool noted, co_await in_steps(&LogCleaning::note_keys));
   if (!noted) co_return report;
-  if (cleaning.mapped_end() == plan.first_dirty) {
+  if (plan.dirty_bytes > 0 && cleaning.mapped_end() == plan.first_dirty) {
     co_return fail(Errc::kInvalidConfig,
                    fmt::format("log.cleaner.dedupe.buffer.size has no room for the keys of the batch at offset {}",
                                plan.first_dirty.value()));
@@ -170,6 +172,7 @@ Task<Result<CleaningReport>> Log::State::clean(CleaningLimits limits, std::int64
   // Only now may a checkpoint tell of it: the names have to be durable first.
   DOHLE_CO_TRY(co_await services.disk.commit_log().commit_names(path));
   if (journaled_log->cuts == cuts) cleaned_end = cleaning.mapped_end();
+  tombstones_kept_ms = cleaning.has_kept_tombstones() ? now_ms : kMaxLong;
   report.end = cleaned_end;
   co_return report;
 }

@@ -74,6 +74,7 @@ runtime::Task<void> Log::State::run_syncs(std::shared_ptr<State> self) {
 // What a sync holds belongs to the shard and the directory: it ends before they do.
 runtime::Task<void> Log::State::wait_idle() {
   static_cast<void>(co_await cleaner_step.lock());
+  if (storing_log_start) static_cast<void>(co_await storing_log_start->lock());
   static_cast<void>(co_await door.lock());  // appends under way
   co_await group.wait_idle();
 }

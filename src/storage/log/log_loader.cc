@@ -91,6 +91,7 @@ Result<> LogLoader::load_files(const std::vector<runtime::DirectoryEntry>& entri
 Result<> LogLoader::load_whole_files(const std::vector<runtime::DirectoryEntry>& entries) {
   for (const auto& entry : entries) {
     if (entry.name.ends_with(kDoubtfulSuffix)) log_.is_doubtful = true;
+    if (const auto first = offset_in_name(entry.name, kDamagedSuffix)) log_.damaged_files.push_back(*first);
     const auto offset = offset_in_name(entry.name, kSnapshotSuffix);
     if (!offset) continue;
     log_.snapshots.add_existing(*offset);

@@ -18,6 +18,7 @@ Result<bool> Log::delete_records_before(Offset offset) {
                 fmt::format("offset {} is above the high watermark {}", offset.value(), high_watermark().value()));
   }
   if (offset <= log_start()) return false;
+  state_->stored_log_start = stored_log_start();
   state_->advance_log_start(offset);
   return true;
 }
@@ -119,10 +120,15 @@ Result<int> Log::State::delete_by_plan(const std::vector<LocalSegment>& facts, c
   if (plan.delete_count == 0) return 0;
   // The whole log goes: something empty must stay behind, at the log end.
   if (plan.delete_count == segments.size()) DOHLE_TRY(guard(roll()));
+  // A file that goes only because of DeleteRecords is not kept for reuse.
+  const RetentionInput limits_only{
+      .log_start = kNoOffset, .high_watermark = high_watermark, .now_ms = services.settled_clock.wall_ms()};
+  const std::size_t beyond_limits = plan_retention(facts, limits_only, config).delete_count;
   for (std::size_t i = 0; i < plan.delete_count; ++i) {
+    const bool is_reusable = i < beyond_limits || i + plan.tiered_count >= plan.delete_count;
     DOHLE_MARK("storage.old_segment_deleted");
     log::info("storage", "{}: deleting the segment at offset {}: {}", path, facts[i].base.value(), plan.reason);
-    DOHLE_TRY(guard(retire_segment(facts[i].base, Retired::kExpired)));
+    DOHLE_TRY(guard(retire_segment(facts[i].base, is_reusable ? Retired::kExpired : Retired::kDiscarded)));
   }
   const std::size_t expired_count = plan.delete_count - plan.tiered_count;
   if (expired_count > 0) advance_log_start(plan.tiered_count > 0 ? facts[expired_count].base : segments.first().base());

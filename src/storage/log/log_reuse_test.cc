@@ -89,6 +89,12 @@ class BusyLog {
     append(kBatchesPerSegment - 1 - batches_in_active());
   }
 
+  void delete_all_records() {
+    commit();
+    const auto scope = world.shards.enter(0);
+    ASSERT_TRUE(log_->delete_records_before(log_->log_end()));
+  }
+
   void truncate_by(std::uint64_t batches) {
     const Offset to = std::max(log_->log_start(), Offset(log_->log_end().value() - static_cast<std::int64_t>(batches)));
     ASSERT_TRUE(world.shards.run(0, [&] { return log_->truncate_to_waiting(to, [] { return true; }); }));
@@ -225,6 +231,16 @@ TEST(SegmentReuse, OldDataIsRemovedWithinTheLimit) {
   EXPECT_GT(log.stale_bytes(), 0U);
   log.world.shards.advance(BusyLog::kReuseMax - seconds(4));
   EXPECT_EQ(log.stale_bytes(), 0U);
+}
+
+TEST(SegmentReuse, DeleteRecordsLeavesNoSpare) {
+  BusyLog log(1, 510, false);
+  log.set_retention_bytes(-1);
+  log.append(4 * BusyLog::kBatchesPerSegment);
+  log.delete_all_records();
+  log.expire();
+  EXPECT_EQ(log.files_ending(".log").size(), 1U);
+  EXPECT_TRUE(log.files_ending(".log.deleted").empty());
 }
 
 TEST(SegmentReuse, SparesAreDeletedWhenTheDiskFills) {

@@ -118,6 +118,10 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
 
   // log_checkpoints.cc
   [[nodiscard]] runtime::Task<Result<>> lower_checkpoints();
+  [[nodiscard]] runtime::Task<Result<>> store_log_start();
+
+  // log_erasure.cc
+  [[nodiscard]] runtime::Task<Result<>> erase_deleted_records(std::int64_t delay_ms, runtime::StopSource& stop);
 
   // log_file_check.cc
   struct SegmentLayout {
@@ -163,6 +167,7 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   std::uint64_t size_bytes = 0;
   DurableEnds durable;
   Offset cleaned_end{0};
+  std::optional<std::int64_t> tombstones_kept_ms;  // see CleaningInput; unknown after a load
   std::optional<Offset> unverified_gap;
   JournaledSegments journaled_segments;
   // The last commit needed only the journal, and the log was not truncated since. Recovery trusts a valid batch in the
@@ -182,6 +187,9 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   runtime::Mutex door;
   // Held while the cleaner works on files by their paths, which a later log of this name would reuse.
   runtime::Mutex cleaner_step;
+  // Held while the log start offset is stored under the log's name, for the same reason. Null until it first is.
+  std::unique_ptr<runtime::Mutex> storing_log_start;
+  std::optional<Offset> stored_log_start;  // while it is behind log_start
 
   GroupCommit group;
   UnsyncedFiles unsynced;
@@ -195,6 +203,13 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   Offset tiered_end{0};           // see TieredLog
   Offset saved_local_start{0};    // in .dohle-local-start
   runtime::Mutex rewriting;  // held by the cleaner or a repair: they use the same temporary files
+  std::vector<Offset> damaged_files;  // the offsets in their names
+  struct Erasure {
+    Offset erased_end{0};        // no record below it is left
+    Offset segment = kNoOffset;  // the first one, while it has deleted records
+    std::int64_t since_ms = 0;   // monotonic
+  };
+  Erasure erasure;
 
   // log.cc: makes the segments suspect in which a start skipped damage.
   void collect_damage();
@@ -279,6 +294,12 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
                                                             const std::vector<CleanableSegment>& from,
                                                             std::uint64_t cuts);
   [[nodiscard]] Result<> replace_segments(CleanedSegment& cleaned, const std::vector<CleanableSegment>& from);
+
+  // log_erasure.cc
+  void remove_damaged_files();
+  [[nodiscard]] bool is_erasure_due(std::int64_t delay_ms);
+  [[nodiscard]] runtime::Task<Result<>> roll_for_erasure();
+  [[nodiscard]] runtime::Task<Result<bool>> rewrite_first_segment(runtime::StopSource& stop);
 
   // log_cut.cc; with the door held, or where nobody can hold it.
   // `replayed`: the producers' state at `offset`; without it they are rebuilt on the shard.

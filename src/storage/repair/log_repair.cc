@@ -240,6 +240,7 @@ Task<Result<>> LogRepair::replace(SegmentScan& scan, DamagedBytes damage, Cleane
   if (report_.lost.size() == losses_before) co_return Result<>{};
   // These bytes are the only trace of the lost records, and a person may be able to salvage some.
   const std::string path = runtime::join_path(log_->path, file_name(damage.offsets.first, kDamagedSuffix));
+  log_->damaged_files.push_back(damage.offsets.first);
   co_return co_await in_background([&] { return scan.save(damage, path); });
 }
 

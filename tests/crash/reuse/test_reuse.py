@@ -96,6 +96,7 @@ def test_others_read_the_directory_after_a_kill(reusable_files, shards, with_kaf
                 [*JAVA, '-cp', jars('tools') / '*', 'org.apache.kafka.tools.DumpLogSegments', '--files', active]
             )
             assert theirs.splitlines() == [line for line in dump.splitlines() if 'not corruption' not in line]
+            broker.sandbox.run([dohle.binary(), 'recover', '--config', node.config_file])
             kafka = broker.sandbox.spawn(
                 'kafka', [*JAVA, '-Xmx400m', '-cp', jars() / '*', 'kafka.Kafka', node.config_file]
             )

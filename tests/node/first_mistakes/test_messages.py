@@ -23,6 +23,7 @@ pytestmark = [pytest.mark.short, pytest.mark.shards(1)]
         'safe-to-stop',
         'restore-records',
         'server',
+        'recover',
         'restore-disks',
         'connect-standalone',
         'connect-distributed',

@@ -98,6 +98,9 @@ class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher>
   runtime::Task<void> resume(Claim claim, Result<> before);
   runtime::Task<void> work(std::shared_ptr<const Answer> answer, std::size_t row, Claim claim,
                            std::shared_ptr<Round> round);
+  // DeleteRecords waits until each follower reports a log start offset that survives a crash. No append waits for that.
+  void store_log_start_soon(const Partition& partition);
+  runtime::Task<void> store_log_start(TopicIdPartition id);
   [[nodiscard]] bool is_throttled(const Partition& partition) const;
   runtime::Task<Result<>> carry_out(const Answer& answer, std::size_t row, Partition& partition);
   runtime::Task<Result<>> fit_into_leader(Partition& partition, FetchPosition asked);
@@ -118,6 +121,7 @@ class ReplicaFetcher final : public std::enable_shared_from_this<ReplicaFetcher>
   std::shared_ptr<transport::Peer> peer_;  // null while nobody knows where the leader is
   std::map<TopicIdPartition, std::shared_ptr<Followed>> followed_;
   std::deque<Moved> moved_;
+  std::set<TopicIdPartition> storing_log_start_;
   std::unique_ptr<FetcherSession> session_;
   std::unique_ptr<FetchWindow> window_;
   PipelineShare share_;

@@ -1,4 +1,4 @@
-// The contents of a log directory's offset checkpoints, and the interface through which a log lowers its entries.
+// The contents of a log directory's offset checkpoints, and the interface through which a log changes its entries.
 #pragma once
 
 #include <array>
@@ -57,6 +57,9 @@ class CheckpointStore {
   virtual ~CheckpointStore() = default;
   // From any shard. Completes once the partition's entries on disk do not exceed `limits`.
   [[nodiscard]] virtual runtime::Task<Result<>> lower_checkpoints(TopicPartition partition, LogCheckpoint limits) = 0;
+  // From any shard. Completes once the partition's log start offset on disk is at least `start`. Concurrent calls share
+  // writes. After an error, the periodic checkpoint tries again.
+  [[nodiscard]] virtual runtime::Task<Result<>> raise_log_start(TopicPartition partition, Offset start) = 0;
 };
 
 }  // namespace dohle::storage

@@ -5,6 +5,7 @@
 // changes no metadata of the file system. Each turn is a generation. When a file is full the other one is next, and the
 // logs that the full one tells of are synced; then it is cleared and may be written again. After a power loss a log is
 // recovered as always, and where its own file has no whole batch the journal may have it (JournalContents).
+// Records that later generations do not overwrite are erased after a few periods, so that deleted ones do not stay.
 // docs/FILE-FORMATS.md has the bytes, docs/decisions/006-commit-journal.md the reasons.
 #pragma once
 
@@ -67,10 +68,11 @@ class CommitJournal {
   static constexpr std::uint64_t kLeastFileBytes = 16U << 10U;
 
   // The files of an earlier run, cleared: their logs must be durable in their own files. Null where there are none of
-  // this size; what there is then is removed. Blocks.
+  // this size; what there is then is removed. `was_stopped_cleanly`: that run may have erased them. Blocks.
   [[nodiscard]] static Result<std::unique_ptr<CommitJournal>> take_over(runtime::FileSystem& fs,
                                                                         const std::string& directory,
-                                                                        std::uint64_t file_bytes);
+                                                                        std::uint64_t file_bytes,
+                                                                        bool was_stopped_cleanly = false);
   // Blocks for as long as it takes to write them. An error leaves none behind.
   [[nodiscard]] static Result<std::unique_ptr<CommitJournal>> make(runtime::FileSystem& fs,
                                                                    const std::string& directory,
@@ -94,6 +96,9 @@ class CommitJournal {
   [[nodiscard]] std::optional<Sealed> take_sealed() { return std::exchange(sealed_, std::nullopt); }
   // Goes on in the other file, if that is free and there is anything in this one.
   [[nodiscard]] Result<> turn();
+  // turn(), at regular intervals and also on an idle node. A record is erased within kMaxRecordPeriods of these calls.
+  [[nodiscard]] Result<> end_period();
+  static constexpr int kMaxRecordPeriods = 10;
   // On any thread: the logs of that generation are durable in their own files, and its file has nothing to say any
   // more. Blocks.
   [[nodiscard]] Result<> clear(JournalGeneration generation);
@@ -103,12 +108,21 @@ class CommitJournal {
   [[nodiscard]] double used_share() const { return used_share_.load(std::memory_order_relaxed); }
   // Everything in the directory is durable: the journal begins anew, whatever a checkpoint is at.
   [[nodiscard]] Result<> start_over();
+  // On any thread, when nothing is appended or cleared any more: erases all records, if all generations are cleared.
+  [[nodiscard]] Result<> erase();
 
  private:
   CommitJournal(std::array<runtime::FileRef, 2> files, std::uint64_t file_bytes, JournalGeneration generation)
       : files_(std::move(files)), file_bytes_(file_bytes), generation_(generation), cleared_(generation - 1) {}
   [[nodiscard]] const runtime::FileRef& file_of(JournalGeneration generation) const { return files_[generation % 2]; }
   [[nodiscard]] std::uint64_t most_group_bytes() const;
+  [[nodiscard]] Result<> switch_files();
+  [[nodiscard]] Result<> prepare_file(JournalGeneration generation);
+  [[nodiscard]] Result<> erase_stale_records(std::size_t which);
+  [[nodiscard]] Result<> erase_from(std::size_t which, std::uint64_t position);
+  [[nodiscard]] Result<> truncate_if_full(std::size_t which, Result<> written);
+  void note_cleared(JournalGeneration generation);
+  [[nodiscard]] Result<> write_at_position();
   [[nodiscard]] Result<bool> write_group(std::span<CommitRun* const> runs);
   [[nodiscard]] Result<std::uint32_t> encode(std::span<CommitRun* const> runs);
   void resize_group(std::size_t bytes);
@@ -116,7 +130,17 @@ class CommitJournal {
   void note(const CommitRun& run);
   void set_position(std::uint64_t position);
 
+  struct FileState {
+    std::atomic<bool> is_being_cleared{false};    // nothing is appended meanwhile, even after start_over()
+    std::atomic<JournalGeneration> header{0};     // 0: the file was truncated
+    std::atomic<std::uint64_t> records_end{0};    // only zeros follow
+    std::atomic<std::uint64_t> rewritten_end{0};  // overwritten up to here since `reviewed_in`
+    std::uint64_t reviewed_in = 0;                // the period of the last erase_stale_records()
+  };
+
   std::array<runtime::FileRef, 2> files_;
+  std::array<FileState, 2> states_;
+  std::atomic<std::uint64_t> period_{0};
   // The same files. The kernel reports a write error once for each descriptor, and every lane must see it.
   std::array<std::array<runtime::FileRef, 2>, kFlushLanes> lane_files_;
   std::uint64_t file_bytes_;

@@ -46,8 +46,12 @@ class CommitLog {
   [[nodiscard]] JournalGeneration journal_cleared() const { return journal_.cleared(); }
   // From any shard: makes what the journal holds durable in its own files soon.
   void settle_journal();
+  // The same at regular intervals, which also bound how long the journal's files keep a record.
+  void end_journal_period();
   // See DirectoryJournal.
-  [[nodiscard]] runtime::Task<void> begin_journal(std::uint64_t file_bytes) { return journal_.begin(file_bytes); }
+  [[nodiscard]] runtime::Task<void> begin_journal(std::uint64_t file_bytes, bool was_stopped_cleanly) {
+    return journal_.begin(file_bytes, was_stopped_cleanly);
+  }
   [[nodiscard]] runtime::Task<void> end_journal() { return journal_.end(journal_stage_.thread()); }
 
   // The stages' threads, and the lanes that are flushing.

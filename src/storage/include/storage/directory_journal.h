@@ -24,12 +24,12 @@ class DirectoryJournal {
 
   // Once all logs are durable in their own files: what an earlier journal says does not count any more, and there is
   // one again. A small one at once, a larger one after make_soon(). 0: there is none. Once.
-  [[nodiscard]] runtime::Task<void> begin(std::uint64_t file_bytes);
+  [[nodiscard]] runtime::Task<void> begin(std::uint64_t file_bytes, bool was_stopped_cleanly);
   // From any thread. Once it exists, it stays.
   [[nodiscard]] bool exists() const { return journal_.load() != nullptr; }
   // From any thread: makes the journal in the background, if there is none.
   void make_soon();
-  // Before a stop, when nothing is committed any more: afterwards it holds nothing.
+  // Before a stop, when nothing is committed any more: afterwards it holds nothing, and its files are erased.
   [[nodiscard]] runtime::Task<void> end(runtime::IoThread& syncs);
 
   // On the sync thread, if it exists. Those that have a generation on return are durable after flush(). Where a log was
@@ -41,11 +41,13 @@ class DirectoryJournal {
   }
   // On the sync thread: brings what it holds into its own files soon, so that a recovery has less to read.
   [[nodiscard]] Result<> settle();
+  // The same at regular intervals; see CommitJournal::end_period().
+  [[nodiscard]] Result<> end_period();
   // From any shard: up to this generation everything is durable in its own files.
   [[nodiscard]] JournalGeneration cleared() const;
 
  private:
-  [[nodiscard]] Result<> take_over(std::uint64_t file_bytes);
+  [[nodiscard]] Result<> take_over(std::uint64_t file_bytes, bool was_stopped_cleanly);
   void make();
   void use(std::unique_ptr<CommitJournal> journal);
   void checkpoint_sealed();

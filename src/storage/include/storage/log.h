@@ -159,6 +159,14 @@ class Log {
   // DeleteRecords and the leader's log start on a follower; true when it moved. kOffsetOutOfRange above the high
   // watermark.
   [[nodiscard]] Result<bool> delete_records_before(Offset offset);
+  // Completes once the present log start offset survives a crash. On a full disk, where deleting is the remedy, it may
+  // complete without that; the periodic checkpoint then stores the offset when there is space.
+  [[nodiscard]] runtime::Task<Result<>> store_log_start();
+  // log_start(), without what delete_records_before() has added since store_log_start().
+  [[nodiscard]] Offset stored_log_start() const;
+  // Call after each retention check. Once the first segment has held records below the log start offset for `delay_ms`
+  // (-1: never), it is rolled if necessary, and rewritten without them. Also removes their .damaged files.
+  [[nodiscard]] runtime::Task<Result<>> erase_deleted_records(std::int64_t delay_ms, runtime::StopSource& stop);
   // Retention by log start offset, size and time. `now_ms` is the accepted wall clock. Returns the segments deleted.
   // Blocks where the indexes are cold. kWouldBlock as truncate_to(), and so does roll().
   [[nodiscard]] Result<int> delete_old_segments(std::int64_t now_ms);

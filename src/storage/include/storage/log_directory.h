@@ -59,6 +59,9 @@ class LogDirectory final : public CheckpointStore {
   // may go to it. `file_bytes`: of each of its two files; 0: there is none.
   [[nodiscard]] runtime::Task<void> begin_journal(std::uint64_t file_bytes);
 
+  // Adds or removes the line in meta.properties that keeps Apache Kafka out (files/kafka_guard.h), durably.
+  [[nodiscard]] runtime::Task<Result<>> set_kafka_guard(bool is_guarded);
+
   // Removes the clean marker: from here on a crash means recovery. Blocks.
   [[nodiscard]] Result<> begin_use();
   // Before anything is opened: a start on a full disk writes too, and takes the reserve for it.
@@ -88,6 +91,7 @@ class LogDirectory final : public CheckpointStore {
   // From any shard. Completes once the partition's entries on disk do not exceed `limits`, which are all zero for a log
   // that is about to be created. Concurrent calls share writes. After an error write_checkpoints() tries again.
   [[nodiscard]] runtime::Task<Result<>> lower_checkpoints(TopicPartition partition, LogCheckpoint limits) override;
+  [[nodiscard]] runtime::Task<Result<>> raise_log_start(TopicPartition partition, Offset start) override;
   // From any shard, before offsets are collected for write_checkpoints(): they then cannot undo a lower_checkpoints().
   [[nodiscard]] runtime::Task<runtime::Unit> begin_collecting_offsets();
   // Of the logs that a clean stop left; none without, and none the second time.

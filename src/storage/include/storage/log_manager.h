@@ -47,6 +47,7 @@ struct LogManagerConfig {
   std::int64_t high_watermark_checkpoint_interval_ms = 5'000;  // replica.high.watermark.checkpoint.interval.ms
   std::int64_t producer_id_expiration_check_interval_ms = 600'000;
   std::int64_t stray_retention_ms = 7LL * 24 * 3600 * 1000;  // log.stray.retention.ms; -1: never removed
+  std::int64_t erase_delay_ms = 24LL * 3600 * 1000;          // log.erase.delay.ms; -1: segments are not rewritten
   std::uint64_t journal_bytes = 64U << 20U;  // of each of a directory's two journal files; 0: none
   // Of a shard in one directory; when more have something to write at a clean stop, the file system is synced for all.
   std::size_t logs_closed_one_by_one = 100;
@@ -76,6 +77,9 @@ struct LoadOptions {
   std::function<bool(const TopicPartition&, const std::optional<TopicId>&)> is_stray;
   // The id of the topic of this name, if there is one: a partition that is stray by one letter has a damaged file.
   std::function<std::optional<TopicId>(const std::string& topic)> topic_id_of;
+  // Whether a topic has this id. A stray directory with records is removed only if one has, or if on_topic_deleted()
+  // has reported the id. Empty: all strays are removed.
+  std::function<bool(const TopicId&)> has_topic;
   // The directory to which a replicated partition is assigned; nothing if it has one replica. Called on any shard. Of
   // logs in several directories that one is used, and the others become `-stray`; without a result the load fails.
   std::function<std::optional<Uuid>(const TopicPartition&)> directory_of;
@@ -171,6 +175,9 @@ class LogManager {
   // Starts retention, checkpoints, flush.ms and expiry. After load(), on shard 0.
   void start();
   [[nodiscard]] ShardLogs& on(std::size_t shard);
+  // The cluster has deleted the topic, so its saved truncated records and stray directories are not needed. On shard 0,
+  // also before load().
+  void on_topic_deleted(TopicId id);
   // Ends the waiting of those who make a log whose name is not free yet: they get kClosed. On shard 0.
   void stop_making_logs();
   // Called on shard 0 when a directory failed, with its id.
@@ -184,8 +191,9 @@ class LogManager {
   // One for each directory of log.dirs that is open. From any shard.
   [[nodiscard]] std::vector<ProtectionCounts> protection_counts() const;
   // Clean stop, in Kafka's order: flush, producer snapshots, checkpoints, clean marker, locks. All Logs are gone then;
-  // must have run before the manager is destroyed.
-  [[nodiscard]] runtime::Task<Result<>> shutdown(std::int64_t broker_epoch);
+  // must have run before the manager is destroyed. Apache Kafka can then start on the directories that are online and
+  // wholly recovered. Without `broker_epoch` there is no clean marker, so the next start counts as one after a crash.
+  [[nodiscard]] runtime::Task<Result<>> shutdown(std::optional<std::int64_t> broker_epoch);
 
   class State;
 

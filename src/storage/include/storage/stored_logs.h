@@ -35,6 +35,7 @@ struct StoredDirectory {
   std::optional<MetaProperties> meta;
   bool was_stopped_cleanly = false;
   bool has_files_of_dohle = false;
+  bool keeps_kafka_out = false;       // until a clean stop or `dohle recover`
   std::vector<StoredLog> logs;        // of partitions in service, by name; the metadata log too
   std::vector<std::string> unwanted;  // directories whose names are no partition's: no broker starts over them
 };
