@@ -128,6 +128,11 @@ PartitionChange::Elected PartitionChange::elect() const {
   if (recovered && may_lead(recovered->leader)) return {recovered->leader, !recovered->lossless};
   if (may_elect_last_known_leader()) return {before_.last_known_elr.front(), true};
   if (target_.election == Election::kUnclean) {
+    const ReplicaIds& last = before_.last_known_elr;
+    if (elr_enabled_ && isr_.empty() && elr_.empty() && last.size() == 1 && has_replica_id(replicas_, last.front()) &&
+        may_lead(last.front())) {
+      return {last.front(), true};
+    }
     const std::int32_t any = first_valid([this](std::int32_t id) { return may_lead(id); });
     if (any != kNoLeader) return {any, true};
   }

@@ -97,7 +97,6 @@ RecoveryState RecoveryTracker::state_of(const ControlView& view, const TopicIdPa
                                         runtime::MonotonicTime now) const {
   const PartitionRegistration& partition = *view.image.topics().find(id);
   RecoveryState state;
-  if (view.elr_enabled() && partition.last_known_elr.size() == 1) state.last_known_leader = partition.last_known_elr[0];
   for (const std::int32_t broker : partition.replicas) {
     ReplicaState& replica = state.replicas.emplace_back();
     replica.broker = broker;
@@ -125,12 +124,8 @@ std::vector<RecoveryTracker::Outcome> RecoveryTracker::decide(const ControlView&
       candidates = std::max(candidates, replica.was_complete ? Candidates::kComplete : Candidates::kIncomplete);
     }
     if (std::exchange(entry.candidates, candidates) != candidates) entry.since = now;
-    const bool lacks_report =
-        std::ranges::any_of(state.replicas, [](const ReplicaState& replica) { return replica.online && !replica.log; });
-    entry.unreported_since = lacks_report ? std::optional(entry.unreported_since.value_or(now)) : std::nullopt;
     if (candidates == Candidates::kNone) continue;
     state.waited = now - entry.since;
-    state.unreported = now - entry.unreported_since.value_or(now);
     state.unclean_allowed = configs_.unclean_leader_election(view.image, view.image.topics().find(id.topic)->name);
     auto choice = choose_recovery_leader(state);
     if (choice) choice->highest_epoch = entry.highest_epoch(view.image.topics().find(id)->leader_epoch);

@@ -64,7 +64,6 @@ class RecoveryTracker {
     std::map<std::int32_t, Report> reports;
     Candidates candidates = Candidates::kNone;
     runtime::MonotonicTime since;
-    std::optional<runtime::MonotonicTime> unreported_since;
     bool logged = false;
     [[nodiscard]] std::int32_t highest_epoch(std::int32_t leader_epoch) const;
   };

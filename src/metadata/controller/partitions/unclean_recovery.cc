@@ -37,9 +37,7 @@ bool ends_below_a_high_watermark(const RecoveryState& state, const ReplicaLog& l
 RecoveryState without_disproved_claims(const RecoveryState& state) {
   RecoveryState out = state;
   for (ReplicaState& replica : out.replicas) {
-    if (!is_behind_any(state, replica)) continue;
-    replica.was_complete = false;
-    if (replica.broker == out.last_known_leader) out.last_known_leader = kNoLeader;
+    if (is_behind_any(state, replica)) replica.was_complete = false;
   }
   return out;
 }
@@ -99,16 +97,13 @@ bool needs_second_witness(const RecoveryState& state, const ReplicaLog& best) {
          (is_alone || is_contradicted);
 }
 
-// The election that may lose records, once every member of the last ISR and ELR has restarted: how long it waits, or
-// nothing if it must not happen. `best` is the log of the candidate; a complete replica has reported.
-std::optional<runtime::Duration> wait_without_proof(const RecoveryState& state, const ReplicaState& best) {
+// Whether waiting cannot lead to a better election: every complete replica has reported, and no other report is due.
+// `best` is the candidate.
+bool has_compared_all_complete_logs(const RecoveryState& state, const ReplicaState& best) {
   const auto reported = std::ranges::count_if(state.replicas, is_reported_complete);
   const bool may_be_wiped = best.log->end_offset == 0 && reported == 1 && !best.directory_has_data;
-  // No second report will come from running brokers that the controller cannot reach, as during an upgrade.
-  const bool is_only_report = count_reported(state) == 1 && state.unreported >= kRecoveryLongWait;
-  if (may_be_wiped || (needs_second_witness(state, *best.log) && !is_only_report)) return std::nullopt;
-  const bool is_settled = !is_complete_replica_away(state) && std::ranges::none_of(state.replicas, is_expected_soon);
-  return is_settled ? runtime::Duration(kRecoveryShortWait) : runtime::Duration(kRecoveryLongWait);
+  return reported > 0 && !may_be_wiped && !is_complete_replica_away(state) &&
+         std::ranges::none_of(state.replicas, is_expected_soon);
 }
 
 }  // namespace
@@ -157,14 +152,10 @@ std::optional<RecoveryChoice> choose_recovery_leader(const RecoveryState& claime
     if (online != state.replicas.end()) return RecoveryChoice{online->broker, false};  // 4
   }
   // 3. A member of the ISR or ELR that has not restarted may be the only one with every record.
-  if (std::ranges::any_of(state.replicas, &ReplicaState::eligible)) return std::nullopt;
-  if (best != nullptr && std::ranges::any_of(state.replicas, is_reported_complete)) {
-    const auto wait = wait_without_proof(state, *best);
-    return wait && state.waited >= *wait ? std::optional(RecoveryChoice{best->broker, false}) : std::nullopt;
-  }
-  const auto last = std::ranges::find(state.replicas, state.last_known_leader, &ReplicaState::broker);
-  if (last == state.replicas.end() || !last->online || state.waited < kRecoveryLongWait) return std::nullopt;
-  return RecoveryChoice{last->broker, false};
+  if (best == nullptr || !is_overdue || std::ranges::any_of(state.replicas, &ReplicaState::eligible))
+    return std::nullopt;
+  return has_compared_all_complete_logs(state, *best) ? std::optional(RecoveryChoice{best->broker, false})
+                                                      : std::nullopt;
 }
 
 std::string describe_replica_logs(const RecoveryState& state) {

@@ -16,8 +16,6 @@ namespace dohle::metadata {
 
 // How long a good candidate waits for replicas that are about to return.
 inline constexpr std::chrono::seconds kRecoveryShortWait{5};
-// How long a candidate without proof waits for a better one.
-inline constexpr std::chrono::minutes kRecoveryLongWait{5};
 
 struct ReplicaState {
   std::int32_t broker = -1;
@@ -32,10 +30,8 @@ struct ReplicaState {
 
 struct RecoveryState {
   std::vector<ReplicaState> replicas;  // in assignment order, which breaks ties
-  std::int32_t last_known_leader = kNoLeader;
-  bool unclean_allowed = false;     // unclean.leader.election.enable
-  runtime::Duration waited{0};      // since a candidate came online
-  runtime::Duration unreported{0};  // for how long, without a break, some online replica has had no report
+  bool unclean_allowed = false;        // unclean.leader.election.enable
+  runtime::Duration waited{0};         // since a candidate came online
 };
 
 struct RecoveryChoice {

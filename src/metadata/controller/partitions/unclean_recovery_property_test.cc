@@ -2,6 +2,7 @@
 #include <controller/partitions/unclean_recovery.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <random>
 
@@ -28,9 +29,8 @@ RecoveryState draw_recovery(std::mt19937& random) {
     log.flushes = below(5) != 0;
     log.high_watermark = below(log.end_offset + 1);
   }
-  state.last_known_leader = 1;
   state.unclean_allowed = below(4) == 0;
-  state.waited = below(2) == 0 ? runtime::Duration(kRecoveryLongWait) : runtime::Duration(kRecoveryShortWait);
+  state.waited = below(2) == 0 ? runtime::Duration(std::chrono::hours(24)) : runtime::Duration(kRecoveryShortWait);
   return state;
 }
 
@@ -48,7 +48,20 @@ TEST(ChooseRecoveryLeader, NeverElectsALogThatEndsBelowAReportedHighWatermark) {
           << "seed " << seed << ": " << describe_replica_logs(state);
     }
   }
-  EXPECT_GT(elections, 20'000);
+  EXPECT_GT(elections, 15'000);
+}
+
+TEST(ChooseRecoveryLeader, NeverRisksRecordsThatAnAbsentReplicaMayHave) {
+  for (std::uint32_t seed = 0; seed < 50'000; ++seed) {
+    std::mt19937 random(seed);
+    const RecoveryState state = draw_recovery(random);
+    const auto choice = choose_recovery_leader(state);
+    if (!choice || choice->lossless || state.unclean_allowed) continue;
+    for (const ReplicaState& replica : state.replicas) {
+      ASSERT_TRUE(replica.log || !(replica.was_complete || replica.eligible))
+          << "seed " << seed << ": " << describe_replica_logs(state);
+    }
+  }
 }
 
 }  // namespace

@@ -189,7 +189,7 @@ class ElectionSearch {
   }
 
   void recover(const ModelState& state, const std::array<int, kSearchReplicas>& variants) {
-    RecoveryState seen{.waited = kRecoveryLongWait};
+    RecoveryState seen{.waited = kRecoveryShortWait};
     std::vector<ModelLog> logs;
     int witnesses = 0;
     for (std::size_t index = 0; index < kSearchReplicas; ++index) {
@@ -201,7 +201,6 @@ class ElectionSearch {
       one.eligible = replica.role == Role::kElr;
       one.was_complete = replica.role != Role::kOther || replica.was_last_leader;
       one.online = one.directory_has_data = is_online;
-      if (replica.was_last_leader) seen.last_known_leader = one.broker;
       if (!is_online) continue;
       one.log = report(replica.log, variants[index] == 2 ? state.committed : 0);
       one.log->is_doubtful = replica.is_doubtful && options_.reports_doubt;

@@ -94,6 +94,12 @@ class UncleanRecoveryTest : public ControlFixture {
     }
     return partition("t").leader;
   }
+  void request_unclean_election() {
+    protocol::ElectLeadersRequest request;
+    request.election_type = 1;
+    request.topic_partitions.reset();
+    apply(partitions.elect_leaders({*image, partition_index, heartbeats, nullptr, &*tracker}, request)->records);
+  }
   [[nodiscard]] bool was_clean() const {
     return partition("t").leader_recovery_state == LeaderRecoveryState::kRecovered;
   }
@@ -387,25 +393,25 @@ TEST_F(UncleanRecoveryTest, AnOperatorsUncleanElectionPrefersTheLongestLog) {
   logs[2].last_epoch = logs[3].last_epoch = 40;  // the metadata has gone back in time
   up.erase(1);
   ASSERT_EQ(run(20s), kNoLeader);
-  protocol::ElectLeadersRequest request;
-  request.election_type = 1;
-  request.topic_partitions.reset();
-  apply(partitions.elect_leaders({*image, partition_index, heartbeats, nullptr, &*tracker}, request)->records);
+  request_unclean_election();
   EXPECT_EQ(partition("t").leader, 3);
   EXPECT_EQ(partition("t").leader_epoch, 41);
 }
 
-TEST_F(UncleanRecoveryTest, FallsBackToTheLastKnownLeaderWhenNoBrokerResponds) {
+TEST_F(UncleanRecoveryTest, AnOperatorsUncleanElectionPrefersTheLastKnownLeaderWhenNoBrokerResponds) {
   start(2);
+  up.erase(1);
+  ASSERT_EQ(run(12s), 2);
   cut_power();
   brokers_respond = false;
   for (const std::int32_t id : {3, 2, 1}) boot(id);
-  EXPECT_EQ(run(300s), kNoLeader);
-  EXPECT_EQ(run(15s), 1);
+  EXPECT_EQ(run(400s), kNoLeader);
+  request_unclean_election();
+  EXPECT_EQ(partition("t").leader, 2);
 }
 
 // A dedicated controller has no login for brokers 1 and 3, which have not been upgraded yet.
-TEST_F(UncleanRecoveryTest, ALoneWitnessIsElectedWhenRunningBrokersCannotBeAsked) {
+TEST_F(UncleanRecoveryTest, ALoneWitnessWaitsForTheOperatorWhenRunningBrokersCannotBeAsked) {
   start(2);
   cut_power();
   unreachable = {1, 3};
@@ -413,8 +419,9 @@ TEST_F(UncleanRecoveryTest, ALoneWitnessIsElectedWhenRunningBrokersCannotBeAsked
   ASSERT_EQ(run(400s), kNoLeader);
   boot(1);
   boot(3);
-  EXPECT_EQ(run(290s), kNoLeader) << "the wait begins when they are back";
-  EXPECT_EQ(run(20s), 2);
+  EXPECT_EQ(run(400s), kNoLeader);
+  request_unclean_election();
+  EXPECT_EQ(partition("t").leader, 2);
   EXPECT_FALSE(was_clean());
 }
 
@@ -446,7 +453,7 @@ TEST(ChooseRecoveryLeader, AnEmptyWitnessNeedsEvidenceThatItsDirectoryWasNotWipe
   state.replicas[1].directory_has_data = true;
   EXPECT_EQ(choose_recovery_leader(state), (RecoveryChoice{2, true}));
   state.replicas[1].directory_has_data = false;
-  state.waited = kRecoveryLongWait;
+  state.waited = 24h;
   EXPECT_EQ(choose_recovery_leader(state), std::nullopt);
   state.replicas.push_back({.broker = 3, .online = true, .log = ReplicaLog{0, std::nullopt, true}});
   EXPECT_EQ(choose_recovery_leader(state), std::nullopt) << "a replica that was not complete confirms nothing";
