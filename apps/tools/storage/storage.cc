@@ -61,6 +61,20 @@ metadata::FormatOptions format_options(const ParsedOptions& options) {
   return out;
 }
 
+// Kafka's default directory is in /tmp, which systems empty at a restart or by age. It stays usable once formatted.
+Result<> check_directory_is_chosen(runtime::FileSystem& files, const ServerConfig& config) {
+  const std::string& directory = config.log_dirs().front();
+  if (config.is_set("log.dirs") || config.is_set("log.dir") ||
+      (!config.is_broker() && config.is_set("metadata.log.dir")) ||
+      files.exists(runtime::join_path(directory, "meta.properties"))) {
+    return {};
+  }
+  return fail(Errc::kInvalidConfig,
+              fmt::format("log.dirs is not set, and the system may delete the files in its default, {0}. Set log.dirs "
+                          "to a permanent directory, or to {0} if the data may be lost.",
+                          directory));
+}
+
 Checked<int> execute(std::string_view command, const ParsedOptions& options) {
   const auto files = runtime::make_system_files();
   const auto random = runtime::make_system_random();
@@ -71,7 +85,9 @@ Checked<int> execute(std::string_view command, const ParsedOptions& options) {
   if (command == "feature-dependencies") return tool.feature_dependencies(options.all("feature"));
   DOHLE_ASSIGN(const auto config, load_server_config(options.text("config", "")));
   const metadata::StorageSettings settings = storage_settings(config);
-  return command == "info" ? tool.info(settings) : tool.format(settings, format_options(options));
+  if (command == "info") return tool.info(settings);
+  DOHLE_TRY(check_directory_is_chosen(*files, config));
+  return tool.format(settings, format_options(options));
 }
 
 }  // namespace
