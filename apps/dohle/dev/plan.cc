@@ -92,6 +92,7 @@ Result<> reserve_node_ports(const DevOptions& options, const broker::config::Ser
 
 Result<> add_node(DevPlan& plan, PropertyMap settings, std::uint16_t reserved) {
   DOHLE_ASSIGN(auto config, broker::config::ServerConfig::from(std::move(settings)));
+  DOHLE_TRY(broker::config::check_served(config));
   DOHLE_TRY(client_listener(config));
   DOHLE_TRY(reserve_node_ports(plan.options, config, reserved));
   plan.nodes.push_back(std::move(config));

@@ -9,6 +9,7 @@
 #include <base/property_lists.h>
 
 #include "config/listener_checks.h"
+#include "config/misspelt_settings.h"
 #include "config/remote_settings.h"
 #include "config/server_checks.h"
 
@@ -269,7 +270,7 @@ std::optional<std::string> not_dynamic(std::string_view name, bool per_broker) {
     return fmt::format("configuration {} can only be changed for one listener, as listener.name.LISTENER.{}", name,
                        name);
   }
-  if (per_broker && setting != nullptr && name.starts_with("balancer.")) {
+  if (per_broker && setting != nullptr && (name.starts_with("balancer.") || name == "unprotected.internal.topics")) {
     return fmt::format("configuration {} can only be changed for all brokers, with --entity-default", name);
   }
   const bool of_one_broker =
@@ -298,6 +299,10 @@ Result<> validate_broker(const NodeConfig& node, const TextMap& values, bool per
   if (!has_new_listeners) restore_fixed_listeners(node.from_file(), texts);
   auto then = ServerConfig::from(std::move(texts));
   if (!then) return fail(Errc::kInvalidRequest, std::move(then.error().message));
+  for (const auto& [name, text] : values) {
+    const bool is_stored = (per_broker ? node.broker() : node.cluster()).contains(name);
+    if (!is_stored) DOHLE_TRY(check_spelling(then->values(), name, text));
+  }
   if (has_new_listeners) DOHLE_TRY(check_listener_change(node, *then));
   return check_thread_counts(node.current().values(), then->values());
 }

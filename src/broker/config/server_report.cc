@@ -11,6 +11,7 @@
 #include <broker/config/server_config.h>
 
 #include "config/listener_prefix.h"
+#include "config/misspelt_settings.h"
 #include "config/remote_settings.h"
 
 namespace dohle::broker::config {
@@ -153,6 +154,7 @@ Result<> check_served(const ServerConfig& config) {
                 "zookeeper.metadata.migration.enable=true is not supported: finalize the migration first, by "
                 "restarting each Kafka controller without this setting");
   }
+  for (const auto& [key, text] : config.originals()) DOHLE_TRY(check_spelling(config.values(), key, text));
   DOHLE_TRY(remote_storage_config(config));
   return check_authorizer(config);
 }
