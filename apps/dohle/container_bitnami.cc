@@ -167,11 +167,11 @@ bool is_bitnami(const PropertyMap& environment) {
 }
 
 Result<> apply_bitnami(const ContainerInput& input, DraftSettings& settings) {
-  // A stray KAFKA_CFG_* in a cluster that was configured for another image must not lower its replication factors.
+  DOHLE_TRY(merge_cfg_variables(input, settings));
+  // Bitnami's image gives the internal topics one replica, which only suits a single node.
   const bool keeps_replicas =
       settings.has("process.roles") &&
       settings.get("controller.quorum.voters", settings.get("controller.quorum.bootstrap.servers")).contains(',');
-  DOHLE_TRY(merge_cfg_variables(input, settings));
   add_bitnami_defaults(settings);
   for (const auto& [key, value] : parse_java_properties(input.defaults).value_or(PropertyMap())) {
     if (!keeps_replicas && (key.ends_with(".replication.factor") || key.ends_with(".min.isr")))

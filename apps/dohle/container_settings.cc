@@ -312,10 +312,6 @@ Result<std::string> container_properties(const ContainerInput& input) {
     add_legacy_settings(input, settings);
     add_own_controller(input, defaults, settings);
   }
-  // A container formats an empty volume by itself, so that is no evidence of a new cluster.
-  if (has_quorum && settings.get("process.roles", "controller").contains("controller")) {
-    settings.set_default("controller.quorum.first.election.wait.ms", "-1");
-  }
   std::string out = single ? input.defaults + "\n" : "";
   out += mounted_text + "\n";
   // As it is, without escapes: the other images do so, and people have written their values for it.

@@ -80,12 +80,20 @@ TEST(ContainerSettings, UnderscoresStandForDotsUnderscoresAndDashes) {
   EXPECT_EQ(text.at("four-.of"), "4");
 }
 
+TEST(ContainerSettings, BitnamiClusterKeepsThreeReplicasOfInternalTopics) {
+  for (const std::string voters : {"1@a:9093", "1@a:9093,2@b:9093,3@c:9093"}) {
+    const auto text = read(properties({{"KAFKA_CFG_PROCESS_ROLES", "broker,controller"},
+                                       {"KAFKA_CFG_NODE_ID", "1"},
+                                       {"KAFKA_CFG_CONTROLLER_QUORUM_VOTERS", voters}}));
+    EXPECT_EQ(text.contains("offsets.topic.replication.factor"), !voters.contains(','));
+  }
+}
+
 TEST(ContainerSettings, RolesGivenMeansThatNothingComesFromTheDefaults) {
   EXPECT_EQ(read(properties(kRoles)),
             (TextMap{{"process.roles", "broker,controller"},
                      {"node.id", "1"},
-                     {"log.dirs", "/data"},
-                     {"controller.quorum.first.election.wait.ms", "-1"}}));
+                     {"log.dirs", "/data"}}));
 }
 
 TEST(ContainerSettings, VariablesThatAreNoSettingsStayOutside) {

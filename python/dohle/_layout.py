@@ -8,6 +8,7 @@ from ._sandbox import TIMEOUT_S
 from ._security import NODE, PROTOCOLS
 
 CONTROLLER = 'CONTROLLER'
+_INTERNAL_TOPICS = ('offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic')
 _MANAGED = {
     'node.id',
     'process.roles',
@@ -122,8 +123,15 @@ class Layout:
     def _replicas(self) -> int:
         return min(self.brokers, 3)
 
+    def _replication(self) -> Settings:
+        """What fewer than three brokers need. A larger cluster runs with the node's defaults."""
+        if self.brokers >= 3:
+            return {}
+        factors = [f'{name}.replication.factor' for name in ('default', *_INTERNAL_TOPICS)]
+        minimums = ['min.insync.replicas', 'transaction.state.log.min.isr', 'share.coordinator.state.topic.min.isr']
+        return dict.fromkeys(factors + minimums, self.brokers)
+
     def _defaults(self, node: int) -> Settings:
-        min_isr = self._replicas // 2 + 1
         settings = {
             'node.id': node,
             'process.roles': self._roles(node),
@@ -139,15 +147,11 @@ class Layout:
             settings |= {
                 'inter.broker.listener.name': self._broker_listeners[-1],
                 'broker.rack': self.racks[node % len(self.racks)] if self.racks else None,
-                'default.replication.factor': self._replicas,
-                'min.insync.replicas': min_isr,
                 'group.initial.rebalance.delay.ms': 0,
                 'group.streams.initial.rebalance.delay.ms': 0,
-                'transaction.state.log.min.isr': min_isr,
-                'share.coordinator.state.topic.min.isr': min_isr,
+                **{f'{topic}.num.partitions': 4 for topic in _INTERNAL_TOPICS},
+                **self._replication(),
             }
-            for topic in ('offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic'):
-                settings |= {f'{topic}.replication.factor': self._replicas, f'{topic}.num.partitions': 4}
         return settings
 
     def _overrides(self, node: int) -> Settings:

@@ -21,6 +21,7 @@
 #include "cli/admin_calls.h"
 #include "doctor/expiry_report.h"
 #include "doctor/migration_doctor.h"
+#include "doctor/replica_shortage.h"
 #include "doctor/tiering_doctor.h"
 #include "tools.h"
 
@@ -262,6 +263,10 @@ Task<int> diagnose_connection(client::Admin& admin, const Properties& properties
     } else {
       verdict = silent.error().message;
     }
+  }
+  if (!verdict && !options.has("topic") && !options.has("group")) {
+    const auto topics = co_await admin.describe_topics(std::nullopt);
+    if (topics) fmt::print("{}", replica_shortage_text(topics->body));
   }
   if (!verdict && options.has("topic"))
     verdict = co_await check_topic(admin, *options.text("topic"), options.has("group"));

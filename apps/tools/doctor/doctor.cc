@@ -30,6 +30,7 @@ constexpr std::string_view kUsage =
     "work, have no effect or stop the start, the certificates that OpenSSL rejects, and expiry dates. --certificate\n"
     "adds a client's PEM file.\n\n"
     "With --bootstrap-server it reports why a client with those settings cannot connect, or lacks an ACL.\n"
+    "It also names the topics that have fewer replicas than the cluster could give them.\n"
     "The current profile, or that of --profile NAME, supplies the address and the settings.\n"
     "With --tiered-storage it reports the sizes, upload lag and problems of the tiered topics instead.\n"
     "With --delete-unknown-segments too, it deletes the remote segments of --topic that are not part of its log.\n\n"

@@ -112,9 +112,10 @@ Task<client::Answer<>> create_where_missing(client::Admin& admin, std::string to
   DOHLE_CO_TRY(co_await admin.refresh_metadata(std::vector<std::string>{topic}));
   const client::TopicInfo* const info = admin.cluster().metadata().topic(topic);
   if (info != nullptr && info->error == protocol::ErrorCode::kNone) co_return client::Answer<>{};
-  fmt::print("Topic \"{}\" does not exist. Will create topic with 1 partition(s) and replication factor = 1\n", topic);
+  fmt::print("Topic \"{}\" does not exist. Will create topic with 1 partition(s) and the default replication factor\n",
+             topic);
   protocol::CreateTopicsRequest request{.timeout_ms = 30'000};
-  request.topics.push_back({.name = topic, .num_partitions = 1, .replication_factor = 1});
+  request.topics.push_back({.name = topic, .num_partitions = 1, .replication_factor = -1});
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
   const Answer<> created = check_items(answer->topics);
   if (!created) fmt::print("Creation of topic {} failed\n", topic);

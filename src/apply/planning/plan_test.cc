@@ -67,6 +67,14 @@ TEST_F(PlanTest, LowerEffectiveRetentionIsDestructive) {
   EXPECT_FALSE(is_destructive({{"cleanup.policy", "compact,delete"}}, {}));
 }
 
+TEST_F(PlanTest, MinIsrThatTheControllerGaveATopicIsPrunedOnlyByName) {
+  observed_.topics["t"].settings = {{"min.insync.replicas", "2"}};
+  declared_.topics["t"] = {};
+  EXPECT_THAT(plan().changes, IsEmpty());
+  options_.prune = Scope::parse({setting_name("topic:t", "min.insync.replicas")}).value();
+  EXPECT_EQ(plan().changes.size(), 1U);
+}
+
 TEST_F(PlanTest, UnknownDefaultIsDestructive) {
   EXPECT_FALSE(is_destructive({{"retention.ms", "1"}}, {}));
   observed_.broker.reset();

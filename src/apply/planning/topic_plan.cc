@@ -87,6 +87,11 @@ mirror::SettingChanges settings_to_change(Planner& planner, const std::string& o
       }
       continue;
     }
+    // The controller gives this to new topics, and pruning it would let one replica acknowledge records.
+    if (key == "min.insync.replicas" && value == "2" &&
+        !planner.options.prune.names_exactly(setting_name(owner, key))) {
+      continue;
+    }
     if (planner.options.prune.contains(setting_name(owner, key)) ||
         planner.prunes(owner, fmt::format("{}={}", key, value), planner.declared.locations.contains(owner))) {
       changes[key] = std::nullopt;

@@ -198,6 +198,10 @@ TEST(ServerConfig, ConsumerGroups) {
   good(with({{"group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.UniformAssignor,range"}}));
 }
 
+TEST(ServerConfig, FirstElectionWaitsForAllVoters) {
+  EXPECT_EQ(raft_config(good(combined()), "host").first_election_wait_ms, -1);
+}
+
 TEST(ServerConfig, Warnings) {
   const auto config = good(with({{"log.dirz", "/x"},
                                  {"num.io.threads", "16"},

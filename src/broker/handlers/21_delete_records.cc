@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include <base/topic_name.h>
+#include <metadata/state_topics.h>
 #include <protocol/error_map.h>
 #include <protocol/messages/delete_records_request.h>
 
@@ -65,7 +65,7 @@ Answer<DeleteRecordsResponse> handle_delete_records(RequestContext& ctx, const D
         row.error_code = number(ErrorCode::kTopicAuthorizationFailed);
       } else if (known == nullptr || known->find(partition.partition_index) == nullptr) {
         row.error_code = number(ErrorCode::kUnknownTopicOrPartition);
-      } else if (is_internal_topic(known->name)) {
+      } else if (metadata::find_state_topic(known->name) != nullptr) {
         row.error_code = number(ErrorCode::kInvalidTopicException);
       } else {
         pending.add(

@@ -8,6 +8,7 @@
 #include <base/backoff.h>
 #include <base/log.h>
 #include <base/topic_name.h>
+#include <metadata/state_topics.h>
 #include <broker/config/module_settings.h>
 #include <broker/config/stored_settings.h>
 #include <runtime/start_all.h>
@@ -47,7 +48,7 @@ storage::LogConfig BrokerPart::log_config_for(const metadata::MetadataImage& ima
   using metadata::ConfigResourceType;
   const auto& cluster = image.configs().of(ConfigResourceType::kBroker, "");
   const auto& broker = image.configs().of(ConfigResourceType::kBroker, std::to_string(parts_.config.node_id()));
-  const auto& overrides = image.configs().of(ConfigResourceType::kTopic, topic);
+  const auto overrides = metadata::with_safe_cleanup(topic, image.configs().of(ConfigResourceType::kTopic, topic));
   const auto values = node_config_.topic_under(cluster, broker, overrides);
   if (!values) log::error("broker", "Topic {} keeps the defaults, without cleanup: {}", topic, values.error().message);
   storage::LogConfig out = values ? config::log_config(*values) : config::log_config(*node_config_.topic({}));

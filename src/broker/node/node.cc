@@ -642,8 +642,9 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
   lifecycle.cluster_id = cluster_id_;
   lifecycle.incarnation_id = incarnation;
   lifecycle.endpoints = to_registered(config_.advertised_broker_listeners());
-  lifecycle.min_insync_replicas = values.get_int("min.insync.replicas");
-  lifecycle.default_replication_factor = values.get_int("default.replication.factor");
+  const auto if_set = [&](std::string_view name) { return config_.is_set(name) ? values.get_int(name) : 0; };
+  lifecycle.min_insync_replicas = if_set("min.insync.replicas");
+  lifecycle.default_replication_factor = if_set("default.replication.factor");
   lifecycle.rack = values.find_string("broker.rack");
   for (const auto& directory : registered_directories(*logs_, config_)) {
     if (!directory->offline()) lifecycle.directories.push_back(directory->id());

@@ -33,7 +33,10 @@ metadata::ControllerConfig controller_config(const config::ServerConfig& server,
   out.mutation_burst = std::chrono::seconds(values.get_int("controller.quota.window.size.seconds")) *
                        values.get_int("controller.quota.window.num");
   out.default_partitions = values.get_int("num.partitions");
-  out.default_replication_factor = static_cast<std::int16_t>(values.get_int("default.replication.factor"));
+  if (server.is_set("default.replication.factor")) {
+    out.default_replication_factor = static_cast<std::int16_t>(values.get_int("default.replication.factor"));
+  }
+  out.unprotected_topics = values.get_list("unprotected.internal.topics");
   out.authorizer = config::authorizer_config(server);
   out.tokens = config::token_config(server);
   out.delete_topic_enable = values.get_bool("delete.topic.enable");

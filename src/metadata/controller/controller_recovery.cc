@@ -23,6 +23,9 @@ void Controller::on_batch_committed(const MetadataUpdate& update) {
   managers_->index.on_change(*update.previous, *update.image, *update.changes,
                              term_ == nullptr ? *update.image : *term_->image);
   managers_->complete.on_change(*update.previous, *update.image, *update.changes);
+  if (update.previous->cluster().brokers.empty() && !update.image->cluster().brokers.empty()) {
+    managers_->first_registration_ms = update.image->provenance().last_append_ms;
+  }
   std::string& marker = managers_->restore_marker;
   if (marker.empty() || update.image->provenance().last_epoch != raft_.leader_and_epoch().epoch) return;
   if (marker == restore_marker(*update.image)) {

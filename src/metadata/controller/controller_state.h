@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -29,7 +30,7 @@ namespace dohle::metadata {
 
 struct Controller::Managers {
   Managers(const ControllerConfig& config, const ConfigValidator& validator, runtime::Random& random)
-      : configs(validator, config.node_id),
+      : configs(validator, config.node_id, config.unprotected_topics),
         partitions(configs),
         topics(configs, {config.default_partitions, config.default_replication_factor}, random),
         cluster(config.cluster_id, partitions),
@@ -45,6 +46,8 @@ struct Controller::Managers {
   PartitionIndex index;       // covers the committed image, and that of the term
   CompleteReplicas complete;  // as of the committed log, also on standby
   std::string restore_marker;  // the content of ControllerConfig::restore_file, until that is removed
+  // The wall clock when the cluster's first broker registered. Empty if a snapshot has replaced that record.
+  std::optional<std::int64_t> first_registration_ms;
 };
 
 struct Controller::Term {

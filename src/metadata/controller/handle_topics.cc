@@ -1,5 +1,10 @@
 // Controller: CreateTopics, DeleteTopics, CreatePartitions.
+#include <chrono>
+#include <cstdlib>
+#include <utility>
+
 #include <controller/controller_state.h>
+#include <controller/partitions/replication_defaults.h>
 #include <metadata/error_responses.h>
 
 namespace dohle::metadata {
@@ -31,6 +36,9 @@ runtime::Task<typename Request::Response> Controller::mutate_topics(
     ControlView view = term.view();
     view.mutations = &allowance;
     view.health = reports;
+    const std::optional<std::int64_t> formed_ms = managers_->first_registration_ms;
+    view.is_forming = formed_ms && std::cmp_greater_equal(raft_.voters().size(), kDefaultReplicationFactor) &&
+                      std::chrono::milliseconds(std::abs(shard_.clock().wall_ms() - *formed_ms)) < kClusterFormationTime;
     auto decided = decide(view);
     if (decided) decided->response.throttle_time_ms = allowance.throttle_time_ms();
     return decided;

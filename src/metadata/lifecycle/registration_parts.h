@@ -9,7 +9,8 @@
 namespace dohle::metadata {
 
 // A broker reports the min.insync.replicas of its file as the highest version that it supports of this feature, which is
-// never enabled. Controllers of Apache Kafka store it with the registration too, so it survives every failover.
+// never enabled, or 0 if the file has none. Releases up to 1.3 report the default instead of 0. Controllers of Apache
+// Kafka store it with the registration too, so it survives every failover.
 inline constexpr std::string_view kFileMinIsrFeature = "dohle.min.insync.replicas";
 // The same for default.replication.factor.
 inline constexpr std::string_view kFileReplicationFactorFeature = "dohle.default.replication.factor";

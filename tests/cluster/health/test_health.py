@@ -152,6 +152,9 @@ def test_partitions_that_cannot_lose_a_replica_are_reported_unless_ignored(healt
 def test_internal_topic_is_checked_like_any_other(healthy):
     create_topic(healthy, '__consumer_offsets', '0:1:2', 'min.insync.replicas=3', 'cleanup.policy=compact')
     wait_until_unsafe(healthy, 1, '__consumer_offsets-0 would fall below min.insync.replicas=3')
+    healthy.run(
+        'configs', '--alter', '--broker-defaults', '--add-config', 'unprotected.internal.topics=__consumer_offsets'
+    )
     healthy.run('topics', '--delete', '--topic', '__consumer_offsets')
 
 

@@ -8,6 +8,7 @@ def test_share_group_continues_with_a_new_coordinator(shards):
     # Far above the time for which the test waits.
     settings = {
         'request.timeout.ms': 600_000,
+        'min.insync.replicas': 2,
         'share.coordinator.state.topic.num.partitions': 1,
         'offsets.topic.num.partitions': 1,
     }

@@ -197,6 +197,12 @@ def test_replaced_credentials_file_is_read_and_a_deleted_topics_objects_are_remo
     eventually_equal(lambda: bucket.keys('cluster/t-'), [])
 
 
+def delete_metadata_topic(broker):
+    topic = '__remote_log_metadata'
+    broker.run('configs', '--alter', '--broker-defaults', '--add-config', f'unprotected.internal.topics={topic}')
+    broker.run('topics', '--delete', '--topic', topic)
+
+
 def test_doctor_reports_segments_without_metadata_and_deletes_them_on_request(broker, bucket):
     def doctor(*arguments):
         command = [
@@ -215,7 +221,7 @@ def test_doctor_reports_segments_without_metadata_and_deletes_them_on_request(br
         lambda: broker.run('get-offsets', '--topic', 't', '--time', 'latest-tiered'),
         lambda text: re.search(r':0:\d\d', text),
     )
-    broker.run('topics', '--delete', '--topic', '__remote_log_metadata')
+    delete_metadata_topic(broker)
     eventually_equal(lambda: len(bucket.keys('cluster/t-')), 2 * OBJECTS_PER_SEGMENT)
     assert broker.nodes[0].stop() == 0
     broker.nodes[0].start()
@@ -237,7 +243,7 @@ def test_deleting_a_topic_removes_its_segments_without_metadata(bucket, shards):
             lambda text: re.search(r':0:\d\d', text),
         )
         broker.run('configs', '--alter', '--topic', 't', '--add-config', 'remote.log.copy.disable=true')
-        broker.run('topics', '--delete', '--topic', '__remote_log_metadata')
+        delete_metadata_topic(broker)
         broker.wait_for_log('was re-created or truncated')
         assert len(bucket.keys('t-')) == OBJECTS_PER_SEGMENT
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -10,9 +11,11 @@
 #include <base/collections.h>
 #include <base/log.h>
 #include <base/property_lists.h>
+#include <base/topic_name.h>
 #include <image/record_builders.h>
 #include <lifecycle/registration_parts.h>
 #include <metadata/kafka_rollback.h>
+#include <metadata/state_topics.h>
 #include <protocol/messages/clear_elr_record.h>
 
 namespace dohle::metadata {
@@ -52,8 +55,36 @@ ApiError check_rollback(MetadataVersion version, std::string_view topic_setting)
 
 }  // namespace
 
-ConfigurationControl::ConfigurationControl(const ConfigValidator& validator, std::int32_t node_id)
-    : validator_(validator), node_name_(std::to_string(node_id)) {}
+ConfigurationControl::ConfigurationControl(const ConfigValidator& validator, std::int32_t node_id,
+                                           std::vector<std::string> unprotected_topics)
+    : validator_(validator), node_name_(std::to_string(node_id)), unprotected_topics_(std::move(unprotected_topics)) {}
+
+ApiError ConfigurationControl::check_unprotected(const ControlView& view, std::string_view topic,
+                                                 std::string_view action) const {
+  const StateTopic* state = find_state_topic(topic);
+  if (state == nullptr) return {};
+  const auto* stored = find_or_null(view.image.configs().of(ConfigResourceType::kBroker, ""), kUnprotectedTopicsSetting);
+  if (std::ranges::count(stored == nullptr ? unprotected_topics_ : list_items(*stored), topic) > 0) return {};
+  return {ErrorCode::kPolicyViolation,
+          fmt::format("{0} {1} can lose {2}. To do it anyway, first run kafka-configs.sh --bootstrap-server HOST:PORT "
+                      "--alter --entity-type brokers --entity-default --add-config {3}={1}",
+                      action, topic, state->state, kUnprotectedTopicsSetting)};
+}
+
+ApiError ConfigurationControl::check_keeps_state(const ControlView& view, const ConfigResource& topic,
+                                                 const Edit& edit) const {
+  const StateTopic* state = find_state_topic(topic.name);
+  if (state == nullptr) return {};
+  // Brokers create __remote_log_metadata with the retention that their files ask for.
+  if (!is_internal_topic(topic.name) && view.image.topics().find(topic.name) == nullptr) return {};
+  const PropertyMap safe_settings = state->safe_settings();
+  const std::string* safe = find_or_null(safe_settings, edit.name);
+  if (safe == nullptr) return {};
+  const auto is_safe = [safe](std::string_view value) { return trimmed(value, " \t") == *safe; };
+  // Without the safe value, a broker of Apache Kafka would use its default.
+  if (edit.value ? is_safe(*edit.value) : !is_safe(setting_text(view.image.configs().of(topic), edit.name))) return {};
+  return check_unprotected(view, topic.name, fmt::format("Changing the {} of", edit.name));
+}
 
 ApiError ConfigurationControl::alter(const ControlView& view, const ConfigResource& resource,
                                      const ConfigChanges& changes, AlterMode mode, bool forwarded,
@@ -108,8 +139,9 @@ ApiError ConfigurationControl::alter(const ControlView& view, const ConfigResour
 
 ApiError ConfigurationControl::check_edit(const ControlView& view, const ConfigResource& resource, const Edit& edit,
                                           const ConfigMap& existing, bool forwarded) const {
-  if (resource.type == ConfigResourceType::kTopic && edit.value && !existing.contains(edit.name)) {
-    return check_rollback(view.version(), edit.name);
+  if (resource.type == ConfigResourceType::kTopic) {
+    if (ApiError error = check_keeps_state(view, resource, edit); error.failed()) return error;
+    if (edit.value && !existing.contains(edit.name)) return check_rollback(view.version(), edit.name);
   }
   if (!is_broker(resource)) return {};
   if (edit.name == kMinInSyncReplicas && view.elr_enabled()) {
@@ -207,6 +239,11 @@ std::int32_t ConfigurationControl::effective_min_isr(const MetadataImage& image,
   std::from_chars(text.data(), text.data() + text.size(), value);
   const PartitionRegistration* first = topic.find(0);
   return first == nullptr ? value : std::min(value, static_cast<std::int32_t>(first->replicas.size()));
+}
+
+bool ConfigurationControl::has_min_isr_in_file() const {
+  const ConfigMap none;
+  return validator_.effective(kMinInSyncReplicas, {none, none, none}).source != EffectiveConfig().source;
 }
 
 std::int32_t ConfigurationControl::file_min_isr(std::int32_t broker, const std::int16_t* reported) const {

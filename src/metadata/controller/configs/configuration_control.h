@@ -29,12 +29,19 @@ enum class AlterMode : std::uint8_t { kIncremental, kReplace, kCreate };
 
 class ConfigurationControl {
  public:
-  ConfigurationControl(const ConfigValidator& validator, std::int32_t node_id);
+  // `unprotected_topics` is the unprotected.internal.topics of the controller's file.
+  ConfigurationControl(const ConfigValidator& validator, std::int32_t node_id,
+                       std::vector<std::string> unprotected_topics = {});
 
   // Appends the records of one resource to `out`, or appends nothing and fails. `forwarded` requests have been checked
   // by the broker already.
   [[nodiscard]] ApiError alter(const ControlView& view, const ConfigResource& resource, const ConfigChanges& changes,
                                AlterMode mode, bool forwarded, RecordList& out) const;
+
+  // POLICY_VIOLATION for a topic with the brokers' own state, unless unprotected.internal.topics lists it. `action`
+  // begins the message, as in "Deleting".
+  [[nodiscard]] ApiError check_unprotected(const ControlView& view, std::string_view topic,
+                                           std::string_view action) const;
 
   [[nodiscard]] EffectiveConfig topic_config(const MetadataImage& image, std::string_view topic,
                                              std::string_view name) const;
@@ -52,6 +59,7 @@ class ConfigurationControl {
   void add_initial_min_isr(const ControlView& view, const protocol::BrokerRegistrationRequest& request,
                            RecordList& out) const;
   [[nodiscard]] std::int32_t static_min_insync_replicas() const { return validator_.static_min_insync_replicas(); }
+  [[nodiscard]] bool has_min_isr_in_file() const;
 
  private:
   struct Edit {
@@ -62,6 +70,8 @@ class ConfigurationControl {
                                bool new_resource, bool forwarded) const;
   [[nodiscard]] ApiError check_edit(const ControlView& view, const ConfigResource& resource, const Edit& edit,
                                     const ConfigMap& existing, bool forwarded) const;
+  [[nodiscard]] ApiError check_keeps_state(const ControlView& view, const ConfigResource& topic,
+                                           const Edit& edit) const;
   [[nodiscard]] ApiError check_exists(const ControlView& view, const ConfigResource& resource) const;
   // `reported` is from the broker's registration, and null if that has no value.
   [[nodiscard]] std::int32_t file_min_isr(std::int32_t broker, const std::int16_t* reported) const;
@@ -70,6 +80,7 @@ class ConfigurationControl {
 
   const ConfigValidator& validator_;
   std::string node_name_;
+  std::vector<std::string> unprotected_topics_;
 };
 
 }  // namespace dohle::metadata

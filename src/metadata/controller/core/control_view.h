@@ -27,6 +27,7 @@ struct ControlView {
   const RecoveryTracker* recovery = nullptr;  // null: no logs were compared
   std::span<const protocol::HealthReport> health = {};  // for placement
   const DemotionPolicy* demotion = nullptr;             // null: no broker is demoted
+  bool is_forming = false;  // the cluster is new, and more brokers are expected to register
 
   [[nodiscard]] MetadataVersion version() const { return MetadataVersion(image.features().metadata_version()); }
   [[nodiscard]] bool elr_enabled() const { return image.features().level(kElrFeature) > 0; }

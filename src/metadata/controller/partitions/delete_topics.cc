@@ -81,7 +81,8 @@ Decided<protocol::DeleteTopicsResponse> TopicControl::delete_topics(
   }
   for (const auto& [id, name] : doomed) {
     const std::size_t partitions = view.image.topics().find(TopicId{id})->partitions.size();
-    const ApiError error = view.take_partitions(partitions);
+    ApiError error = configs_.check_unprotected(view, name, "Deleting");
+    if (!error.failed()) error = view.take_partitions(partitions);
     if (!error.failed()) decision.records.add(protocol::RemoveTopicRecord{.topic_id = id}, 0);
     answer(response, name, id, error);
   }

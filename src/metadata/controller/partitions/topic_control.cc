@@ -11,8 +11,9 @@
 #include <base/log.h>
 #include <base/property_lists.h>
 #include <base/topic_name.h>
+#include <controller/partitions/replication_defaults.h>
 #include <image/partition_records.h>
-#include <lifecycle/registration_parts.h>
+#include <image/record_builders.h>
 #include <metadata/error_responses.h>
 #include <placement/cluster.h>
 #include <placement/settings.h>
@@ -116,18 +117,6 @@ void add_partitions(const ControlView& view, const TopicId& topic, std::int32_t 
   }
 }
 
-// The file of a dedicated controller often lacks the setting, which must not leave new topics with a single replica.
-std::int16_t default_replication_factor(const ControlView& view, std::int16_t of_controller) {
-  if (of_controller != 1) return of_controller;
-  std::int16_t highest = 1;
-  for (const auto& [id, broker] : view.image.cluster().brokers) {
-    if (const VersionRange* reported = find_or_null(broker->features, kFileReplicationFactorFeature)) {
-      highest = std::max(highest, reported->max);
-    }
-  }
-  return highest;
-}
-
 }  // namespace
 
 Decided<protocol::CreateTopicsResponse> TopicControl::create_topics(const ControlView& view,
@@ -187,8 +176,8 @@ ApiError TopicControl::create_topic(const ControlView& view, const CreatableTopi
             fmt::format("Null value not supported for topic configs: {}", fmt::join(nulls, ","))};
   }
   RecordList config_records;
+  const ConfigResource resource{ConfigResourceType::kTopic, topic.name.str()};
   if (!changes.empty()) {
-    const ConfigResource resource{ConfigResourceType::kTopic, topic.name.str()};
     ApiError error = configs_.alter(view, resource, changes, AlterMode::kCreate, forwarded, config_records);
     if (error.failed()) return error;
   }
@@ -198,6 +187,10 @@ ApiError TopicControl::create_topic(const ControlView& view, const CreatableTopi
                        : place_by_hand(view, topic, placements);
   if (error.failed()) return error;
   if (ApiError over = view.take_partitions(placements.size()); over.failed()) return over;
+  if (needs_default_min_isr(view, placements.front().size(), configs_.has_min_isr_in_file())) {
+    const auto [entry, is_new] = values.try_emplace("min.insync.replicas", std::to_string(kDefaultMinIsr));
+    if (is_new) config_records.add(config_record(resource, entry->first, entry->second), 0);
+  }
 
   const TopicId id{random_.uuid()};
   result.topic_id = id.uuid;
@@ -264,7 +257,12 @@ ApiError TopicControl::place(const ControlView& view, std::int32_t partitions, s
       return {ErrorCode::kInvalidPartitions, "Number of partitions was set to an invalid non-positive value."};
     }
     if (partitions == -1) partitions = defaults_.partitions;
-    if (replication_factor == -1) replication_factor = default_replication_factor(view, defaults_.replication_factor);
+    if (replication_factor == -1) {
+      const auto configured = configured_replication_factor(view.image.cluster(), defaults_.replication_factor);
+      const auto factor = configured ? *configured : automatic_replication_factor(view);
+      if (!factor) return factor.error();
+      replication_factor = *factor;
+    }
   }
   const std::vector<UsableBroker> brokers = brokers_for_new_partitions(view, replication_factor);
   auto placed = place_replicas(brokers, partitions, replication_factor, random_);
@@ -299,6 +297,8 @@ ApiError TopicControl::grow_topic(const ControlView& view,
             fmt::format("The topic {} currently has {} partition(s); {} would not be an increase.", topic->name,
                         existing, wanted.count)};
   }
+  ApiError protection = configs_.check_unprotected(view, topic->name, "Adding partitions to");
+  if (protection.failed()) return protection;
   const std::int32_t additional = wanted.count - existing;
   if (std::cmp_greater(out.size() + static_cast<std::size_t>(additional), kMaxRecordsPerBatch))
     return batch_too_large();

@@ -19,7 +19,7 @@ class TopicControl {
  public:
   struct Defaults {
     std::int32_t partitions = 1;
-    std::int16_t replication_factor = 1;
+    std::int16_t replication_factor = 0;  // 0: not set
   };
   TopicControl(const ConfigurationControl& configs, Defaults defaults, runtime::Random& random)
       : configs_(configs), defaults_(defaults), random_(random) {}

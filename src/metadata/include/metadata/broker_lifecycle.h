@@ -34,8 +34,8 @@ struct BrokerLifecycleConfig {
   runtime::Duration registration_timeout = std::chrono::minutes(1);  // initial.broker.registration.timeout.ms
   // The controller has answered a heartbeat that was sent then, and counts on this broker.
   std::function<void(runtime::MonotonicTime sent)> on_counted;
-  std::int32_t min_insync_replicas = 1;  // of the file, or the default
-  std::int32_t default_replication_factor = 1;  // likewise
+  std::int32_t min_insync_replicas = 0;  // of the file; 0 if it has none
+  std::int32_t default_replication_factor = 0;  // likewise
 };
 
 enum class BrokerState : std::uint8_t {

@@ -42,7 +42,7 @@ struct ControllerConfig {
   // controller.quota.window.num times controller.quota.window.size.seconds
   runtime::Duration mutation_burst = std::chrono::seconds(11);
   std::int32_t default_partitions = 1;          // num.partitions
-  std::int16_t default_replication_factor = 1;  // default.replication.factor
+  std::int16_t default_replication_factor = 0;  // default.replication.factor; 0: not set
   bool delete_topic_enable = true;
   // Written to an empty log when there is no bootstrap snapshot; see read_bootstrap_records in storage_format.h.
   std::vector<EncodedRecord> fallback_bootstrap_records;
@@ -52,6 +52,7 @@ struct ControllerConfig {
   transport::ClientSecurityRef broker_security{};
   ConfigMap balancer_settings{};  // the static balancer.*
   std::string restore_file{};     // the path of raft::kRestoreFile; empty: there is none
+  std::vector<std::string> unprotected_topics{};  // the static unprotected.internal.topics
 };
 
 struct ControllerStatistics {

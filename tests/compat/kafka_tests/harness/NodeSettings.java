@@ -12,6 +12,7 @@ import kafka.server.KafkaConfig;
 import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.security.auth.*;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.storage.internals.log.LogConfig;
 
 /** The properties file for one start of a node. Every difference from the test's own settings is made here. */
 final class NodeSettings {
@@ -41,6 +42,9 @@ final class NodeSettings {
     ownListeners = ports.keySet().stream().filter(name -> isBroker != config.controllerListenerNames().contains(name)).toList();
 
     values.put("shards", "2");
+    useKafkaReplicationDefaults();
+    // Kafka ignores a topic's setting in the file of a node. For Dohle it is a mistake that stops the start.
+    values.keySet().removeIf(key -> LogConfig.configNames().contains(key) && !KafkaConfig.configDef().names().contains(key));
     if (!isBroker) values.putIfAbsent("log.dirs", config.metadataLogDir());
     if (!voters.isEmpty()) {
       values.put("controller.quorum.voters", voters.entrySet().stream().map(voter -> voter.getKey() + "@localhost:" + voter.getValue().getPort()).collect(Collectors.joining(",")));
@@ -69,6 +73,15 @@ final class NodeSettings {
   /** 0 if the node has no metrics. */
   int metricsPort() { return metricsPort; }
   void closeRelays() { relays.forEach(relay -> Utils.closeQuietly(relay, "relay")); }
+
+  /** The controllers' files decide all of these. */
+  private void useKafkaReplicationDefaults() {
+    if (!values.get("process.roles").contains("controller")) return;
+    values.putIfAbsent("default.replication.factor", "1");
+    values.putIfAbsent("min.insync.replicas", "1");
+    values.put("controller.quorum.first.election.wait.ms", "15000");
+    values.put("unprotected.internal.topics", "__consumer_offsets,__transaction_state,__share_group_state,__remote_log_metadata");
+  }
 
   /** A test's principal builder on plain listeners becomes a {@link Relay} in front of each. */
   private void replacePrincipalBuilder() throws Exception {
