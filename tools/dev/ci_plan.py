@@ -21,6 +21,7 @@ REQUIRED = [
 # come with a change to the product, and the rest.
 OPTIONAL = [
     'crash/*',
+    'cluster/defaults',
     'compat/transactions',
     'cluster/power_cut',
     'cluster/disk',

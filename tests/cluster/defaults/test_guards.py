@@ -1,0 +1,75 @@
+"""Requests and settings that would lose a node's state are rejected."""
+
+import json
+from pathlib import Path
+
+import dohle
+import pytest
+from fixtures import eventually
+from fixtures.probes import failure_of, outcome_of, retried
+
+pytestmark = pytest.mark.shards(1)
+
+STATE_TOPICS = {
+    '__consumer_offsets': ('compact', 'delete'),
+    '__transaction_state': ('compact', '[compact,delete]'),
+    '__share_group_state': ('delete', 'compact'),
+    '__remote_log_metadata': ('delete', 'compact'),
+}
+
+
+@pytest.mark.parametrize('topic', STATE_TOPICS)
+def test_state_topic_is_protected_until_it_is_listed(broker, topic):
+    safe_policy, unsafe_policy = STATE_TOPICS[topic]
+    broker.run('topics', '--create', '--topic', topic, '--config', f'cleanup.policy={safe_policy}')
+    alter = ('configs', '--alter', '--topic', topic)
+    commands = [
+        (*alter, '--delete-config', 'cleanup.policy'),
+        (*alter, '--add-config', f'cleanup.policy={unsafe_policy}'),
+        (*alter, '--add-config', 'retention.ms=1000'),
+        (*alter, '--add-config', 'retention.bytes=1000'),
+        ('topics', '--alter', '--topic', topic, '--partitions', 2),
+        ('topics', '--delete', '--topic', topic),
+    ]
+    retried(broker.run, *alter, '--add-config', 'retention.ms=-1,segment.ms=60000')
+    for command in commands:
+        assert f'unprotected.internal.topics={topic}' in failure_of(broker.run, *command)
+    offsets = broker.sandbox.directory / 'offsets.json'
+    offsets.write_text(json.dumps({'version': 1, 'partitions': [{'topic': topic, 'partition': 0, 'offset': -1}]}))
+    assert 'InvalidTopic' in outcome_of(broker.run, 'delete-records', '--offset-json-file', offsets)[1]
+
+    broker.run('configs', '--alter', '--broker-defaults', '--add-config', f'unprotected.internal.topics={topic}')
+    for command in commands:
+        broker.run(*command)
+
+
+def test_state_topic_inherits_no_retention():
+    settings = {'log.retention.ms': 1, 'log.retention.check.interval.ms': 100, 'log.initial.task.delay.ms': 0}
+    with dohle.Broker(settings=settings) as broker:
+
+        def log_start(topic):
+            return int(broker.run('get-offsets', '--topic', topic, '--time', 'earliest').rpartition(':')[2])
+
+        def write(topic):
+            broker.run('console-producer', '--topic', topic, input='x\n')
+
+        broker.run('topics', '--create', '--topic', '__remote_log_metadata')  # the only one that a client can write to
+        write('__remote_log_metadata')
+        for expired in (1, 2):
+            write('ordinary')
+            eventually(lambda expired=expired: log_start('ordinary') == expired)
+        assert log_start('__remote_log_metadata') == 0
+
+
+def test_misspelt_setting_stops_the_node_and_is_rejected_as_a_dynamic_one(broker):
+    server = [dohle.binary(), 'server', broker.nodes[0].config_file, '--override', 'authorizer.classname=x']
+    assert 'did you mean authorizer.class.name?' in failure_of(broker.sandbox.run, server)
+    change = ('configs', '--alter', '--broker-defaults', '--add-config', 'retention.ms=-1')
+    assert 'did you mean log.retention.ms?' in failure_of(broker.run, *change)
+
+
+def test_formatting_needs_a_chosen_directory(broker):
+    settings = {name: value for name, value in broker.nodes[0].settings.items() if name != 'log.dirs'}
+    command = ['storage', 'format', '--standalone', '-t', broker.cluster_id, '-c', broker.properties_file(settings)]
+    output = failure_of(broker.sandbox.run, [dohle.binary(), *command])
+    assert 'log.dirs is not set' in output or Path('/tmp/kafka-logs/meta.properties').exists()
