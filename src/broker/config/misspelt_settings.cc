@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <optional>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -71,21 +71,24 @@ bool lacks_one_word(const NameWords& typed, const NameWords& known) {
   return std::equal(rest, typed.end(), missing + 1);
 }
 
-// How far `typed` is from `known`, lowest for the likeliest mistake. Empty if it is no mistake for that name.
-std::optional<std::size_t> mistake_distance(const NameWords& typed, const NameWords& known) {
+// The likeliest first.
+enum class Mistake : std::uint8_t { kPunctuation, kOneLetter, kUnit, kWordOrder, kTwoLetters, kMissingWord, kNone };
+
+Mistake mistake_between(const NameWords& typed, const NameWords& known) {
   constexpr std::size_t kMinLettersForTwoErrors = 12;
-  constexpr std::size_t kOtherMistake = 3;
   const std::string typed_letters = fmt::format("{}", fmt::join(typed, ""));
   const std::string known_letters = fmt::format("{}", fmt::join(known, ""));
-  const std::size_t max_errors = known_letters.size() < kMinLettersForTwoErrors ? 1 : 2;
-  if (typed_letters.size() <= known_letters.size() + max_errors) {
-    const std::size_t errors = edit_distance(typed_letters, known_letters);
-    // Two swapped letters count as two errors.
-    const bool is_swap = errors == 2 && std::ranges::is_permutation(typed_letters, known_letters);
-    if (errors <= max_errors || is_swap) return errors;
+  const std::size_t errors =
+      typed_letters.size() > known_letters.size() + 2 ? SIZE_MAX : edit_distance(typed_letters, known_letters);
+  if (errors <= 1) return errors == 0 ? Mistake::kPunctuation : Mistake::kOneLetter;
+  if (differs_only_in_unit(typed, known)) return Mistake::kUnit;
+  if (std::ranges::is_permutation(typed, known)) return Mistake::kWordOrder;
+  // Two swapped letters count as two errors.
+  if (errors == 2 &&
+      (known_letters.size() >= kMinLettersForTwoErrors || std::ranges::is_permutation(typed_letters, known_letters))) {
+    return Mistake::kTwoLetters;
   }
-  if (differs_only_in_unit(typed, known) || std::ranges::is_permutation(typed, known)) return kOtherMistake;
-  return lacks_one_word(typed, known) ? std::optional(kOtherMistake + 1) : std::nullopt;
+  return lacks_one_word(typed, known) ? Mistake::kMissingWord : Mistake::kNone;
 }
 
 // Each name by which users may mean a server setting, with that setting.
@@ -115,11 +118,11 @@ std::string_view intended_setting(std::string_view key) {
   }
   const NameWords typed = words_of_name(key);
   std::string_view intended;
-  std::optional<std::size_t> lowest;
+  Mistake likeliest = Mistake::kNone;
   for (const auto& [known, setting] : names_for_server_settings()) {
-    const auto distance = mistake_distance(typed, known);
-    if (!distance || (lowest && *lowest <= *distance)) continue;
-    lowest = distance;
+    const Mistake mistake = mistake_between(typed, known);
+    if (mistake >= likeliest) continue;
+    likeliest = mistake;
     intended = setting;
   }
   return intended;

@@ -77,7 +77,7 @@ TEST(MisspeltSettings, SettingsOfOtherProgramsPass) {
         // Plug-ins, distributions and images.
         "confluent.balancer.enable", "confluent.metrics.reporter.topic.replicas", "confluent.tier.enable",
         "confluent.license.topic.replication.factor", "strimzi.authorization.client.id", "opa.authorizer.url",
-        "client.quota.callback.static.produce", "cruise.control.metrics.topic", "kafka.metrics.reporters.x",
+        "client.quota.callback.static.produce", "cruise.control.metrics.topic", "kafka.csv.metrics.dir",
         "remote.log.msk.disable.policy", "rsm.config.chunk.size", "listener.name.client.oauthbearer.anything",
         "cluster.id", "kraft.cluster.id", "enable.kraft", "inter.broker.user", "controller.user", "client.users",
         "client.listener.name", "broker.id.command", "broker.ip", "create.topics", "data.dirs"}) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include <base/property_lists.h>
 #include <gtest/gtest.h>
 #include <image/record_builders.h>
 #include <lifecycle/registration_parts.h>
