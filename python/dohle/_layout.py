@@ -132,7 +132,7 @@ class Layout:
         return dict.fromkeys(factors + minimums, self.brokers)
 
     def _defaults(self, node: int) -> Settings:
-        settings = {
+        settings: dict[str, object] = {
             'node.id': node,
             'process.roles': self._roles(node),
             'controller.listener.names': CONTROLLER,
@@ -150,8 +150,8 @@ class Layout:
                 'group.initial.rebalance.delay.ms': 0,
                 'group.streams.initial.rebalance.delay.ms': 0,
                 **{f'{topic}.num.partitions': 4 for topic in _INTERNAL_TOPICS},
-                **self._replication(),
             }
+            settings.update(self._replication())
         return settings
 
     def _overrides(self, node: int) -> Settings:
