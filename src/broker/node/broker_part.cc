@@ -59,6 +59,7 @@ storage::LogConfig BrokerPart::log_config_for(const metadata::MetadataImage& ima
   if (out.tiering.enabled) out.cleanup_compact = false;
   out.producer_id_expiration_ms =
       std::get<std::int32_t>(node_config_.value_under(cluster, broker, "producer.id.expiration.ms"));
+  out.max_dirty_ms = parts_.config.values().get_long("log.cleaner.max.dirty.ms");
   out.segment_reuse_max_ms = parts_.config.values().get_int("log.segment.reuse.max.ms");
   return out;
 }

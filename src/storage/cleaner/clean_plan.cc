@@ -33,9 +33,11 @@ CleaningPlan plan_cleaning(const std::vector<CleanableSegment>& segments, const 
     plan.dirty_bytes += segments[i].size;
     const std::int64_t first = segments[i].first_timestamp;
     plan.is_overdue |= first > 0 && first < input.now_ms - std::max<std::int64_t>(config.max_compaction_lag_ms, 0);
+    plan.is_overdue |= segments[i].written_ms < input.now_ms - config.max_dirty_ms;
   }
-  // At most as often as max.compaction.lag.ms makes a busy log due, and never without that setting.
-  const std::int64_t wait_ms = std::max(config.delete_retention_ms, config.max_compaction_lag_ms);
+  // At most as often as those two settings make a busy log due.
+  const std::int64_t wait_ms =
+      std::max(config.delete_retention_ms, std::min(config.max_compaction_lag_ms, config.max_dirty_ms));
   plan.has_expired_tombstones = plan.clean_bytes > 0 && input.tombstones_kept_ms < input.now_ms - wait_ms;
   return plan;
 }

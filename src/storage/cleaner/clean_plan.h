@@ -14,6 +14,7 @@ struct CleanableSegment {
   std::uint64_t size = 0;
   std::int64_t first_timestamp = -1;    // of its first batch, ms; only for max.compaction.lag.ms
   std::int64_t largest_timestamp = -1;  // only for min.compaction.lag.ms
+  std::int64_t written_ms = kMaxLong;   // its last append; only for log.cleaner.max.dirty.ms
 };
 
 struct CleaningInput {
@@ -30,7 +31,7 @@ struct CleaningPlan {
   Offset end;  // exclusive; where a segment begins
   std::uint64_t clean_bytes = 0;
   std::uint64_t dirty_bytes = 0;
-  bool is_overdue = false;  // max.compaction.lag.ms has passed
+  bool is_overdue = false;  // max.compaction.lag.ms or log.cleaner.max.dirty.ms has passed
   // The clean part is due by itself: an idle log would otherwise keep the keys of its tombstones for ever.
   bool has_expired_tombstones = false;
 

@@ -61,6 +61,7 @@ Result<std::vector<CleanableSegment>> Log::State::describe_cleanable(Probe probe
   for (auto& [base, segment] : segments) {
     CleanableSegment& facts = out.emplace_back(CleanableSegment{.base = base, .size = segment->size()});
     if (segment.get() == &segments.active()) break;
+    facts.written_ms = segment->written_ms().value_or(kMaxLong);
     if (config.min_compaction_lag_ms > 0) {
       DOHLE_ASSIGN(facts.largest_timestamp, segment->retention_timestamp(probe));
     }

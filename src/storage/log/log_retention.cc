@@ -76,8 +76,12 @@ Result<int> Log::delete_old_segments(std::int64_t now_ms) {
 }
 
 Result<bool> Log::State::is_active_overdue(std::int64_t now_ms, Probe probe) {
+  if (segments.active().empty()) return false;
+  if (config.cleanup_compact && segments.active().written_ms().value_or(now_ms) < now_ms - config.max_dirty_ms) {
+    return true;
+  }
   const std::int64_t max_age_ms = max_active_age_ms(config);
-  if (max_age_ms == kMaxLong || segments.active().empty()) return false;
+  if (max_age_ms == kMaxLong) return false;
   DOHLE_ASSIGN(const std::int64_t first, segments.active().first_batch_timestamp(probe));
   return first > 0 && first < now_ms - max_age_ms;
 }

@@ -16,6 +16,7 @@ QUICK = {
     'log.erase.delay.ms': 500,
     'log.flush.offset.checkpoint.interval.ms': 300,
     'log.cleaner.backoff.ms': 200,
+    'log.cleaner.max.dirty.ms': 500,
     'log.stray.retention.ms': 0,
     'remote.log.manager.task.interval.ms': 200,
     'rlmm.config.remote.log.metadata.topic.num.partitions': 1,
@@ -63,7 +64,7 @@ def test_marked_values_leave_every_file_and_object(shards, tmp_path):
 
         topics.producer.produce('tombstone', None, 'marked-tombstone;')
         topics['tombstone'].write(['kept'], key='kept')
-        configure(broker, 'tombstone', 'max.compaction.lag.ms=200,delete.retention.ms=0')
+        configure(broker, 'tombstone', 'delete.retention.ms=0')
         for prefix in '', 'tiered-':
             configure(broker, f'{prefix}retention', 'retention.ms=1')
             delete_records(broker, f'{prefix}records', 2)

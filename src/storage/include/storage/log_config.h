@@ -40,6 +40,7 @@ struct LogConfig {
   std::int64_t delete_retention_ms = 24LL * 3600 * 1000;
   std::int64_t min_compaction_lag_ms = 0;
   std::int64_t max_compaction_lag_ms = kMaxLong;
+  std::int64_t max_dirty_ms = kMaxLong;  // log.cleaner.max.dirty.ms; counts from a segment's last write
   double min_cleanable_dirty_ratio = 0.5;
   bool cleanup_delete = true;    // cleanup.policy contains "delete"
   bool cleanup_compact = false;  // cleanup.policy contains "compact"
