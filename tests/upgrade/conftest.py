@@ -9,10 +9,11 @@ from fixtures import ROOT
 RELEASE_1_0 = 'cdfe87b4'
 RELEASE_1_1 = 'd5c2adf8'
 RELEASE_1_2 = 'bf68623c'
+RELEASE_1_3 = 'e7adb116'
 # Up to release 1.2, the controller's own values apply instead of the brokers'.
 OLD_CONTROLLER_SETTINGS = {'min.insync.replicas': 2, 'default.replication.factor': 3}
 # Later releases must open the stored data of these commits.
-PROMISED = ['4775288', '9bcd7c80', RELEASE_1_0, RELEASE_1_1, RELEASE_1_2]
+PROMISED = ['4775288', '9bcd7c80', RELEASE_1_0, RELEASE_1_1, RELEASE_1_2, RELEASE_1_3]
 COMMITS = os.environ.get('DOHLE_FROM', '').split() or PROMISED
 
 
