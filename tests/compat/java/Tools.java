@@ -2,6 +2,7 @@
 //
 //   java -cp 'KAFKA_JARS/*' tests/compat/java/Tools.java node HOST:PORT      against a running node
 //   java -cp 'KAFKA_JARS/*' tests/compat/java/Tools.java files PROPERTIES    over the directory that this node left
+//   java -cp 'KAFKA_JARS/*' tests/compat/java/Tools.java storage PROPERTIES  over that directory, once it is recovered
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -42,6 +43,9 @@ public class Tools {
         if (args[0].equals("node")) {
             bootstrap = args[1];
             node();
+        } else if (args[0].equals("storage")) {
+            is("kafka-storage info", () -> has(tool("kafka.tools.StorageTool", "info", "-c", args[1]),
+                    "Found log director", "Found metadata: .*(clusterId|cluster.id)=?"));
         } else {
             files(args[1]);
         }
@@ -224,8 +228,6 @@ public class Tools {
         var settings = new Properties();
         settings.load(Files.newBufferedReader(Path.of(properties)));
         File data = new File(settings.getProperty("log.dirs"));
-        is("kafka-storage info", () -> has(tool("kafka.tools.StorageTool", "info", "-c", properties),
-                "Found log director", "Found metadata: .*(clusterId|cluster.id)=?"));
         is("kafka-dump-log reads the segments", () -> dumpSegments(new File(data, "segments-0")));
         is("kafka-dump-log reads the indexes", () -> dumpIndexes(new File(data, "segments-0")));
         is("kafka-dump-log decodes the offsets of groups", () -> dumpOffsets(data));
