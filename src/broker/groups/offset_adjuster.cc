@@ -18,10 +18,10 @@ OffsetAdjuster::OffsetAdjuster(BrokerShard& here, metadata::ShardMetadata& metad
 }
 
 void OffsetAdjuster::on_metadata_update(const metadata::MetadataUpdate& update) {
-  // A broker's epoch is the offset of its registration. What precedes it is replayed history, of unknown age.
+  // A broker's epoch is the offset of its registration. What precedes it is replayed history.
   const std::int64_t registered_at = here_.broker().epoch();
-  if (registered_at < 0 || update.previous->last_offset().value() < registered_at) return;
-  const TopicHistory::Changes changes = history_.record(update);
+  const bool is_replay = registered_at < 0 || update.previous->last_offset().value() < registered_at;
+  const TopicHistory::Changes changes = history_.record(update, is_replay);
   for (const auto& growth : changes.growths) coordinator_.partitions_added(growth);
   if (changes.truncated.empty()) return;
   coordinator_.logs_truncated(changes.truncated);

@@ -23,9 +23,20 @@ std::optional<std::int32_t> unclean_epoch(const metadata::MetadataUpdate& update
   return is_unclean(*after) ? std::optional(after->leader_epoch) : std::nullopt;
 }
 
+std::optional<coordinator::LogTruncation> truncation_by_restore(const metadata::MetadataImage& image,
+                                                                const TopicIdPartition& partition) {
+  const auto restored_at_ms = metadata::last_restore_ms(image);
+  const auto* registration = restored_at_ms ? image.topics().find(partition) : nullptr;
+  if (!restored_at_ms || registration == nullptr) return std::nullopt;
+  // A partition with a lower epoch was created after the restore.
+  const std::int32_t epoch = metadata::epoch_floor(*restored_at_ms);
+  if (registration->leader_epoch < epoch) return std::nullopt;
+  return coordinator::LogTruncation{epoch, *restored_at_ms};
+}
+
 }  // namespace
 
-TopicHistory::Changes TopicHistory::record(const metadata::MetadataUpdate& update) {
+TopicHistory::Changes TopicHistory::record(const metadata::MetadataUpdate& update, bool is_replay) {
   if (!is_enabled_) return {};
   const std::int64_t at_ms = update.image->provenance().last_append_ms;
   Changes changes;
@@ -37,7 +48,7 @@ TopicHistory::Changes TopicHistory::record(const metadata::MetadataUpdate& updat
     if (before == nullptr || after == nullptr) continue;
     const auto first = static_cast<std::int32_t>(before->partitions.size());
     const auto end = static_cast<std::int32_t>(after->partitions.size());
-    if (end > first)
+    if (end > first && !is_replay)
       changes.growths.push_back(growths_.emplace_back(coordinator::TopicGrowth{topic.uuid, first, end, at_ms}));
     for (const std::int32_t partition : partitions) {
       const auto epoch = unclean_epoch(update, {topic, partition});
@@ -55,14 +66,10 @@ TopicHistory::Changes TopicHistory::record(const metadata::MetadataUpdate& updat
 
 std::optional<coordinator::LogTruncation> TopicHistory::truncation(const metadata::MetadataImage& image,
                                                                    const TopicIdPartition& partition) const {
-  if (const auto* election = find_or_null(unclean_elections_, partition)) return *election;
-  const auto restored_at_ms = is_enabled_ ? metadata::last_restore_ms(image) : std::nullopt;
-  const auto* registration = restored_at_ms ? image.topics().find(partition) : nullptr;
-  if (!restored_at_ms || registration == nullptr) return std::nullopt;
-  // A partition with a lower epoch was created after the restore.
-  const std::int32_t epoch = metadata::epoch_floor(*restored_at_ms);
-  if (registration->leader_epoch < epoch) return std::nullopt;
-  return coordinator::LogTruncation{epoch, *restored_at_ms};
+  const auto restore = is_enabled_ ? truncation_by_restore(image, partition) : std::nullopt;
+  const auto* election = find_or_null(unclean_elections_, partition);
+  if (election == nullptr || (restore && election->leader_epoch < restore->leader_epoch)) return restore;
+  return *election;
 }
 
 bool TopicHistory::may_have_truncations(const metadata::MetadataImage& image) const {

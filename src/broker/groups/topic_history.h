@@ -26,10 +26,12 @@ class TopicHistory {
   explicit TopicHistory(bool is_enabled) : is_enabled_(is_enabled) {}
 
   // Records the changes of `update` and returns them. The history of a deleted topic is dropped.
-  Changes record(const metadata::MetadataUpdate& update);
+  // Of an update that is replayed at startup, only the unclean elections count: they usually happen while the
+  // coordinators are down too.
+  Changes record(const metadata::MetadataUpdate& update, bool is_replay);
 
   [[nodiscard]] std::span<const coordinator::TopicGrowth> growths() const { return growths_; }
-  // The latest unclean election that was recorded, or else the cluster's last restore of disks.
+  // The last unclean election that was recorded or the cluster's last restore of disks, whichever is later.
   [[nodiscard]] std::optional<coordinator::LogTruncation> truncation(const metadata::MetadataImage& image,
                                                                      const TopicIdPartition& partition) const;
   // False if truncation() has no value for any partition.

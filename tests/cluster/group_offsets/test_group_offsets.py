@@ -113,6 +113,27 @@ def test_group_is_moved_back_after_an_unclean_election(dohle_cluster):
     assert [committed(cluster, group) for group in [*groups, 'behind']] == [10, 10, 10, 10, 5]
 
 
+def test_group_is_moved_back_by_a_coordinator_that_was_down_during_the_election():
+    settings = {'offsets.topic.num.partitions': 3}
+    with dohle.Cluster(brokers=3, controllers=1, settings=settings) as cluster:
+        stale, *others = [node for node in cluster.nodes if 'broker' in node.roles]
+        assignment = ':'.join(str(node.id) for node in [*others, stale])
+        unclean = ['--config', 'unclean.leader.election.enable=true']
+        cluster.run('topics', '--create', '--topic', 'orders', '--replica-assignment', assignment, *unclean)
+        write(cluster, 0, range(10))
+        commit(cluster, 'behind', 5)
+        eventually(lambda: len(partitions(stale.addresses['PLAINTEXT'], 'orders')[0].isrs) == 3)
+        stop_nodes(stale)
+        write(cluster, 0, range(10, 40))
+        commit(cluster, 'ahead', 30)
+        stop_nodes(*others)
+        start_nodes(stale)
+        eventually(lambda: [each.leader for each in partitions(stale.addresses['PLAINTEXT'], 'orders')] == [stale.id])
+        start_nodes(*others)
+        write(cluster, 0, range(100, 150))
+        assert [committed(cluster, group) for group in ('ahead', 'behind')] == [10, 5]
+
+
 def test_groups_are_moved_back_after_a_restore_of_disks(dohle_broker):
     def share(count):
         options = ['--topic', 'orders', '--group', 'workers', '--max-messages', count]
