@@ -86,6 +86,7 @@ constexpr std::array kNodeSettings = {
           "Java classes cannot be loaded; use ssl.principal.mapping.rules or sasl.kerberos.principal.to.local.rules"),
     works("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer", kNoClasses),
     works("super.users|allow.everyone.if.no.acl.found|delegation.token.secret.key"),
+    stops("ssl.client.authentication", "only REST APIs read it; did you mean ssl.client.auth?", "NONE"),
     no_effect("strimzi.authorization.*", "only Strimzi's authorizers read it"),
 
     works("ldap.java.naming.provider.url|ldap.java.naming.security.principal|ldap.java.naming.security.credentials|"

@@ -88,6 +88,7 @@ def test_deleted_user_loses_its_connections_and_tokens():
         ('PLAINTEXT', 'ssl.client.auth', 'required', 'give a listener the protocol SSL'),
         ('SASL_SSL', 'ssl.client.auth', 'required', 'needs the prefix listener.name'),
         ('PLAINTEXT', 'listener.name.controller.ssl.client.auth', 'required', 'does not use TLS'),
+        ('SSL', 'ssl.client.authentication', 'REQUIRED', 'did you mean ssl.client.auth'),
         ('PLAINTEXT', 'alter.config.policy.class.name', 'com.example.Policy', 'Java classes cannot be loaded'),
     ],
 )
