@@ -67,7 +67,8 @@ Arguments with_new_names(const OptionParser& parser, Arguments arguments) {
 // Kafka's tools ignore a word that belongs to no option, such as the second setting in `--add-config a=1 b=2`. Under
 // their names, only the actions that change something reject it.
 Checked<> check_no_operands(const ParsedOptions& options) {
-  const bool changes = options.count({"add", "alter", "create", "delete", "delete-offsets", "execute", "remove"}) > 0;
+  const bool changes =
+      options.count({"add", "alter", "create", "delete", "delete-offsets", "election-type", "execute", "remove"}) > 0;
   if (invocation().has_kafka_name && !changes) return {};
   for (const std::string& word : options.operands()) {
     if (trimmed_setting(word).empty()) continue;

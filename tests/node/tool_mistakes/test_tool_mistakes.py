@@ -50,6 +50,7 @@ def test_stray_word_is_rejected_before_any_change(broker, prefix):
         'consumer-groups --group any --reset-offsets --topic present --by-duration -PT1H --execute',
         'consumer-groups --group mistyped --delete',
         'consumer-groups --group mistyped --delete-offsets --topic present',
+        'leader-election --election-type preferred --topic present --partition 0 1',
         'share-groups --group mistyped --delete',
         'streams-groups --group mistyped --delete',
         'console-consumer --topic present --group new --command-property auto.offset.reset=none',
