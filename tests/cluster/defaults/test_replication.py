@@ -1,6 +1,7 @@
 """The replicas of new topics while a cluster starts, and what the doctor reports about them."""
 
 from confluent_kafka import KafkaError, Producer
+from confluent_kafka.admin import AdminClient, ConfigResource
 from fixtures import WAIT_S, eventually
 from fixtures.manual_nodes import start_nodes
 from fixtures.probes import failure_of, partitions, retried
@@ -28,6 +29,11 @@ def test_topics_wait_for_the_brokers_of_a_new_cluster_and_need_two_replicas(sand
     cluster.run('topics', '--create', '--topic', 'orders')
     cluster.run('topics', '--create', '--topic', 'assigned', '--replica-assignment', '0:1:2')
     assert [cluster.replication(topic) for topic in ('orders', 'assigned', 'cache')] == [(3, 2), (3, 2), (1, 1)]
+    admin = AdminClient({'bootstrap.servers': cluster.bootstrap_servers})
+    replaced = ConfigResource('topic', 'orders', set_config={'retention.ms': '86400000'})
+    admin.alter_configs([replaced])[replaced].result(WAIT_S)
+    eventually(lambda: 'retention.ms=86400000' in cluster.run('topics', '--describe', '--topic', 'orders'))
+    assert cluster.replication('orders') == (3, 2)
     eventually(lambda: retried(cluster.run, 'doctor'), lambda report: 'could give them: _service, cache.' in report)
 
     for node in others:

@@ -130,7 +130,11 @@ ApiError ConfigurationControl::alter(const ControlView& view, const ConfigResour
     if (after != before || is_broker(resource)) edits.push_back({name, std::move(after)});
   }
   for (const auto& [name, value] : current) {
-    if (mode == AlterMode::kReplace && !changes.contains(name)) edits.push_back({name, std::nullopt});
+    if (mode != AlterMode::kReplace || changes.contains(name)) continue;
+    // A client that replaces a topic's settings does not know that the controller has added this one.
+    const bool is_default_min_isr = resource.type == ConfigResourceType::kTopic && name == kMinInSyncReplicas &&
+                                    value == "2" && !has_min_isr_in_file();
+    if (!is_default_min_isr) edits.push_back({name, std::nullopt});
   }
   ApiError error = check(view, resource, edits, mode == AlterMode::kCreate, forwarded);
   if (!error.failed()) write(view, resource, edits, out);
