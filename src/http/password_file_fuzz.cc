@@ -16,10 +16,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (hash && hash->scheme != PasswordHash::Scheme::kCrypt) {
     DOHLE_CHECK(!hash->matches(text) || hash->scheme == PasswordHash::Scheme::kSha256);
   }
-  const BasicAuthentication nobody;
+  const BasicAuthentication basic;
+  const PasswordFile nobody;
   const Request request{.headers = {{"Authorization", text}}};
   PasswordVerifier verifier;
   dohle::runtime::MemoryShards shards(1);
-  DOHLE_CHECK(!shards.run(0, [&] { return nobody.check(request, verifier); }).is_admitted);
+  DOHLE_CHECK(!shards.run(0, [&] { return basic.check(request, nobody, verifier); }).is_admitted);
   return 0;
 }

@@ -161,7 +161,10 @@ Task<Response> Server::respond(Peer& peer, Request& request, Stream& stream) {
   // A browser sends a preflight without credentials.
   const bool needs_handler = !guard || !is_preflight(request);
   BasicAuthentication::Verdict login{.is_admitted = true};
-  if (needs_handler && basic) login = co_await basic->check(request, verifier_);
+  if (needs_handler && basic) {
+    const auto users = basic->users->current(shard_.files(), shard_.clock().now());
+    login = co_await basic->check(request, *users, verifier_);
+  }
   if (login.user && login.is_admitted) request.user = *login.user;
   if (observer != nullptr && login.user && (!login.is_admitted || std::exchange(peer.basic_user, *login.user) != *login.user)) {
     observer->on_login({*login.user, request.peer_host, "BASIC", login.is_admitted ? "" : "wrong user name or password"});

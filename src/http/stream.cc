@@ -10,6 +10,17 @@ namespace dohle::http {
 
 using runtime::Task;
 
+namespace {
+
+// Whether the request's user has been removed from the password file since its login.
+bool is_user_removed(runtime::Shard& shard, const ServerOptions& options, const Request& request) {
+  const auto& basic = options.security.basic;
+  return basic && basic->needs_login(request) &&
+         !basic->users->current(shard.files(), shard.clock().now())->has_user(request.user);
+}
+
+}  // namespace
+
 runtime::TimerId Stream::close_after(runtime::Duration limit) {
   return shard_.executor().start_timer(limit, [this] { connection_.close(); });
 }
@@ -46,10 +57,18 @@ Task<Result<std::string>> Stream::read() {
     co_await connection_.readable();
     shard_.executor().cancel_timer(timer);
   }
+  if (is_user_removed(shard_, options_, request_)) {
+    connection_.close();
+    co_return fail(Errc::kClosed, "the user was removed");
+  }
   co_return part;
 }
 
 Task<bool> Stream::write(std::string_view content_type, std::string part) {
+  if (is_user_removed(shard_, options_, request_)) {
+    connection_.close();
+    co_return false;
+  }
   const bool is_chunked = !parser_.is_http10();
   std::string text;
   if (!std::exchange(has_begun_, true)) {

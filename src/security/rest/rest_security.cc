@@ -23,6 +23,7 @@ namespace dohle::security {
 namespace {
 
 using http::PasswordFile;
+using http::PasswordFileReloader;
 
 JavaEnvironment process_java(const RestSecurityInput& input) {
   return load_java_environment(process_jvm_options(), input.files);
@@ -67,8 +68,7 @@ Result<http::ServerSecurity> keys_and_passwords(const RestSecurityInput& input, 
   }
   const std::string path(setting_text(input.settings, password_file_key));
   if (path.empty()) return security;
-  DOHLE_ASSIGN(security.basic.emplace().users,
-               http::load_password_file(path, PasswordFile::Format::kPlain, input.files));
+  DOHLE_ASSIGN(security.basic.emplace().users, PasswordFileReloader::load({.path = path}, input.files));
   return security;
 }
 
@@ -82,7 +82,8 @@ PropertyMap with_client_authentication(PropertyMap ssl) {
 }
 
 // The file that the PropertyFileLoginModule of a JAAS section names.
-Result<PasswordFile> jaas_passwords(const RestSecurityInput& input, const char* variable, std::string_view section) {
+Result<PasswordFileReloader::Source> jaas_passwords(const RestSecurityInput& input, const char* variable,
+                                                    std::string_view section) {
   DOHLE_ASSIGN(const JaasFile jaas, process_java(input).jaas_file);
   const auto entries = jaas.find(section);
   if (entries == jaas.end()) {
@@ -98,7 +99,7 @@ Result<PasswordFile> jaas_passwords(const RestSecurityInput& input, const char* 
   const JaasEntry& entry = entries->second.front();
   const auto format =
       entry.login_module.contains(".jetty.") ? PasswordFile::Format::kJetty : PasswordFile::Format::kPlain;
-  return http::load_password_file(std::string(setting_text(entry.options, "file")), format, input.files);
+  return PasswordFileReloader::Source{std::string(setting_text(entry.options, "file")), format};
 }
 
 // Grants name users, so the server must learn who sends a request.
@@ -118,7 +119,8 @@ Result<http::ServerSecurity> connect_rest_security(const RestSecurityInput& inpu
   DOHLE_ASSIGN(auto security, keys_and_passwords(input, ssl, "rest.password.file"));
   if (setting_text(input.settings, "rest.extension.classes").contains(".BasicAuthSecurityRestExtension") &&
       !security.basic) {
-    DOHLE_ASSIGN(security.basic.emplace().users, jaas_passwords(input, "KAFKA_OPTS", "KafkaConnect"));
+    DOHLE_ASSIGN(const auto source, jaas_passwords(input, "KAFKA_OPTS", "KafkaConnect"));
+    DOHLE_ASSIGN(security.basic.emplace().users, PasswordFileReloader::load(source, input.files));
   }
   DOHLE_TRY(check_login_for_grants(input, ssl, security));
   if (!security.basic) DOHLE_TRY(check_open_server(input.settings, {"rest.password.file", "rest.extension.classes"}));
@@ -153,8 +155,9 @@ Result<http::ServerSecurity> registry_rest_security(const RestSecurityInput& inp
   }
   if (method == "basic" && !security.basic) {
     constexpr const char* kVariables = "the registry's SCHEMA_REGISTRY_OPTS or the REST proxy's KAFKAREST_OPTS";
-    DOHLE_ASSIGN(PasswordFile users, jaas_passwords(input, kVariables, text("authentication.realm")));
-    if (!admits_all) users.keep_roles(roles);
+    DOHLE_ASSIGN(auto source, jaas_passwords(input, kVariables, text("authentication.realm")));
+    if (!admits_all) source.roles = roles;
+    DOHLE_ASSIGN(auto users, PasswordFileReloader::load(source, input.files));
     security.basic = {std::move(users), std::string(text("authentication.realm"))};
   }
   if (!security.basic) DOHLE_TRY(check_open_server(input.settings, {"rest.password.file", "authentication.method"}));

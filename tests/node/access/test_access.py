@@ -1,12 +1,15 @@
 """What other users of the machine, deleted users and users of a REST API cannot reach with default settings."""
 
+import base64
+import http.client
+import json
 import os
 import re
 import stat
 
 import dohle
 import pytest
-from fixtures import eventually
+from fixtures import WAIT_S, eventually, eventually_equal
 from fixtures.probes import failure_of, request
 
 pytestmark = pytest.mark.shards(1)
@@ -80,6 +83,63 @@ def test_deleted_user_loses_its_connections_and_tokens():
         rotated.wait_until(lambda: 'second' in rotated.log)
         tokens = eventually(lambda: broker.run('delegation-tokens', '--describe'), lambda text: token not in text)
         assert kept_token in tokens
+
+
+@pytest.mark.parametrize(
+    ('kind', 'path'), [('registry', 'subjects'), ('connect', 'connector-plugins'), ('rest_proxy', 'topics')]
+)
+def test_logins_follow_the_password_file(kind, path):
+    with dohle.Broker() as broker:
+        server = getattr(broker, f'start_{kind}')(logins={'ann': 'a', 'eve': 'e'})
+        file = server.settings['rest.password.file']
+
+        def admitted():
+            users = 'ann', 'eve', 'kim'
+            return [user for user in users if request(f'{server.url}/{path}', auth=(user, user[0])).ok]
+
+        assert admitted() == ['ann', 'eve']
+        file.write_text('ann: a\nkim: k\n')
+        eventually_equal(admitted, ['ann', 'kim'])
+        if kind == 'registry':
+            file.write_text('')
+            eventually_equal(admitted, [])
+            assert server.log.count('Rejecting all logins') == 1
+            file.write_text('kim: k\n')
+            eventually_equal(admitted, ['kim'])
+
+
+def test_streams_end_when_their_user_leaves_the_password_file():
+    with dohle.Broker() as broker:
+        broker.run('topics', '--create', '--topic', 't')
+        proxy = broker.start_rest_proxy(logins={'ann': 'a', 'eve': 'e'})
+
+        def open_stream(method, path, headers, body=None):
+            connection = http.client.HTTPConnection(proxy.url.removeprefix('http://'), timeout=WAIT_S)
+            connection.putrequest(method, path)
+            for header in {**headers, 'Authorization': 'Basic ' + base64.b64encode(b'eve:e').decode()}.items():
+                connection.putheader(*header)
+            connection.endheaders(body)
+            return connection, connection.getresponse()
+
+        chunk = b'2\r\n{}\r\n'
+        writer, reports = open_stream(
+            'POST', '/v3/clusters/any/topics/t/records', {'Transfer-Encoding': 'chunked'}, chunk
+        )
+        assert json.loads(reports.readline())['offset'] == 0
+        _, events = open_stream(
+            'GET', '/topics/t/partitions/0/records?offset=latest&format=json', {'Accept': 'text/event-stream'}
+        )
+        assert events.status == 200
+
+        proxy.settings['rest.password.file'].write_text('ann: a\n')
+        eventually_equal(lambda: request(f'{proxy.url}/topics', auth=('eve', 'e')).status_code, 401)
+        writer.send(chunk)
+        broker.run('console-producer', '--topic', 't', input='"late"\n')
+        for response in reports, events:
+            with pytest.raises(http.client.IncompleteRead) as raised:
+                response.read()
+            assert b'late' not in raised.value.partial
+        assert broker.run('get-offsets', '--topic', 't').strip() == 't:0:2'
 
 
 @pytest.mark.parametrize(

@@ -27,6 +27,7 @@ class PasswordFile {
   [[nodiscard]] static Result<PasswordFile> parse(std::string_view text, Format format = Format::kPlain);
   // Removes the users who have none of these roles.
   void keep_roles(const std::vector<std::string>& roles);
+  [[nodiscard]] bool has_user(std::string_view name) const { return users_.contains(name); }
 
  private:
   friend class PasswordVerifier;

@@ -21,8 +21,33 @@ class StoreReloader;
 
 namespace dohle::http {
 
+// The users of a password file, which follow its changes. On one shard.
+class PasswordFileReloader {
+ public:
+  struct Source {
+    std::string path;
+    PasswordFile::Format format = PasswordFile::Format::kPlain;
+    std::vector<std::string> roles = {};  // unless it is empty, a user needs one of them
+  };
+  // Blocks. The error names the file.
+  [[nodiscard]] static Result<std::shared_ptr<PasswordFileReloader>> load(Source source, runtime::FileSystem& files);
+
+  // Reads the file at most once a second, which blocks. If that fails, the previous users stay until ten seconds after
+  // the last successful read, so that a rewrite interrupts nobody. Then there are none.
+  [[nodiscard]] std::shared_ptr<const PasswordFile> current(runtime::FileSystem& files, runtime::MonotonicTime now);
+
+ private:
+  [[nodiscard]] Result<> reload(runtime::FileSystem& files);
+
+  Source source_;
+  std::shared_ptr<const PasswordFile> users_;
+  runtime::MonotonicTime next_read_;
+  runtime::MonotonicTime valid_until_;
+  std::string last_error_;
+};
+
 struct BasicAuthentication {
-  PasswordFile users;
+  std::shared_ptr<PasswordFileReloader> users;
   std::string realm = "Dohle";
   std::vector<std::string> open_paths;  // need no login; one that ends with /* stands for all below it
 
@@ -30,8 +55,10 @@ struct BasicAuthentication {
     bool is_admitted = false;
     std::optional<std::string> user;  // as the request gives it; none without credentials, or on an open path
   };
+  [[nodiscard]] bool needs_login(const Request& request) const;
   // The arguments outlive the task.
-  [[nodiscard]] runtime::Task<Verdict> check(const Request& request, PasswordVerifier& verifier) const;
+  [[nodiscard]] runtime::Task<Verdict> check(const Request& request, const PasswordFile& file,
+                                             PasswordVerifier& verifier) const;
   // For the 401 response.
   [[nodiscard]] Header challenge() const;
 };
