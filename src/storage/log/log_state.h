@@ -92,7 +92,8 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
 
   // log_retention.cc
   [[nodiscard]] runtime::Task<Result<int>> delete_old_segments_waiting(std::int64_t now_ms);
-  // Whether the active segment is older than max_active_age_ms(), or has been dirty and idle for too long.
+  // Whether the active segment is older than max_active_age_ms(), has been dirty and idle for too long, or would have
+  // expired but for recent appends of expired records.
   [[nodiscard]] Result<bool> is_active_overdue(std::int64_t now_ms, Probe probe);
   enum class Retired : std::uint8_t {
     kDiscarded,

@@ -118,6 +118,8 @@ class Segment {
   // Wall clock of the last append. For a segment of an earlier run it is the file's modification time, read once.
   [[nodiscard]] Result<std::int64_t> written_ms();
   void set_written_ms(std::int64_t written_ms) { written_ms_ = written_ms; }
+  // Wall clock of its creation, or of its load.
+  [[nodiscard]] std::int64_t created_ms() const { return created_ms_; }
   // For retention: written_ms() when no record has a timestamp.
   [[nodiscard]] Result<std::int64_t> retention_timestamp(Probe probe = nullptr);
   // -1 when it has none, or the segment no batch.

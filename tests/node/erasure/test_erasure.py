@@ -83,6 +83,21 @@ def test_marked_values_leave_every_file_and_object(shards, tmp_path):
         eventually_equal(purge, [])
 
 
+@pytest.mark.shards(1)
+def test_appends_with_a_constant_old_timestamp_do_not_stop_retention(shards):
+    with dohle.Broker(shards=shards, settings=QUICK) as broker, contextlib.closing(Topics(broker)) as topics:
+        broker.run(
+            'topics', '--create', '--topic', 'orders', '--config=retention.ms=30000', '--config=segment.ms=30000'
+        )
+        topics['orders'].write(['marked'], timestamp=1000)
+
+        def append_and_search():
+            topics['orders'].write(['later'], timestamp=1000)
+            return files_with('marked', broker.nodes[0].log_dirs[0] / 'orders-0')
+
+        eventually_equal(append_and_search, [])
+
+
 def test_every_replica_stores_a_deletion_before_the_response(shards):
     with dohle.Cluster(shards=shards, settings={'log.flush.start.offset.checkpoint.interval.ms': 3600000}) as cluster:
         cluster.run('topics', '--create', '--topic', 'orders')
