@@ -215,6 +215,9 @@ FetchPlace FetchSessions::put(Session& session, FetchTarget target, std::int32_t
     const FetchPlace place = session.next_place++;
     entry = &session.order.emplace_hint(session.order.end(), place, Entry{.place = place})->second;
   }
+  // A follower ignores the rows of earlier requests once it sets its position again, so it may have missed this offset.
+  entry->fresh |=
+      session.from_follower && target.log_start != kNoOffset && target.log_start < entry->told.log_start_offset;
   entry->target = std::move(target);
   entry->named_in = now;
   session.awake.emplace(entry->place, entry);

@@ -266,13 +266,17 @@ struct Reading {
   FetchRound round;  // the last one
 };
 
-// With readers at followers, these are to hear of a new high watermark without delay.
+// With readers at followers, these are to hear of a new high watermark without delay. So is a follower that reports an
+// old log start offset: this fetch may add it to the ISR, and as the leader it would serve deleted records.
 bool has_to_tell(const RequestContext& ctx, const Asker& asker, const Reading& reading) {
-  if (!asker.follower || !ctx.broker.settings().prefer_near_replicas) return false;
+  if (!asker.follower) return false;
   if (reading.plan.session_id == kNoFetchSession) return false;  // nobody knows what it has heard
+  const bool has_readers = ctx.broker.settings().prefer_near_replicas;
   for (std::size_t i = 0; i < reading.round.outcomes.size(); ++i) {
     const auto& target = reading.plan.targets[reading.resolved.items[i].target];
-    if (reading.round.outcomes[i].high_watermark > target.told_high_watermark) return true;
+    const ReadOutcome& read = reading.round.outcomes[i];
+    if (has_readers && read.high_watermark > target.told_high_watermark) return true;
+    if (target.is_news && target.log_start != kNoOffset && target.log_start < read.log_start) return true;
   }
   return false;
 }

@@ -37,9 +37,10 @@ def configure(cluster, topic, settings):
     cluster.run('configs', '--alter', '--topic', topic, '--add-config', settings)
 
 
-def delete_records(cluster, topic, offset):
+def delete_records(cluster, topic, offset, partitions=1):
     file = cluster.sandbox.directory / 'offsets.json'
-    file.write_text(json.dumps({'version': 1, 'partitions': [{'topic': topic, 'partition': 0, 'offset': offset}]}))
+    rows = [{'topic': topic, 'partition': partition, 'offset': offset} for partition in range(partitions)]
+    file.write_text(json.dumps({'version': 1, 'partitions': rows}))
     assert f'low_watermark: {offset}' in cluster.run('delete-records', '--offset-json-file', file)
 
 
@@ -107,6 +108,42 @@ def test_every_replica_stores_a_deletion_before_the_response(shards):
             node.kill()
         for node in cluster.nodes:
             assert 'orders 0 2\n' in (node.log_dirs[0] / 'log-start-offset-checkpoint').read_text()
+
+
+def stored_log_starts(node, topic):
+    checkpoint = node.log_dirs[0] / 'log-start-offset-checkpoint'
+    lines = checkpoint.read_text().splitlines() if checkpoint.exists() else []
+    return [int(line.split()[2]) for line in lines if line.startswith(f'{topic} ')]
+
+
+def test_replica_that_was_down_learns_of_a_deletion_in_idle_partitions(shards):
+    partitions = 24
+    with dohle.Cluster(shards=shards) as cluster:
+        cluster.run('topics', '--create', '--topic', 'orders', '--partitions', partitions)
+        with contextlib.closing(Topics(cluster)) as topics:
+            for partition in range(partitions):
+                topics['orders'].write(['first', 'second', 'kept'], partition=partition)
+        node = cluster.nodes[2]
+        for offset in 1, 2:
+            assert node.stop() == 0
+            delete_records(cluster, 'orders', offset, partitions)
+            node.start()
+            eventually_equal(lambda: stored_log_starts(node, 'orders'), [offset] * partitions)
+
+
+@pytest.mark.shards(1)
+def test_replica_learns_of_a_deletion_from_the_fetch_that_adds_it_to_the_isr(shards):
+    with dohle.Cluster(shards=shards) as cluster:
+        cluster.run('topics', '--create', '--topic', 'orders', '--replica-assignment', '0:1:2')
+        cluster.run('console-producer', '--topic', 'orders', input='deleted\nkept\n')
+        node = cluster.nodes[2]
+        eventually(lambda: files_with('kept', node.log_dirs[0] / 'orders-0'))
+        assert node.stop() == 0
+        delete_records(cluster, 'orders', 1)
+        waits = 'replica.fetch.wait.max.ms', 'replica.socket.timeout.ms', 'replica.lag.time.max.ms'
+        node.settings |= dict.fromkeys(waits, 600000)
+        node.start()
+        eventually_equal(lambda: stored_log_starts(node, 'orders'), [1])
 
 
 @pytest.mark.shards(1)
