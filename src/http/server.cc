@@ -164,6 +164,7 @@ Task<Response> Server::respond(Peer& peer, Request& request, Stream& stream) {
   if (needs_handler && basic) {
     const auto users = basic->users->current(shard_.files(), shard_.clock().now());
     login = co_await basic->check(request, *users, verifier_);
+    if (login.user && login.is_admitted) request.password_hash = users->hash_of(*login.user);
   }
   if (login.user && login.is_admitted) request.user = *login.user;
   if (observer != nullptr && login.user && (!login.is_admitted || std::exchange(peer.basic_user, *login.user) != *login.user)) {

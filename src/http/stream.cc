@@ -12,11 +12,11 @@ using runtime::Task;
 
 namespace {
 
-// Whether the request's user has been removed from the password file since its login.
-bool is_user_removed(runtime::Shard& shard, const ServerOptions& options, const Request& request) {
+// Whether the request's user has been removed from the password file, or has a new password, since its login.
+bool is_login_revoked(runtime::Shard& shard, const ServerOptions& options, const Request& request) {
   const auto& basic = options.security.basic;
   return basic && basic->needs_login(request) &&
-         !basic->users->current(shard.files(), shard.clock().now())->has_user(request.user);
+         basic->users->current(shard.files(), shard.clock().now())->hash_of(request.user) != request.password_hash;
 }
 
 }  // namespace
@@ -57,15 +57,15 @@ Task<Result<std::string>> Stream::read() {
     co_await connection_.readable();
     shard_.executor().cancel_timer(timer);
   }
-  if (is_user_removed(shard_, options_, request_)) {
+  if (is_login_revoked(shard_, options_, request_)) {
     connection_.close();
-    co_return fail(Errc::kClosed, "the user was removed");
+    co_return fail(Errc::kClosed, "the login was revoked");
   }
   co_return part;
 }
 
 Task<bool> Stream::write(std::string_view content_type, std::string part) {
-  if (is_user_removed(shard_, options_, request_)) {
+  if (is_login_revoked(shard_, options_, request_)) {
     connection_.close();
     co_return false;
   }

@@ -108,7 +108,8 @@ def test_logins_follow_the_password_file(kind, path):
             eventually_equal(admitted, ['kim'])
 
 
-def test_streams_end_when_their_user_leaves_the_password_file():
+@pytest.mark.parametrize('users', ['ann: a\n', 'ann: a\neve: changed\n'], ids=['removed', 'changed'])
+def test_streams_end_when_their_login_leaves_the_password_file(users):
     with dohle.Broker() as broker:
         broker.run('topics', '--create', '--topic', 't')
         proxy = broker.start_rest_proxy(logins={'ann': 'a', 'eve': 'e'})
@@ -131,7 +132,7 @@ def test_streams_end_when_their_user_leaves_the_password_file():
         )
         assert events.status == 200
 
-        proxy.settings['rest.password.file'].write_text('ann: a\n')
+        proxy.settings['rest.password.file'].write_text(users)
         eventually_equal(lambda: request(f'{proxy.url}/topics', auth=('eve', 'e')).status_code, 401)
         writer.send(chunk)
         broker.run('console-producer', '--topic', 't', input='"late"\n')

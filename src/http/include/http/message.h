@@ -30,6 +30,7 @@ struct Request {
   std::string peer_host;
   std::string user;   // of basic authentication, or else the subject of the client's certificate; may be empty
   std::string route;  // the path of the route that handles it, with its {names}; empty if there is none
+  std::string password_hash = {};  // that admitted `user`; empty without basic authentication
 
   // The first one of that name, in whatever case; null when there is none.
   [[nodiscard]] const std::string* find_header(std::string_view name) const;

@@ -27,7 +27,11 @@ class PasswordFile {
   [[nodiscard]] static Result<PasswordFile> parse(std::string_view text, Format format = Format::kPlain);
   // Removes the users who have none of these roles.
   void keep_roles(const std::vector<std::string>& roles);
-  [[nodiscard]] bool has_user(std::string_view name) const { return users_.contains(name); }
+  // Changes with the user's password. Empty for an unknown user.
+  [[nodiscard]] std::string_view hash_of(std::string_view name) const {
+    const auto found = users_.find(name);
+    return found == users_.end() ? std::string_view() : found->second.hash.value;
+  }
 
  private:
   friend class PasswordVerifier;
