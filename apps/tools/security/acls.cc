@@ -3,10 +3,12 @@
 #include <cstdio>
 #include <iostream>
 
+#include <base/property_lists.h>
 #include <fmt/core.h>
 #include <protocol/messages/create_acls_request.h>
 #include <protocol/messages/delete_acls_request.h>
 #include <protocol/messages/describe_acls_request.h>
+#include <security/ip_address.h>
 
 #include "cli/admin_calls.h"
 #include "security/acl_options.h"
@@ -189,6 +191,12 @@ Checked<> check(const ParsedOptions& options) {
                    {"producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"}));
   for (const std::string_view role : {"producer", "consumer"}) {
     DOHLE_TRY(forbid(options, role, {"operation", "deny-principal", "deny-host"}));
+  }
+  for (const std::string& text : options.all("deny-host")) {
+    const std::string_view host = trimmed_setting(text);
+    if (!options.has("add") || host == security::kWildcard || host.contains('/') || security::IpAddress::parse(host))
+      continue;
+    return complain(fmt::format("--deny-host {} is not an IP address, so the ACL would deny nobody.", host));
   }
   if (options.has("principal") && !options.has("list")) {
     return wrong("The --principal option is only available if --list is set");

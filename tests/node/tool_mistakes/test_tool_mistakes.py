@@ -70,3 +70,9 @@ def test_closed_pipe_ends_a_listing_quietly(broker):
         listing.stdout.close()
         assert listing.stderr.read() == b''
     assert listing.returncode == 141
+
+
+@pytest.mark.parametrize('host', ['localhost', '[::1]'])
+def test_denial_that_cannot_match_is_rejected(broker, host):
+    done = run(broker, 'kafka-acls', '--add', '--deny-principal', 'User:eve', '--deny-host', host, '--topic', 'any')
+    assert (done.returncode, 'would deny nobody' in done.stderr) == (1, True)
