@@ -9,6 +9,7 @@
 #include <base/collections.h>
 #include <base/log_text.h>
 #include <fmt/ranges.h>
+#include <mirror/describing/cluster_admin.h>
 #include <mirror/preserving/topic_links.h>
 #include <protocol/messages/describe_cluster_request.h>
 #include <protocol/messages/offset_commit_request.h>
@@ -201,17 +202,41 @@ class RestoreChecker {
                                              [this](const std::string& name) { return check_group_rights(name); });
   }
 
+  // A restore of some topics leaves out the ACLs that allow, which may have been all that closed the originals.
+  Task<void> close_open_topics(const RestorePlan& restored, const mirror::Acls& present, bool is_source) {
+    constexpr const char* kSetting = "allow.everyone.if.no.acl.found";
+    const std::int32_t broker = cluster_.metadata().nodes.begin()->first;
+    const std::vector names{std::to_string(broker)};
+    const auto settings = co_await mirror::describe_exact_settings(admin_, mirror::ConfigResource::kBroker, names,
+                                                                   broker, std::vector{Text(kSetting)});
+    if (!settings || settings->empty() || find_or(settings->begin()->second.values, kSetting) != "true") co_return;
+    const auto covers = [](const mirror::Acls& acls, const std::string& topic) {
+      return std::ranges::any_of(acls, [&topic](const security::Acl& acl) {
+        return acl.resource == security::AclResource::kTopic && mirror::matches_name(acl, topic);
+      });
+    };
+    for (const auto& [name, topic] : restored) {
+      if ((is_source && name == topic.source_name) || covers(present, name)) continue;
+      if (covers(point_.manifest.acls, topic.source_name)) acls_.after_writing.insert(mirror::closing_acl(name));
+    }
+  }
+
   Task<void> check_acls() {
     const bool is_source = cluster_.metadata().cluster_id == point_.manifest.summary.cluster_id;
-    if (options_.excludes_acls || (point_.manifest.acls.empty() && !is_source)) co_return;
+    // A part is unread if the backup lacked the right to read it, which takes an authorizer.
+    const bool had_acls = !point_.manifest.acls.empty() ||
+                          std::ranges::any_of(point_.manifest.summary.lacks,
+                                              [](const std::string& part) { return part.starts_with("the ACLs"); });
+    if (options_.excludes_acls || (!had_acls && !is_source)) co_return;
     const auto present = co_await mirror::list_acls(admin_);
     if (present || present.error().code != ErrorCode::kSecurityDisabled) {
       RestorePlan restored = plan_;
       restored.insert(earlier_.begin(), earlier_.end());
       acls_ = plan_acls(point_.manifest, restored, options_, present.value_or(mirror::Acls{}), is_source);
-    } else if (!point_.manifest.acls.empty()) {
+      if (present && options_.selects_topic) co_await close_open_topics(restored, *present, is_source);
+    } else if (had_acls) {
       refuse(
-          "The point has ACLs, but the target has no authorizer, so everyone would have access to the restored "
+          "The source had ACLs, but the target has no authorizer, so everyone would have access to the restored "
           "topics; set authorizer.class.name there, or accept that with --exclude-acls");
     }
   }

@@ -25,6 +25,10 @@ mirror::EffectiveSettings wanted_settings(const Manifest& manifest, const Planne
                                           const RestoreOptions& options) {
   mirror::EffectiveSettings wanted = manifest.settings_of(*topic.stored);
   mirror::limit_min_isr(wanted, topic.stored->replicas, topic.replicas);
+  // As for a new topic with that many replicas.
+  if (topic.stored->replicas < 3 && topic.replicas >= 3 &&
+      wanted.is_from("min.insync.replicas", mirror::SettingOrigin::kDefault))
+    wanted.values["min.insync.replicas"] = "2";
   for (const auto& [key, value] : options.settings) {
     wanted.values[key] = value;
     wanted.origins[key] = mirror::SettingOrigin::kOwn;

@@ -95,6 +95,16 @@ bool has_acl(const Acls& acls, const Acl& wanted) {
   return acls.contains(wanted) || std::ranges::any_of(acls, [&wanted](const Acl& acl) { return implies(acl, wanted); });
 }
 
+security::Acl closing_acl(std::string topic) {
+  return {security::AclResource::kTopic,
+          std::move(topic),
+          security::AclPattern::kLiteral,
+          "User:dohle-nobody",
+          "*",
+          security::AclOperation::kRead,
+          security::AclPermission::kDeny};
+}
+
 bool is_freeze(const Acl& acl) {
   return acl.operation == AclOperation::kWrite && acl.permission == AclPermission::kDeny &&
          acl.principal == security::kWildcardPrincipal && acl.host == security::kWildcard;

@@ -83,6 +83,38 @@ def test_denials_follow_a_topic_and_acls_are_not_dropped_silently(target, backup
     backup.restore(target, '--exclude-acls')
 
 
+def test_copies_of_a_protected_topic_are_not_open_to_everyone(backup, sandbox):
+    settings = SECURED | {'allow.everyone.if.no.acl.found': True}
+    with dohle.Broker(settings=settings) as first, dohle.Broker(settings=settings) as second:
+        source, other = Site(first), Site(second)
+        source.create('orders')
+        source.change_acl('add', 'allow', 'ann', 'orders')
+        first.run('acls', '--add', '--allow-principal=User:app', '--operation=Write', '--topic=orders')
+        eventually(lambda: len(source.acls()) == 2)
+        backup.take(source)
+        backup.restore(other, '--topics', 'orders', '--rename', 'orders=check')
+        eventually(lambda: other.acls() == {('DENY', 'dohle-nobody', 'check')})
+
+        flow = {'clusters': 'a,b', 'a->b.enabled': True, 'a->b.topics': 'orders', 'sync.topic.acls.interval.seconds': 1}
+        flow |= {'a.bootstrap.servers': source.address, 'b.bootstrap.servers': other.address}
+        topics = ['', 'checkpoints.topic.', 'heartbeats.topic.', 'offset-syncs.topic.']
+        topics += ['offset.storage.', 'status.storage.', 'config.storage.']
+        flow |= {f'{topic}replication.factor': 1 for topic in topics}
+        mirror = sandbox.spawn('mirror', [dohle.binary(), 'connect-mirror-maker', first.properties_file(flow)])
+        eventually(lambda: ('ALLOW', 'ann', 'a.orders') in other.acls())
+        source.change_acl('remove', 'allow', 'ann', 'orders')
+        eventually(lambda: other.acls() == {('DENY', 'dohle-nobody', name) for name in ('check', 'a.orders')})
+        mirror.stop()
+
+
+def test_a_restore_with_more_replicas_gets_the_default_minimum_isr(source, dohle_cluster, backup):
+    source.create('orders')
+    backup.take(source)
+    larger = Site(dohle_cluster)
+    backup.restore(larger, '--replication-factor', 3)
+    assert larger.settings('orders')['min.insync.replicas'] == '2'
+
+
 def test_a_smaller_cluster_needs_consent_and_its_copies_are_writable(dohle_cluster, target, backup, sandbox):
     source = Site(dohle_cluster)
     topic = admin.NewTopic('orders', 1, 3, config={'min.insync.replicas': '2'})

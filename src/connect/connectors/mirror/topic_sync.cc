@@ -43,6 +43,19 @@ Task<client::Answer<>> await_stored(const CreatedAcls& created, runtime::StopSou
   co_return client::Answer<>{};
 }
 
+// For the topics whose copies lose their last ACL, while ACLs that are not copied still protect the originals.
+mirror::Acls closing_acls(const mirror::Acls& revoked, const mirror::Acls& originals, const mirror::Acls& copies) {
+  mirror::Acls closing;
+  for (const security::Acl& acl : revoked) {
+    const auto covers = [&acl](const security::Acl& other) {
+      return other.resource == security::AclResource::kTopic && mirror::matches_name(other, acl.name);
+    };
+    if (std::ranges::any_of(originals, covers) && std::ranges::none_of(copies, covers))
+      closing.insert(mirror::closing_acl(acl.name));
+  }
+  return closing;
+}
+
 }  // namespace
 
 mirror::AclScope migration_scope(const ReplicationPolicy& policy, const std::vector<std::string>& topics) {
@@ -356,6 +369,10 @@ Task<client::Answer<>> TopicSync::remove_revoked(const mirror::Acls& originals, 
            !topics.contains(acl.name) && mirror::partition_count(target_, policy_.remote_topic(acl.name)) > 0;
   });
   if (revoked.empty()) co_return client::Answer<>{};
+  if (!is_migration_ && !config_.flag("offsets.preserved")) {
+    const mirror::Acls closing = closing_acls(revoked, originals, read_only_acls(originals, topics));
+    DOHLE_CO_TRY(co_await mirror::create_acls(target_, on_target(closing)));
+  }
   DOHLE_CO_TRY(co_await mirror::delete_acls(target_, on_target(revoked)));
   created.remove(revoked);
   log::info("mirror", "Removed {} ACLs from {} that {} has revoked", revoked.size(), policy_.target(),

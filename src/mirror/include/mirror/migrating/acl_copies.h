@@ -44,6 +44,9 @@ class MigratedPrincipals {
 // Whether it denies Write to everyone, as operators do for a switch. It would stop the mirror too, and is not copied.
 [[nodiscard]] bool is_freeze(const security::Acl& acl);
 
+// An ACL that affects no user, and keeps allow.everyone.if.no.acl.found from opening the topic.
+[[nodiscard]] security::Acl closing_acl(std::string topic);
+
 // Those of topics, groups and transactional IDs, and IdempotentWrite. A pattern that also matches another name of the
 // target becomes a literal ACL on each copy, so that access to the target's own topics and groups does not change. A
 // prefix that allows gets every denial that overlaps it. `*` is kept only if a whole cluster is migrated.
