@@ -15,6 +15,8 @@ void TruncatedOffsets::mark(Predicate is_affected) {
       if (!topic) continue;
       for (const auto& [partition, committed] : by_partition) {
         const TopicIdPartition id{TopicId{topic->id}, partition};
+        // A client that commits leader epochs detects the truncation itself (KIP-320), and may have to stop at it.
+        if (committed.leader_epoch >= 0) continue;
         if (!is_of_topic(committed, topic->id) || !is_affected(id, committed)) continue;
         unverified_[id][group] = committed.record_offset;
       }
@@ -29,8 +31,7 @@ void TruncatedOffsets::on_truncation(const std::set<TopicIdPartition>& partition
 void TruncatedOffsets::on_loaded() {
   mark([this](const TopicIdPartition& id, const CommittedOffset& committed) {
     const auto truncation = metadata_.truncation(id);
-    return truncation && committed.commit_timestamp_ms <= truncation->at_ms &&
-           committed.leader_epoch < truncation->leader_epoch;
+    return truncation && committed.commit_timestamp_ms <= truncation->at_ms;
   });
 }
 
@@ -62,7 +63,6 @@ void TruncatedOffsets::verify(Turn& turn, const std::map<TopicIdPartition, std::
                 topic->name, id.partition, group, committed->offset, end);
       CommittedOffset lowered = *committed;
       lowered.offset = end;
-      lowered.leader_epoch = -1;
       turn.add(offset_record(group, topic->name, id.partition, lowered));
     }
     turn.undo().put(unverified_, id, std::nullopt);
