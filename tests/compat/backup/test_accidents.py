@@ -66,7 +66,7 @@ def test_runs_with_a_wrong_clock_remove_nothing_and_do_not_stay_the_newest(sourc
 
 @needs_faketime
 def test_minutes_do_not_pass_for_months_and_a_plan_is_exact(source, backup):
-    for days in 90, 60, 30, 0:
+    for days in 88, 59, 30, 0:  # With equal pauses, the duration of a run decides whether one is still in doubt.
         source.write('orders', ['more'])
         shifted(backup, f'-{days}d').take(source)
     files, points = backup.files('*/*'), backup.points()
