@@ -25,10 +25,11 @@ mirror::EffectiveSettings wanted_settings(const Manifest& manifest, const Planne
                                           const RestoreOptions& options) {
   mirror::EffectiveSettings wanted = manifest.settings_of(*topic.stored);
   mirror::limit_min_isr(wanted, topic.stored->replicas, topic.replicas);
-  // As for a new topic with that many replicas.
-  if (topic.stored->replicas < 3 && topic.replicas >= 3 &&
-      wanted.is_from("min.insync.replicas", mirror::SettingOrigin::kDefault))
-    wanted.values["min.insync.replicas"] = "2";
+  // As for a new topic with that many replicas. A cluster-wide 1 is no choice, because controllers store it unasked.
+  constexpr const char* kMinIsr = "min.insync.replicas";
+  if (topic.stored->replicas < 3 && topic.replicas >= 3 && setting_text(wanted.values, kMinIsr) == "1" &&
+      !wanted.is_from(kMinIsr, mirror::SettingOrigin::kOwn))
+    wanted.values[kMinIsr] = "2";
   for (const auto& [key, value] : options.settings) {
     wanted.values[key] = value;
     wanted.origins[key] = mirror::SettingOrigin::kOwn;
