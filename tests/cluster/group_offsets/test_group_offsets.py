@@ -105,17 +105,18 @@ def test_group_is_moved_back_after_an_unclean_election(dohle_cluster):
     groups = [f'ahead-{number}' for number in range(4)]  # with different coordinators
     for group in groups:
         commit(cluster, group, 30)
-    with_epoch = Consumer({**cluster.client_config(), 'group.id': 'with-epoch', 'enable.auto.commit': False})
-    with_epoch.assign([TopicPartition('orders', 0, 29)])
-    with_epoch.commit(eventually(lambda: with_epoch.poll(1), lambda record: record is not None), asynchronous=False)
-    with_epoch.close()
+    for group in 'with-epoch', 'connect-sink':
+        reader = Consumer({**cluster.client_config(), 'group.id': group, 'enable.auto.commit': False})
+        reader.assign([TopicPartition('orders', 0, 29)])
+        reader.commit(reader.poll(WAIT_S), asynchronous=False)
+        reader.close()
     stop_nodes(leader)
     start_nodes(stale)
     eventually(lambda: [each.leader for each in partitions(stale.addresses['PLAINTEXT'], 'orders')] == [stale.id])
     leader.start()
     write(cluster, 0, range(100, 150))
     assert [committed(cluster, group) for group in [*groups, 'behind']] == [10, 10, 10, 10, 5]
-    assert committed(cluster, 'with-epoch') == 30
+    assert committed(cluster, 'connect-sink') == 30
     resumed = member_of(cluster, 'with-epoch')
     assert eventually(lambda: resumed.consume(1, 1))[0].value() == b'100'
     resumed.close()

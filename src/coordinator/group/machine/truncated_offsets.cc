@@ -15,8 +15,9 @@ void TruncatedOffsets::mark(Predicate is_affected) {
       if (!topic) continue;
       for (const auto& [partition, committed] : by_partition) {
         const TopicIdPartition id{TopicId{topic->id}, partition};
-        // A client that commits leader epochs detects the truncation itself (KIP-320), and may have to stop at it.
-        if (committed.leader_epoch >= 0) continue;
+        // A sink of Connect detects the truncation by the leader epoch (KIP-320), and stops, because it has delivered
+        // the lost records. Other groups are not exempt: librdkafka commits an epoch, but does not check it later.
+        if (committed.leader_epoch >= 0 && std::string_view(group).starts_with("connect-")) continue;
         if (!is_of_topic(committed, topic->id) || !is_affected(id, committed)) continue;
         unverified_[id][group] = committed.record_offset;
       }
@@ -31,7 +32,8 @@ void TruncatedOffsets::on_truncation(const std::set<TopicIdPartition>& partition
 void TruncatedOffsets::on_loaded() {
   mark([this](const TopicIdPartition& id, const CommittedOffset& committed) {
     const auto truncation = metadata_.truncation(id);
-    return truncation && committed.commit_timestamp_ms <= truncation->at_ms;
+    return truncation && committed.commit_timestamp_ms <= truncation->at_ms &&
+           committed.leader_epoch < truncation->leader_epoch;
   });
 }
 
@@ -63,6 +65,7 @@ void TruncatedOffsets::verify(Turn& turn, const std::map<TopicIdPartition, std::
                 topic->name, id.partition, group, committed->offset, end);
       CommittedOffset lowered = *committed;
       lowered.offset = end;
+      lowered.leader_epoch = -1;
       turn.add(offset_record(group, topic->name, id.partition, lowered));
     }
     turn.undo().put(unverified_, id, std::nullopt);
