@@ -97,6 +97,7 @@ void node_produce(int records, int times, std::size_t shards) {
 void node_produce_synced(int times, std::size_t shards) {
   World world(shards, "1");
   world.produce(kSmall, times);
+  std::_Exit(0);  // A stop zeroes the used part of the journal, which is no work of a Produce request.
 }
 
 // From memory, where a log keeps what comes while it has a reader.
