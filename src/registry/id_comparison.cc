@@ -1,5 +1,8 @@
 #include <registry/id_comparison.h>
 
+#include <cstdint>
+#include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -16,12 +19,12 @@ const SchemaVersion* referenced_version(const Catalog& catalog, const SchemaVers
 
 bool is_same_schema(const Catalog& original, const SchemaVersion& first, const Catalog& other,
                     const SchemaVersion* second) {
-  std::set<const SchemaVersion*> compared;
+  std::set<std::pair<std::string_view, std::int32_t>> compared;
   std::vector<std::pair<const SchemaVersion*, const SchemaVersion*>> pending{{&first, second}};
   while (!pending.empty()) {
     const auto [ours, theirs] = pending.back();
     pending.pop_back();
-    if (ours == nullptr || !compared.insert(ours).second) continue;
+    if (ours == nullptr || !compared.emplace(ours->subject, ours->version).second) continue;
     if (theirs == nullptr || !(ours->content == theirs->content)) return false;
     for (const SchemaReference& reference : ours->content.references)
       pending.emplace_back(referenced_version(original, *ours, reference),
