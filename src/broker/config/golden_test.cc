@@ -69,6 +69,7 @@ std::string shown(std::string_view name, const std::optional<std::string>& value
   // The defaults that differ, and are meant to.
   if (name.starts_with("socket.") && name.ends_with(".buffer.bytes") && value == "-1") return "102400";
   if ((name == "flush.messages" || name == "log.flush.interval.messages") && value == "1") return kLargestLong;
+  if (name == "offsets.retention.minutes" && value == "43200") return "10080";
   if (name.ends_with("share.isolation.level") && value == "read_committed") return "read_uncommitted";
   return value.value_or("(null)");
 }

@@ -80,7 +80,12 @@ def test_added_partition_is_read_from_its_start(dohle_cluster, protocol):
     others = ','.join(node.addresses['PLAINTEXT'] for node in cluster.nodes if node is not coordinator)
     assignment = ':'.join(str(node.id) for node in cluster.nodes)
     grow = ['--alter', '--topic', 'orders', '--partitions', 3, '--replica-assignment', ','.join([assignment] * 3)]
-    cluster.sandbox.run([dohle.binary(), 'topics', '--bootstrap-server', others, *grow])
+    command = [dohle.binary(), 'topics', '--bootstrap-server', others, *grow]
+    try:
+        cluster.sandbox.run(command)
+    except dohle.CommandError as error:  # The paused node was the active controller, and now another one is.
+        assert 'took longer than its timeout' in str(error)
+        cluster.sandbox.run(command)
     coordinator.kill()
     coordinator.start()
 
