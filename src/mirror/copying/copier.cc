@@ -215,7 +215,7 @@ Task<void> Copier::locate() {
 // A source that was restored from copies of its disks repeats its leader epochs, so they alone prove nothing.
 Task<client::Answer<bool>> Copier::is_replaced(const PartitionCopy& partition,
                                                std::optional<client::ListedOffset> epoch_end) {
-  const TopicPartition key = partition.source();
+  const TopicPartition& key = partition.source();
   const SourcePosition position = partition.position();
   client::Cluster& source = options_.source.cluster();
   if (epoch_end && epoch_end->offset < position.next) {
@@ -226,7 +226,7 @@ Task<client::Answer<bool>> Copier::is_replaced(const PartitionCopy& partition,
   if (position.last.offset < 0) co_return false;
   const auto log = co_await fetch_log(source, key, position.last.offset, client::IsolationLevel::kReadUncommitted, 1);
   if (!log && log.error().code != protocol::ErrorCode::kOffsetOutOfRange) co_return std::unexpected(log.error());
-  co_return log&& contradicts(log->batches, position.last);
+  co_return log.has_value() && contradicts(log->batches, position.last);
 }
 
 Task<client::Answer<>> Copier::validate_partition(PartitionCopy& partition,
