@@ -130,15 +130,15 @@ std::size_t DeadLetterWriter::max_batch_bytes(const std::string& topic) const {
   return static_cast<std::size_t>(values->get_int("max.message.bytes"));
 }
 
-void DeadLetterWriter::note_failure(const DeadLetterRoute& route, std::string_view reason) {
+void DeadLetterWriter::note_failure(const DeadLetterRoute& route, std::string_view reason, bool is_transient) {
   ++counts_.failed_writes;
   const auto now = here_.shard().clock().now();
   if (now < next_failure_log_) return;
   next_failure_log_ = now + kFailureLogInterval;
-  log::error("broker",
-             "The dead letters of share group {} wait for topic '{}': {}. To archive them without a dead letter, "
-             "delete the group's errors.deadletterqueue.topic.name",
-             route.group, route.topic, reason);
+  log::at(is_transient ? log::Level::kWarn : log::Level::kError, "broker",
+          "The dead letters of share group {} wait for topic '{}': {}. To archive them without a dead letter, "
+          "delete the group's errors.deadletterqueue.topic.name",
+          route.group, route.topic, reason);
 }
 
 Task<std::size_t> DeadLetterWriter::write(DeadLetterRoute route, std::span<const DeadLetter> letters) {
@@ -178,7 +178,7 @@ Task<std::size_t> DeadLetterWriter::write(DeadLetterRoute route, std::span<const
   if (is_transient_produce_error(error) && ++transient_failures_ < kQuietTransientFailures) {
     ++counts_.failed_writes;
   } else {
-    note_failure(route, protocol::name(error));
+    note_failure(route, protocol::name(error), is_transient_produce_error(error));
   }
   co_return 0;
 }

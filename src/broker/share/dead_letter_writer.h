@@ -58,7 +58,7 @@ class DeadLetterWriter {
   [[nodiscard]] std::size_t max_batch_bytes(const std::string& topic) const;
   runtime::Task<protocol::ErrorCode> create_topic(std::string topic);
   runtime::Task<protocol::ErrorCode> produce(std::string topic, std::int32_t source_partition, Slice batch);
-  void note_failure(const DeadLetterRoute& route, std::string_view reason);
+  void note_failure(const DeadLetterRoute& route, std::string_view reason, bool is_transient = false);
 
   BrokerShard& here_;
   security::Authorizer& authorizer_;
