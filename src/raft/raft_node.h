@@ -49,7 +49,6 @@ class RaftNodeImpl final : public RaftNode {
 
   [[nodiscard]] LeaderAndEpoch leader_and_epoch() const override;
   [[nodiscard]] bool short_of_space() const override { return log_->disk().space().lives_on_reserve(); }
-  void on_disk_stalled() override;
   void set_disk_hung(bool is_hung) override;
   void set_health_amendment(const HealthAmendment& amend) override { amend_health_ = amend; }
   void set_health_source(const std::function<std::vector<protocol::HealthProblem>()>& problems) override {

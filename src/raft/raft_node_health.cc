@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <base/log.h>
 #include <base/mark.h>
 
 #include "raft_node.h"
@@ -20,22 +19,15 @@ constexpr std::size_t kMaxHealthReportBytes = 64U << 10U;
 }  // namespace
 
 bool RaftNodeImpl::bypasses_disk() const {
-  return (is_disk_hung_ || log_->disk().is_stalled()) && !core_.history().voters().is_only_voter(core_.self());
+  return is_disk_hung_ && !core_.history().voters().is_only_voter(core_.self());
 }
 
 void RaftNodeImpl::set_disk_hung(bool is_hung) {
   is_disk_hung_ = is_hung;
-  if (is_hung) on_disk_stalled();
-}
-
-void RaftNodeImpl::on_disk_stalled() {
   if (failed_ || stopping_ || !bypasses_disk()) return;
   DOHLE_MARK("raft.passive_on_stalled_disk");
   become_passive();
   for (auto& write : running_writes_) write.try_set(std::nullopt);
-  if (!core_.is_leader()) return;
-  log::error("raft", "the disk of the metadata log has stalled; resigning epoch {}", core_.epoch().value());
-  resign(core_.epoch());
 }
 
 runtime::Task<std::optional<Result<>>> RaftNodeImpl::unless_stalled(runtime::Task<Result<>> write) {

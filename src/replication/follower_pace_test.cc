@@ -71,10 +71,10 @@ TEST(FollowerPace, ProlongingASuspensionIsNoRelapse) {
 TEST(BrokerSession, APauseCountsBeforeAndAfterTheNextTimer) {
   BrokerSession session;
   const runtime::MonotonicTime start{from_ms(100'000)};
-  session.note_awake(start, from_ms(2000));
+  session.note_awake(start + from_ms(2000), start);
   EXPECT_FALSE(session.may_be_over(start + from_ms(2000)));
   EXPECT_TRUE(session.may_be_over(start + from_ms(3000)));
-  session.note_awake(start + from_ms(3000), std::nullopt);
+  session.note_awake(std::nullopt, start + from_ms(3000));
   EXPECT_TRUE(session.was_paused(start + from_ms(4000)));
   EXPECT_FALSE(session.was_paused(start + from_ms(60'000)));
 }

@@ -85,6 +85,13 @@ std::vector<BrokerId> InSyncSet::electable_followers() const {
   return electable;
 }
 
+Offset InSyncSet::electable_end(Offset log_end) const {
+  for (const Follower& follower : followers_) {
+    if (counts(follower.id)) log_end = std::min(log_end, follower.end);
+  }
+  return log_end;
+}
+
 void InSyncSet::on_append(Offset before, runtime::MonotonicTime now) {
   for (Follower& follower : followers_) {
     if (follower.end == before) follower.caught_up_at = now;

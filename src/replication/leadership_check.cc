@@ -17,6 +17,7 @@ namespace dohle::replication {
 namespace {
 
 constexpr std::chrono::seconds kLeadershipCheckTimeout{2};
+constexpr std::chrono::seconds kSilentWitnessPause{1};
 constexpr std::chrono::seconds kUnconfirmedWarningInterval{30};
 
 // Every broker, Apache Kafka too, compares the current leader epoch of this request before it checks that it leads.
@@ -54,13 +55,16 @@ LeadershipClaim::LeadershipClaim(const Partition& leader)
       witnesses(leader.in_sync().electable_followers()),
       quorum(quorum_of(leader, witnesses.size())) {}
 
-runtime::Task<std::vector<bool>> LeadershipCheck::confirm(std::vector<LeadershipClaim> claims) {
+runtime::Task<std::vector<bool>> LeadershipCheck::confirm(std::vector<LeadershipClaim> claims, Response response) {
+  if (is_in_doubt() == (response == Response::kFinal)) {
+    co_return std::vector<bool>(claims.size(), response == Response::kOrdinary);
+  }
   const auto pass = gate_.enter();
   std::map<BrokerId, std::size_t> call_of;
   std::vector<runtime::Task<Testimony>> calls;
   for (auto& [broker, request] : requests_for(claims, here_.broker().id())) {
     call_of[broker] = calls.size();
-    calls.push_back(ask(broker, std::move(request)));
+    calls.push_back(ask(broker, std::move(request), response));
   }
   const std::vector<Testimony> testimonies = co_await runtime::start_all(std::move(calls));
   std::vector<bool> confirmed;
@@ -83,12 +87,27 @@ runtime::Task<std::vector<bool>> LeadershipCheck::confirm(std::vector<Leadership
   co_return confirmed;
 }
 
+runtime::Task<bool> LeadershipCheck::confirm(const Partition& leader, Response response) {
+  if (!leader.is_leader() || leader.has_failed()) co_return false;
+  const std::vector<bool> confirmed = co_await confirm({LeadershipClaim(leader)}, response);
+  co_return confirmed.front();
+}
+
 runtime::Task<LeadershipCheck::Testimony> LeadershipCheck::ask(BrokerId broker,
-                                                               protocol::OffsetForLeaderEpochRequest request) {
+                                                               protocol::OffsetForLeaderEpochRequest request,
+                                                               Response response) {
   Testimony testimony;
   const auto peer = peers_.to(broker.value());
-  if (peer == nullptr) co_return testimony;
+  const runtime::Clock& clock = here_.shard().clock();
+  if (peer == nullptr || clock.now() < silent_until_[broker]) co_return testimony;
   const auto reply = co_await peer->call(request, kLeadershipCheckTimeout);
+  if (!reply && reply.error().code == Errc::kTimedOut) silent_until_[broker] = clock.now() + kSilentWitnessPause;
+  // A broker that is not running leads nothing now, so the last broker of a cluster goes on serving reads.
+  if (!reply && reply.error().code == Errc::kClosed && response == Response::kOrdinary) {
+    for (const auto& topic : request.topics) {
+      for (const auto& row : topic.partitions) testimony[{topic.topic.str(), row.partition}] = false;
+    }
+  }
   if (!reply) co_return testimony;
   for (const auto& topic : reply->message.topics) {
     for (const auto& row : topic.partitions) {
@@ -103,8 +122,8 @@ void LeadershipCheck::warn_about(const LeadershipClaim& claim, const std::vector
   if (now < next_warning_at_) return;
   next_warning_at_ = now + kUnconfirmedWarningInterval;
   log::warn("broker",
-            "Cannot confirm that this broker still leads {}-{}, because the brokers {} are unreachable. Clients that "
-            "are ahead of its log get NOT_LEADER_OR_FOLLOWER.",
+            "Cannot confirm that this broker still leads {}-{}, because the brokers {} are unreachable. Some "
+            "requests get NOT_LEADER_OR_FOLLOWER or NOT_COORDINATOR.",
             claim.partition.topic, claim.partition.partition, unreachable);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <utility>
 
 #include <base/log.h>
@@ -15,6 +16,8 @@ namespace dohle::replication {
 namespace {
 
 using storage::AppendFailure;
+
+constexpr std::chrono::milliseconds kHeldAppendCheckInterval{20};
 
 void add_records(storage::ReadInfo found, PartitionRead& to) {
   to.bytes = found.bytes;
@@ -48,17 +51,18 @@ Result<> Partition::lead(const Leadership& leadership) {
   keep_flushing();
   advance_high_watermark();
   review_isr(false);
+  review_handover();
   return {};
 }
 
 void Partition::stop_leading() {
   if (is_leader()) end_waits(Error{Errc::kNotLeader, "leadership of " + topic_ + " ended"});
   role_ = Role::kNone;
+  review_handover();
 }
 
 void Partition::enter_epoch(LeaderEpoch epoch) {
   epoch_ = epoch;
-  is_handing_over_ = false;
   lost_ = {Offset(0), Offset(0)};
   wake_all();
 }
@@ -90,20 +94,23 @@ Result<> Partition::check_leader(LeaderEpoch client_epoch) const {
 void Partition::fail_storage(const Error& error) {
   if (failed_) return;
   failed_ = Error{Errc::kStorage, error.message};
+  review_handover();
   end_waits(*failed_);
 }
 
-std::optional<Error> Partition::refuse_append(bool wait_for_all, storage::AppendOrigin origin) const {
+std::optional<Error> Partition::refuse_append(bool wait_for_all) const {
   if (auto leader = check_leader(kNoLeaderEpoch); !leader) return leader.error();
-  if (is_handing_over_ && origin != storage::AppendOrigin::kCoordinator) {
-    return Error{Errc::kNotLeader, "leadership is moving to another replica"};
+  // A hung disk can keep the election from being applied.
+  if (is_drained() && !host_->logged_early_acks(*this)) {
+    return Error{Errc::kNotLeader, "leadership has moved to another replica"};
   }
   if (wait_for_all && !has_enough_in_sync()) return Error{Errc::kNotEnoughReplicas, "too few in-sync replicas"};
   return std::nullopt;
 }
 
 storage::AppendResult Partition::append(Slice records, bool wait_for_all, storage::AppendOptions options) {
-  if (auto error = refuse_append(wait_for_all, options.origin)) return std::unexpected(AppendFailure{*error, {}});
+  if (auto error = refuse_append(wait_for_all)) return std::unexpected(AppendFailure{*error, {}});
+  if (is_held(wait_for_all)) return std::unexpected(AppendFailure{{Errc::kWouldBlock, {}}, {}});
   auto appended = log_->append_as_leader(std::move(records), epoch_, options);
   appended ? after_append(*appended, wait_for_all) : after_failed_append(appended.error().error);
   return appended;
@@ -113,7 +120,8 @@ runtime::Task<storage::AppendResult> Partition::append_waiting(
     Slice records, bool wait_for_all, storage::AppendOptions options) {
   auto keep = shared_from_this();
   const auto pass = gate_.enter();
-  if (auto error = refuse_append(wait_for_all, options.origin)) co_return std::unexpected(AppendFailure{*error, {}});
+  while (is_held(wait_for_all)) co_await runtime::sleep_for(kHeldAppendCheckInterval);
+  if (auto error = refuse_append(wait_for_all)) co_return std::unexpected(AppendFailure{*error, {}});
   const LeaderEpoch epoch = epoch_;
   // Validation stamps LogAppendTime into the header, and rejects a batch that has it, so a retry needs the original.
   std::array<std::uint8_t, records::kBatchHeaderBytes> header{};
@@ -175,13 +183,6 @@ std::optional<Offset> Partition::unflushed_acknowledged_end() const {
   return end && *end > std::max(high_watermark(), log_->acknowledged_end()) ? end : std::nullopt;
 }
 
-std::int64_t Partition::acknowledged_beyond(BrokerId follower) const {
-  if (!is_leader() || failed_) return 0;
-  const Offset acknowledged = std::min(leader_acknowledged_end_, log_->log_end());
-  const Offset held = std::max(in_sync_.end_of(follower), high_watermark());
-  return std::max<std::int64_t>(acknowledged.value() - held.value(), 0);
-}
-
 runtime::Task<Result<>> Partition::wait_visible(Offset end, runtime::Duration timeout) {
   auto keep = shared_from_this();
   DOHLE_CO_TRY(check_leader(kNoLeaderEpoch));
@@ -229,6 +230,7 @@ Result<> Partition::note_follower(const ReadRequest& request) {
   if (deletions_ != nullptr) deletions_->reached(in_sync_.low_watermark(log_->log_start(), *host_));
   review_isr(false);
   advance_high_watermark();
+  if (handover_.is_active()) review_handover();
   return {};
 }
 
@@ -335,15 +337,19 @@ Circumstances Partition::circumstances() const {
 
 void Partition::review_isr(bool drop_laggards) {
   if (!is_leader() || failed_ || !in_sync_.has_followers()) return;
-  if (auto proposal = in_sync_.propose(high_watermark(), drop_laggards, circumstances())) {
+  // After a drain, a follower that joins can be elected at once.
+  const Offset required = is_drained() ? std::max(high_watermark(), leader_acknowledged_end_) : high_watermark();
+  if (auto proposal = in_sync_.propose(required, drop_laggards, circumstances())) {
     host_->propose_isr(*this, std::move(*proposal));
   }
 }
 
 bool Partition::check_pace(runtime::MonotonicTime awake_since) {
-  is_pace_watched_ =
+  if (handover_.is_active()) review_handover();
+  const bool is_waiting =
       is_leader() && !failed_ && in_sync_.is_waiting_for_follower() && in_sync_.time_commits(circumstances());
-  if (!is_pace_watched_) return false;
+  is_pace_watched_ = is_waiting || handover_.is_active();
+  if (!is_waiting) return is_pace_watched_;
   const Circumstances at = circumstances();
   if (const auto overdue = in_sync_.check_pace(awake_since, at)) {
     DOHLE_MARK("replication.follower_suspended");
@@ -376,6 +382,7 @@ runtime::Task<void> Partition::close(Error reason) {
   auto keep = shared_from_this();
   role_ = Role::kNone;
   if (!failed_) failed_ = std::move(reason);
+  review_handover();
   end_waits(*failed_);
   co_await gate_.wait_empty();
 }

@@ -20,7 +20,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kHealthReviewInterval{200};
 constexpr std::chrono::seconds kWithdrawalRequestInterval{1};
-constexpr std::chrono::seconds kMaxDrainTime{2};
 constexpr std::chrono::seconds kFetchPauseAfterWithdrawal{3};
 constexpr std::chrono::seconds kRepairRetryInterval{1};
 constexpr std::chrono::seconds kRepairRetryIntervalWithoutSpace{30};
@@ -119,16 +118,9 @@ ReplicaStatus ReplicaHealth::status_of(const TopicIdPartition& id, Partition* pa
   out.is_withdrawn |= watched.is_requested;
   out.is_electable &= watched.was_withdrawn;
   out.cannot_append = watched.append_failed;
-  bool is_drained = true;
-  for (const std::int32_t member : registration.isr) {
-    const auto live = here_.live(BrokerId(member));
-    if (member == self || !live || !live->may_join) continue;
-    if (here_.directory_of(id, BrokerId(member)) != ReplicaDirectory::kOnline) continue;
-    ++out.successors;
-    if (partition != nullptr) is_drained &= partition->in_sync().end_of(BrokerId(member)) == partition->log().log_end();
-  }
+  out.successors = here_.successors(id).size();
   if (partition == nullptr) {
-    out.is_unfit_to_lead = out.may_hand_over = true;
+    out.is_unfit_to_lead = true;
     out.is_healthy = false;
     return out;
   }
@@ -137,12 +129,9 @@ ReplicaStatus ReplicaHealth::status_of(const TopicIdPartition& id, Partition* pa
   // Internal topics are written from the directory's reserve for as long as that lasts.
   const bool is_full = log.is_disk_full() && (watched.has_run_out || !partition->topic().starts_with("__"));
   const bool is_damaged = watched.damage_end != kNoOffset;
-  const bool is_overdue = watched.drain_by && now() >= *watched.drain_by;
-  // Records behind damage that is not replicated exist only here, and a damaged leader can still take records: it hands
-  // over only to followers that have everything.
-  const bool others_have_it = is_damaged && watched.damage_end <= log.high_watermark() && (is_drained || !is_overdue);
+  // Damage above the high watermark may have no other copy, so a successor could not repair it.
+  const bool others_have_it = is_damaged && watched.damage_end <= log.high_watermark();
   out.is_unfit_to_lead = is_full || log.is_disk_stalled() || others_have_it;
-  out.may_hand_over = is_drained || is_overdue;
   out.is_healthy = !is_full && !log.is_disk_stalled() && !is_damaged;
   out.cannot_append |= log.is_disk_stalled() && out.is_in_isr && log.acknowledged_end() < log.log_end();
   return out;
@@ -166,18 +155,16 @@ bool ReplicaHealth::review(const TopicIdPartition& id, Watched& watched) {
   const ReplicaStatus status = status_of(id, partition, *registration, watched);
   const bool can_withdraw = metadata::MetadataVersion(image->features().metadata_version()).has_directory_assignment();
   const WithdrawalStep step = can_withdraw ? next_withdrawal_step(status) : WithdrawalStep::kNone;
-  const bool hands_over = status.is_leader && (step == WithdrawalStep::kDrain || step == WithdrawalStep::kWithdraw);
-  if (hands_over && !watched.drain_by) watched.drain_by = now() + kMaxDrainTime;
-  if (!status.is_leader || status.is_healthy) watched.drain_by.reset();
-  const bool is_waiting = hands_over && now() < watched.drain_by.value_or(Time{});
-  if (partition != nullptr) partition->set_handing_over(is_waiting || (hands_over && is_unwritable(partition)));
+  const bool leads = partition != nullptr && partition->is_leader();
+  if (partition != nullptr) partition->set_unfit(step == WithdrawalStep::kWithdraw || status.is_withdrawn);
   if (now() >= watched.request_at) {
-    if (step == WithdrawalStep::kWithdraw) withdraw(id, watched, status.is_leader, partition);
+    if (step == WithdrawalStep::kWithdraw && (!leads || partition->is_drained())) {
+      withdraw(id, watched, status.is_leader, partition);
+    }
     if (step == WithdrawalStep::kReturn && partition != nullptr) return_replica(*partition, watched);
     watched.append_failed = false;
   }
-  if (is_suspect && !is_waiting && !watched.is_repairing && now() >= watched.repair_at &&
-      repairs_ < kMaxConcurrentRepairs) {
+  if (is_suspect && !watched.is_repairing && now() >= watched.repair_at && repairs_ < kMaxConcurrentRepairs) {
     runtime::spawn(repair(found->second));
   }
   return is_suspect || !status.is_healthy || status.is_withdrawn || step != WithdrawalStep::kNone;

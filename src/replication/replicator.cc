@@ -38,6 +38,27 @@ runtime::MonotonicTime Replicator::now() const { return here_.shard().clock().no
 void Replicator::on_no_space(const Partition& partition) { health_.on_no_space(partition.id()); }
 void Replicator::on_damage(const Partition& partition) { health_.on_damage(partition.id()); }
 
+std::optional<std::int64_t> Replicator::logged_early_acks(const Partition& partition) const {
+  const auto* registration = here_.image()->topics().find(partition.id());
+  const auto* own = here_.image()->cluster().broker(self().value());
+  if (registration == nullptr || own == nullptr || registration->leader != own->id) return std::nullopt;
+  return own->early_ack_topics.version;
+}
+
+HandoverNeed Replicator::handover_need(const Partition& partition) {
+  const DemotionView& view = pace_watch_.pace().view();
+  if (view.is_leaving) return HandoverNeed::kRequired;
+  const metadata::Demotions& demotions = view.verdicts.demotions;
+  const bool is_demoted = demotions.contains(self().value());
+  if (!is_demoted && !view.verdicts.is_rebalancing) return HandoverNeed::kNone;
+  for (const std::int32_t successor : here_.successors(partition.id())) {
+    if (demotions.contains(successor)) continue;
+    if (is_demoted) return HandoverNeed::kOptional;
+    if (successor == here_.image()->topics().find(partition.id())->replicas.front()) return HandoverNeed::kRequired;
+  }
+  return HandoverNeed::kNone;
+}
+
 Replicator::Fetchers Replicator::make_fetchers(BrokerId leader) {
   FetcherConfig config = here_.broker().replication_config().fetcher;
   config.security = here_.broker().peer_security();
@@ -151,6 +172,7 @@ Task<void> Replicator::review_in_turn() {
     }
     for (const PartitionRef& partition : all) {
       partition->review_isr(true);
+      partition->review_handover();
       co_await runtime::maybe_yield();
     }
   }

@@ -53,6 +53,17 @@ ReplicaDirectory ShardReplicas::directory_of(const TopicIdPartition& partition, 
   return known->has_online_directory(directory) ? ReplicaDirectory::kOnline : ReplicaDirectory::kOffline;
 }
 
+std::vector<std::int32_t> ShardReplicas::successors(const TopicIdPartition& partition) const {
+  std::vector<std::int32_t> found;
+  const auto* registration = image()->topics().find(partition);
+  if (registration == nullptr) return found;
+  for (const std::int32_t id : registration->isr) {
+    if (id == broker_.id().value() || !image()->cluster().is_active(id)) continue;
+    if (directory_of(partition, BrokerId(id)) == ReplicaDirectory::kOnline) found.push_back(id);
+  }
+  return found;
+}
+
 std::optional<runtime::Endpoint> ShardReplicas::endpoint_of(const metadata::MetadataImage& image,
                                                             BrokerId broker) const {
   const auto* known = image.cluster().broker(broker.value());

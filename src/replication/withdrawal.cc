@@ -9,9 +9,7 @@ WithdrawalStep next_withdrawal_step(const ReplicaStatus& replica) {
     return replica.is_withdrawn || replica.is_electable ? WithdrawalStep::kReturn : WithdrawalStep::kNone;
   }
   if (replica.is_leader) {
-    if (replica.is_unfit_to_lead && replica.successors > 0) {
-      return replica.may_hand_over ? WithdrawalStep::kWithdraw : WithdrawalStep::kDrain;
-    }
+    if (replica.is_unfit_to_lead && replica.successors > 0) return WithdrawalStep::kWithdraw;
     return replica.is_withdrawn ? WithdrawalStep::kReturn : WithdrawalStep::kNone;
   }
   // Otherwise acks=all would wait for this follower for replica.lag.time.max.ms. A leader also waits for one that is

@@ -144,6 +144,8 @@ bool ServerConnection::may_start() const {
 bool ServerConnection::has_room() {
   // Its response is tiny, and a broker that misses its heartbeats is fenced.
   if (privileged_ && frame_ && is_broker_heartbeat(frame_->bytes())) return true;
+  // Its responses are bounded by its own settings, and a broker that waits here is demoted or leaves the ISR.
+  if (is_replica) return true;
   const bool has_answers = answers_.open() + sending_count_ > 0;
   if (has_answers ? server_->has_room_beside_answers() : server_->has_room()) return true;
   if (!std::exchange(waiting_for_room_, true)) server_->wait_for_room(*this);

@@ -1,6 +1,8 @@
 #include "dispatch/controller_dispatcher.h"
 
+#include <atomic>
 #include <expected>
+#include <memory>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -27,6 +29,7 @@ struct Passed {
   std::string principal;
   std::string host;
   bool token_authenticated = false;
+  metadata::ClosedFlag connection;
 };
 using Answered = std::expected<std::vector<TransitFragment>, std::string_view>;
 constexpr std::string_view kDoesNotParse = "a malformed request";
@@ -86,7 +89,8 @@ runtime::Task<Answered> serve_at_home(ControllerDispatcher::Home& home, Passed p
                                         .principal = std::move(passed.principal),
                                         .listener = std::move(passed.listener),
                                         .host = std::move(passed.host),
-                                        .token_authenticated = passed.token_authenticated});
+                                        .token_authenticated = passed.token_authenticated,
+ .connection = std::move(passed.connection)});
   }
   if (!answer) co_return std::unexpected(kDoesNotParse);
   co_return share_fragments(answer->finish_frame());
@@ -96,9 +100,11 @@ runtime::Task<Answered> serve_at_home(ControllerDispatcher::Home& home, Passed p
 
 runtime::Task<void> ControllerDispatcher::handle(std::unique_ptr<transport::Request> request) {
   if (!is_served(request->header())) co_return co_await reject_unserved(std::move(request));
-  const auto& connection = request->connection();
+  auto& connection = request->connection();
+  const auto is_closed = std::make_shared<std::atomic<bool>>(connection.closed().stopped());
+  const auto watch = connection.closed().on_stop([is_closed] { *is_closed = true; });
   Passed passed{request->frame().share(), connection.listener(), connection.principal, connection.peer().host,
-                connection.token_authenticated};
+                connection.token_authenticated, is_closed};
   auto answered = co_await runtime::submit_to(
       home_.shard, [this, passed = std::move(passed)]() mutable { return serve_at_home(home_, std::move(passed)); });
   if (!answered) {

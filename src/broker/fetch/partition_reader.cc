@@ -17,19 +17,15 @@
 namespace dohle::broker {
 namespace {
 
-// The offset may exist on other replicas: this broker stood still, or is not in the ISR. OFFSET_OUT_OF_RANGE would make
-// a consumer reset its position.
-bool is_ahead_of_stale_replica(BrokerShard& shard, replication::Partition& partition, const ReadItem& item,
-                               const Error& error) {
-  if (error.code != Errc::kOffsetOutOfRange || item.read.from <= partition.log().log_end()) return false;
-  if (shard.broker().session().may_be_over(shard.shard().clock().now())) return true;
-  const auto* registration = shard.image()->topics().find(item.id);
-  return !item.is_repair && registration != nullptr && !registration->is_in_sync(shard.broker().id().value());
+// Only the leader knows whether the offset exists. OFFSET_OUT_OF_RANGE would make a consumer reset its position.
+bool is_ahead_of_follower(replication::Partition& partition, const ReadItem& item, const Error& error) {
+  return error.code == Errc::kOffsetOutOfRange && !partition.is_leader() && !item.is_repair &&
+         item.read.from > partition.log().log_end();
 }
 
-ReadOutcome outcome_of(BrokerShard& shard, replication::Partition& partition, const ReadItem& item,
+ReadOutcome outcome_of(replication::Partition& partition, const ReadItem& item,
                        std::uint64_t max_bytes, Result<replication::PartitionRead> read) {
-  if (!read && is_ahead_of_stale_replica(shard, partition, item, read.error())) {
+  if (!read && is_ahead_of_follower(partition, item, read.error())) {
     return {.error = protocol::ErrorCode::kNotLeaderOrFollower};
   }
   if (!read) {
@@ -58,11 +54,11 @@ ReadOutcome outcome_of(BrokerShard& shard, replication::Partition& partition, co
   return out;
 }
 
-ReadOutcome deferred_outcome(BrokerShard& shard, replication::Partition& partition, const ReadItem& item,
+ReadOutcome deferred_outcome(replication::Partition& partition, const ReadItem& item,
                              replication::ReadRequest request) {
   request.max_bytes = 0;
   request.min_one_batch = false;
-  ReadOutcome out = outcome_of(shard, partition, item, 0, partition.read_now(request));
+  ReadOutcome out = outcome_of(partition, item, 0, partition.read_now(request));
   out.is_deferred = true;
   return out;
 }
@@ -83,7 +79,7 @@ class ReadsAhead {
   [[nodiscard]] bool empty() const { return positions_.empty(); }
 
   runtime::Task<void> redirect_unconfirmed(BrokerShard& shard, std::vector<ReadOutcome>& outcomes) {
-    const std::vector<bool> confirmed = co_await shard.leadership_check().confirm(std::move(claims_));
+    const std::vector<bool> confirmed = co_await shard.leadership_check().confirm(std::move(claims_), replication::LeadershipCheck::Response::kFinal);
     for (std::size_t i = 0; i < positions_.size(); ++i) {
       if (!confirmed[i]) outcomes[positions_[i]].error = protocol::ErrorCode::kNotLeaderOrFollower;
     }
@@ -176,7 +172,7 @@ runtime::Task<ReadOutcome> read_remote(BrokerShard& shard, PartitionRef partitio
                           .log_start = partition->log().log_start()};
   }
   replication::RemoteTier* const tier = shard.remote_tier();
-  if (tier == nullptr) co_return outcome_of(shard, *partition, item, 0, fail(Errc::kStorage));
+  if (tier == nullptr) co_return outcome_of(*partition, item, 0, fail(Errc::kStorage));
   const PendingDownload download{tier->progress(), tier->max_wait()};
   auto records = co_await tier->read(partition, request, std::move(described), options);
   // A repair would take a corrupt object for records that no replica has.
@@ -184,7 +180,7 @@ runtime::Task<ReadOutcome> read_remote(BrokerShard& shard, PartitionRef partitio
   if (partition->has_failed()) co_return ReadOutcome{.error = protocol::ErrorCode::kNotLeaderOrFollower};
   const bool is_pending = records && records->bytes == 0 && records->has_more;
   const bool is_provisional = options.is_provisional && records && records->bytes > 0 && records->is_remote;
-  ReadOutcome out = outcome_of(shard, *partition, item, request.max_bytes, std::move(records));
+  ReadOutcome out = outcome_of(*partition, item, request.max_bytes, std::move(records));
   out.is_provisional = is_provisional;
   if (is_pending) out.download = download;
   co_return out;
@@ -252,7 +248,7 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
     PartitionRef keep;  // while it is waited for
     const bool is_cold = !read && read.error().code == Errc::kWouldBlock;
     if (is_cold && budget.defers_cold_reads && !throttled) {
-      outcomes.push_back(deferred_outcome(shard, **found, item, request));
+      outcomes.push_back(deferred_outcome(**found, item, request));
       continue;
     }
     if (is_cold) {
@@ -270,7 +266,7 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
     } else {
       if (is_from_file(read)) read = verified(shard, **found, item, std::move(read));
       if (budget.waits_for_flush && read) add_pending_flush(**found, *read, flushes);
-      outcomes.push_back(outcome_of(shard, **found, item, request.max_bytes, std::move(read)));
+      outcomes.push_back(outcome_of(**found, item, request.max_bytes, std::move(read)));
       ahead.add_last_if_ahead(outcomes, **found, item);
     }
     const auto bytes = outcomes.back().bytes;

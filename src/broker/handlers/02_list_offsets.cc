@@ -111,6 +111,11 @@ runtime::Task<RowResult<storage::TimestampOffset>> look_up(BrokerShard& shard, I
     co_return storage::TimestampOffset{replication::kPurgedEndTimestamp, partition->purged_end(), kNoLeaderEpoch};
   }
   const bool wants_start = item.timestamp == storage::kEarliestTimestamp;
+  replication::LeadershipCheck& check = shard.leadership_check();
+  if (item.isolation && !wants_start && check.is_in_doubt()) {
+    const bool leads = co_await check.confirm(*partition, replication::LeadershipCheck::Response::kOrdinary);
+    if (!leads || !partition->check_leader(epoch)) co_return std::unexpected(ErrorCode::kNotLeaderOrFollower);
+  }
   if (const auto end = partition->unflushed_acknowledged_end(); end && item.isolation && !wants_start) {
     const auto visible = co_await partition->wait_visible(*end, kMaxFlushWait);
     if (!visible)

@@ -15,6 +15,8 @@ Answer<protocol::ApiVersionsResponse> handle_api_versions(RequestContext& ctx,
   if (metadata::has_demotion_tag(request.unknown_tags)) {  // a peer's ping
     // A quota's delay would look like a slow link.
     ctx.is_exempt = ctx.listener() == ctx.broker.replication_config().inter_broker_listener;
+    bool& is_replica = ctx.request.connection().is_replica;
+    if (ctx.is_exempt && !is_replica) is_replica = access_of(ctx).allows_cluster(AclOperation::kClusterAction, Audit::kSilent);
     protocol::ApiVersionsResponse pong;
     pong.unknown_tags.push_back({metadata::kDemotionTag, {}});
     co_return pong;

@@ -4,13 +4,10 @@
 #include <chrono>
 #include <utility>
 
-#include <base/collections.h>
-#include <base/log.h>
 #include <protocol/messages/broker_heartbeat_request.h>
 
 #include "node/broker_part.h"
 #include "node/quorum_part.h"
-#include "node/watchdog.h"
 
 namespace dohle::broker {
 namespace {
@@ -23,8 +20,6 @@ constexpr std::chrono::seconds kCatchUpAftermath{3};
 constexpr std::chrono::seconds kCatchUpStallAftermath{30};
 // With a very low threshold, the sleep between two reports would otherwise count as a pause.
 constexpr runtime::Duration kMinNoticedPause = 2 * metadata::kDelayReportInterval;
-// The shards repeat the signal of a drain every 100 ms.
-constexpr std::chrono::milliseconds kDrainSignalLifetime{400};
 
 }  // namespace
 
@@ -40,93 +35,79 @@ void DelayReporter::configure(const config::ServerConfig& current) {
 
 runtime::Task<void> DelayReporter::stop() {
   config_.close();
-  stop_.stop();
+  is_stopped_ = true;
   return gate_.wait_empty();
 }
 
-runtime::Task<void> DelayReporter::run() {
-  const auto pass = gate_.enter();
-  runtime::Duration paused_for;
-  while (!stop_.stopped()) {
-    metadata::DelayReport report = measure(paused_for);
-    const runtime::MonotonicTime now = parts_.clock.now();
-    const bool has_peers = parts_.quorum.metadata(0).image()->cluster().brokers.size() > 1;
-    if (has_peers && !is_sending_ && now >= next_report_at_ && parts_.lifecycle.controller_has_calls()) {
-      runtime::spawn(send(std::move(report)));
-    }
-    if (now - verdicts_at_ > kVerdictLifetime) verdicts_.reset();
-    publish();
-    const metadata::DemotionLimits limits = published_.verdicts.limits;
-    const bool can_be_demoted = has_peers && limits.is_enabled();
-    parts_.broker.broker().session().note_awake(
-        now, can_be_demoted ? std::optional(std::max(limits.silence(), kMinNoticedPause)) : std::nullopt);
-    const runtime::Duration interval = metadata::kDelayReportInterval * (has_peers ? 1 : 4);
-    co_await runtime::sleep_for(interval, &stop_);
-    const runtime::Duration lateness = parts_.clock.now() - (now + interval);
-    paused_for = lateness > metadata::kDelayReportInterval ? lateness : runtime::Duration(0);
-  }
+bool DelayReporter::has_peers() const { return parts_.quorum.metadata(0).image()->cluster().brokers.size() > 1; }
+
+std::optional<runtime::MonotonicTime> DelayReporter::silence_deadline(runtime::MonotonicTime from) const {
+  if (!has_peers() || !limits().is_enabled()) return std::nullopt;
+  return from + std::max(limits().silence(), kMinNoticedPause);
 }
 
-metadata::DelayReport DelayReporter::measure(runtime::Duration paused_for) {
+void DelayReporter::report(std::map<std::string, metadata::Delay> flushes, runtime::Duration paused_for) {
+  if (is_stopped_) return;
   Broker& broker = parts_.broker.broker();
   const runtime::MonotonicTime now = parts_.clock.now();
-  replication::PaceSignals& signals = broker.pace_signals();
+  const replication::RepeatedSignal& backlog = broker.pace_signals().backlog();
+  if (backlog.was_within(kCatchUpStallAftermath, now)) {
+    for (auto& [path, delay] : flushes) delay.stalls = 0;
+  }
   metadata::DelayReport report{.broker_epoch = parts_.lifecycle.broker_epoch(),
                                .limits = limits_,
-                               .is_catching_up = signals.backlog().was_within(kCatchUpAftermath, now),
-                               .is_draining = signals.drain().was_within(kDrainSignalLifetime, now),
+                               .is_catching_up = backlog.was_within(kCatchUpAftermath, now),
+                               .flushes = std::move(flushes),
+                               .peers = parts_.quorum.broker_watch().measure(limits(), paused_for),
                                .demotions = published_.verdicts.demotions};
-  const metadata::DemotionLimits limits = verdicts_ ? limits_.relaxed_by(verdicts_->limits) : limits_;
-  report.peers = parts_.quorum.broker_watch().measure(limits, paused_for);
-  bool is_metadata_disk_hung = false;
-  for (const auto& disk : parts_.watchdog.disks()) {
-    const storage::LogDirectory& directory = disk->directory();
-    // Behind unflushed records, even a healthy disk can take seconds for a flush.
-    if (directory.offline() || !commits_wait_for_flush_) continue;
-    metadata::Delay delay = disk->measure(limits, paused_for > runtime::Duration(0));
-    if (signals.backlog().was_within(kCatchUpStallAftermath, now)) delay.stalls = 0;
-    if (broker.logs().directory(directory.id()) != nullptr) report.flushes[directory.path()] = delay;
-    if (&directory == &broker.logs().metadata_directory()) is_metadata_disk_hung = delay.waiting >= limits.hung_disk();
+  if (!has_peers() || !parts_.lifecycle.controller_has_calls()) {
+    set_verdicts(nullptr, now);
+  } else if (!is_sending_ && now >= next_report_at_) {
+    runtime::spawn(send(std::move(report)));
   }
-  relieve_quorum(limits.is_enabled() && is_metadata_disk_hung);
-  return report;
+  if (now - verdicts_at_ > kVerdictLifetime) verdicts_.reset();
+  publish();
 }
 
-// A demoted node must learn of the elections even if its disk hangs, and must not make them wait for its link.
-void DelayReporter::relieve_quorum(bool is_metadata_disk_hung) {
-  raft::RaftNode& raft = parts_.quorum.raft();
-  const auto* own = find_or_null(published_.verdicts.demotions, parts_.broker.broker().id().value());
-  raft.set_disk_hung(own != nullptr && is_metadata_disk_hung);
-  if (own == nullptr) has_resigned_ = false;
-  if (own == nullptr || own->cause != metadata::DemotionCause::kLink) return;
-  // Only once, because it may be the only voter that can win.
-  if (!raft.is_leader() || raft.voters().size() < 2 || std::exchange(has_resigned_, true)) return;
-  log::warn("broker", "Resigning as the active controller, because this node's link is slow.");
-  raft.resign(raft.leader_and_epoch().epoch);
+void DelayReporter::set_leaving(bool is_leaving) {
+  if (std::exchange(is_leaving_, is_leaving) != is_leaving && !is_stopped_) publish();
 }
 
 runtime::Task<void> DelayReporter::send(metadata::DelayReport report) {
   const auto pass = gate_.enter();
   protocol::BrokerHeartbeatRequest request;
   request.broker_id = parts_.broker.broker().id().value();
+  const auto* own = parts_.quorum.metadata(0).image()->cluster().broker(request.broker_id);
+  parts_.broker.broker().early_acks().add_to(report, own == nullptr ? 0 : own->early_ack_topics.version);
   metadata::add_delay_report(request.unknown_tags, report);
   is_sending_ = true;
+  const runtime::MonotonicTime sent_at = parts_.clock.now();
   auto sent = parts_.quorum.result_channel().send(request, {.api_version = request.kMaxVersion});
   const auto response = co_await std::move(sent);
   is_sending_ = false;
-  if (!response || stop_.stopped()) co_return;
-  if (auto verdicts = metadata::read_demotion_verdicts(response->unknown_tags)) {
-    verdicts_ = std::move(verdicts);
-    verdicts_at_ = parts_.clock.now();
-    publish();
+  if (!response || is_stopped_) co_return;
+  if (const auto verdicts = metadata::read_demotion_verdicts(response->unknown_tags)) {
+    set_verdicts(&*verdicts, sent_at);
   } else if (response->error_code != number(protocol::ErrorCode::kNotController)) {
     next_report_at_ = parts_.clock.now() + kRejectedReportPause;
   }
 }
 
+void DelayReporter::set_verdicts(const metadata::DemotionVerdicts* verdicts, runtime::MonotonicTime sent_at) {
+  Broker& broker = parts_.broker.broker();
+  broker.early_acks().set_logged(verdicts != nullptr && verdicts->logs_early_acks);
+  if (verdicts != nullptr) {
+    verdicts_ = *verdicts;
+    verdicts_at_ = parts_.clock.now();
+    publish();
+  }
+  broker.session().reported(verdicts != nullptr ? silence_deadline(sent_at) : std::nullopt, parts_.clock.now());
+}
+
 void DelayReporter::publish() {
   replication::DemotionView view{.verdicts = verdicts_.value_or(metadata::DemotionVerdicts{.limits = limits_}),
-                                 .participants = parts_.quorum.broker_watch().participants()};
+                                 .participants = parts_.quorum.broker_watch().participants(),
+                                 .is_leaving = is_leaving_};
   if (view == published_) return;
   metadata::log_demotions(published_.verdicts.demotions, view.verdicts.demotions);
   published_ = std::move(view);

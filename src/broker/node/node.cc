@@ -553,8 +553,8 @@ runtime::Task<Result<>> NodeOfRoles::begin_serving() {
       std::make_unique<ControllerCalls>(ControllerCalls::Parts{*quorum_, *broker_, *lifecycle_, config_.node_id()});
   controller_calls_->start();
   delay_reporter_ = std::make_unique<DelayReporter>(
-      DelayReporter::Parts{shards_.at(0).clock(), *quorum_, *broker_, *watchdog_, *lifecycle_});
-  delay_reporter_->start();
+      DelayReporter::Parts{shards_.at(0).clock(), *quorum_, *broker_, *lifecycle_});
+  watchdog_->start_reports(*delay_reporter_);
   co_return Result<>{};
 }
 
@@ -735,6 +735,7 @@ runtime::Task<void> NodeOfRoles::stop() {
   // A controller whose log has failed moves nothing.
   if (lifecycle_) {
     if (!logs_->metadata_directory().offline() && config_.values().get_bool("controlled.shutdown.enable")) {
+      if (watchdog_) co_await watchdog_->drain();
       co_await lifecycle_->controlled_shutdown(given_up_ ? kUnwantedShutdownLimit : kControlledShutdownLimit);
     }
     if (server_) server_->stop_accepting();

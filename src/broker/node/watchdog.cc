@@ -4,18 +4,23 @@
 #include <chrono>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/mark.h>
 #include <metadata/features.h>
 
 #include "authentication/node_security.h"
 #include "node/broker_part.h"
+#include "node/delay_reporter.h"
 #include "node/quorum_part.h"
 
 namespace dohle::broker {
 namespace {
 
-constexpr runtime::Duration kWatchdogTick = std::chrono::milliseconds(500);
+constexpr runtime::Duration kProbeInterval = 2 * metadata::kDelayReportInterval;
+// By then, followers that make no progress have left the ISR by Kafka's default.
+constexpr std::chrono::seconds kMaxShutdownDrain{60};
+constexpr std::chrono::milliseconds kShutdownDrainCheckInterval{5};
 constexpr std::chrono::minutes kDescriptorShortageMemory{1};
 
 runtime::Task<runtime::Unit> metadata_applied(BrokerShard* shard) {
@@ -53,12 +58,29 @@ runtime::Task<void> Watchdog::stop() {
 // Waits are counted in ticks, so that a pause of the whole process is not blamed on a disk or a shard.
 runtime::Task<void> Watchdog::run() {
   const auto pass = gate_.enter();
-  do {
-    watch_disks(kWatchdogTick);
-    watch_shards(kWatchdogTick);
-    if (parts_.is_short_of_descriptors && parts_.is_short_of_descriptors()) parts_.server.evict_connections();
-    hand_over_if_unfit();
-  } while (co_await runtime::sleep_for(kWatchdogTick, &stop_) && !stop_.stopped());
+  const runtime::Clock& clock = parts_.shards.at(0).clock();
+  runtime::Duration paused_for;
+  runtime::Duration since_probes = kProbeInterval;
+  while (!stop_.stopped()) {
+    if (since_probes >= kProbeInterval) {
+      since_probes = {};
+      watch_disks(kProbeInterval);
+      watch_shards(kProbeInterval);
+      if (parts_.is_short_of_descriptors && parts_.is_short_of_descriptors()) parts_.server.evict_connections();
+    }
+    const runtime::MonotonicTime now = clock.now();
+    if (reporter_ != nullptr) {
+      parts_.broker.broker().session().note_awake(reporter_->silence_deadline(now), now);
+      reporter_->report(measure_flushes(paused_for > runtime::Duration(0)), paused_for);
+    }
+    apply(metadata::decide_fitness(fitness_evidence()));
+    const bool has_peers = reporter_ != nullptr && reporter_->has_peers();
+    const runtime::Duration interval = has_peers ? metadata::kDelayReportInterval : kProbeInterval;
+    co_await runtime::sleep_for(interval, &stop_);
+    since_probes += interval;
+    const runtime::Duration lateness = clock.now() - (now + interval);
+    paused_for = lateness > metadata::kDelayReportInterval ? lateness : runtime::Duration(0);
+  }
 }
 
 void Watchdog::watch_disks(runtime::Duration elapsed) {
@@ -66,10 +88,22 @@ void Watchdog::watch_disks(runtime::Duration elapsed) {
     const storage::Disk& state = disk->directory().disk();
     const bool was_stalled = state.is_stalled();
     disk->tick(elapsed);
-    if (!state.is_stalled()) continue;
-    if (!was_stalled) parts_.broker.directory_stalled();
-    if (&disk->directory() == &parts_.logs.metadata_directory()) parts_.quorum.raft().on_disk_stalled();
+    if (state.is_stalled() && !was_stalled) parts_.broker.directory_stalled();
   }
+}
+
+std::map<std::string, metadata::Delay> Watchdog::measure_flushes(bool was_paused) {
+  std::map<std::string, metadata::Delay> flushes;
+  const metadata::DemotionLimits limits = reporter_->limits();
+  is_metadata_disk_hung_ = false;
+  for (const auto& disk : disks_) {
+    const storage::LogDirectory& directory = disk->directory();
+    if (directory.offline() || !reporter_->compares_disks()) continue;
+    const metadata::Delay delay = disk->measure(limits, was_paused);
+    if (parts_.logs.directory(directory.id()) != nullptr) flushes[directory.path()] = delay;
+    if (&directory == &parts_.logs.metadata_directory()) is_metadata_disk_hung_ = delay.waiting >= limits.hung_disk();
+  }
+  return flushes;
 }
 
 bool Watchdog::has_stalled_disk() const {
@@ -113,27 +147,53 @@ runtime::Task<void> Watchdog::ping_shard(std::size_t shard) {
   waits = {};
 }
 
-// Replicas on a stalled or failed disk leave their ISRs one by one. Below metadata.version 3.7-IV2 they cannot, so the
-// whole broker has itself fenced.
-void Watchdog::hand_over_if_unfit() {
+metadata::FitnessEvidence Watchdog::fitness_evidence() const {
+  const metadata::ImageRef image = parts_.quorum.metadata(0).image();
+  const std::int32_t self = parts_.broker.broker().id().value();
+  const auto* demotion = find_or_null(parts_.broker.demotions(), self);
+  const auto is_other_broker = [self](const auto& entry) { return entry.first != self && !entry.second->fenced; };
+  const auto is_offline = [](const auto& disk) { return disk->directory().offline(); };
+  return {.is_metadata_disk_stalled = parts_.logs.metadata_directory().disk().is_stalled(),
+          .is_metadata_disk_hung = is_metadata_disk_hung_,
+          .has_unusable_disk = has_stalled_disk() || std::ranges::any_of(disks_, is_offline),
+          .has_frozen_shard = blocked_shard_ && shard_waits_[*blocked_shard_].to_run,
+          .has_blocked_shard = blocked_shard_.has_value(),
+          .demotion = demotion != nullptr ? std::optional(demotion->cause) : std::nullopt,
+          .has_other_voter = parts_.quorum.raft().voters().size() > 1,
+          .has_other_broker = std::ranges::any_of(image->cluster().brokers, is_other_broker),
+          .can_withdraw = metadata::MetadataVersion(image->features().metadata_version()).has_directory_assignment()};
+}
+
+void Watchdog::apply(const metadata::Fitness& fitness) {
   raft::RaftNode& raft = parts_.quorum.raft();
-  // The controller responds only when all its shards have the metadata.
-  const bool has_frozen_shard = blocked_shard_ && shard_waits_[*blocked_shard_].to_run;
-  if (has_frozen_shard && raft.is_leader() && raft.voters().size() > 1) raft.resign(raft.leader_and_epoch().epoch);
-  if (lifecycle_ == nullptr) return;
-  bool is_unfit = false;
-  const bool has_failed_disk =
-      std::ranges::any_of(disks_, [](const auto& disk) { return disk->directory().offline(); });
-  if (blocked_shard_ || has_stalled_disk() || has_failed_disk) {
-    const metadata::ImageRef image = parts_.quorum.metadata(0).image();
-    const bool can_withdraw =
-        metadata::MetadataVersion(image->features().metadata_version()).has_directory_assignment();
-    const bool has_successor = std::ranges::any_of(image->cluster().brokers, [this](const auto& entry) {
-      return entry.first != parts_.broker.broker().id().value() && !entry.second->fenced;
-    });
-    is_unfit = has_successor && (blocked_shard_ || !can_withdraw);
+  raft.set_disk_hung(fitness.bypasses_metadata_disk);
+  if (fitness.resignation_cause.empty()) {
+    has_resigned_ = false;
+  } else if (raft.is_leader() && !(std::exchange(has_resigned_, true) && fitness.resigns_once)) {
+    log::warn("broker", "Resigning as the active controller, because {}.", fitness.resignation_cause);
+    raft.resign(raft.leader_and_epoch().epoch);
   }
-  lifecycle_->set_unfit(is_unfit);
+  if (reporter_ != nullptr) reporter_->set_leaving(is_stopping_ || fitness.gives_up_session);
+  const bool has_drained = !parts_.broker.broker().early_acks().has_pins();
+  if (lifecycle_ != nullptr) lifecycle_->set_unfit(fitness.gives_up_session && has_drained);
+}
+
+// Without a controller, no leadership moves, and no follower that is gone leaves an ISR.
+runtime::Task<void> Watchdog::drain() {
+  if (reporter_ == nullptr) co_return;
+  is_stopping_ = true;
+  reporter_->set_leaving(true);
+  Broker& broker = parts_.broker.broker();
+  const runtime::Clock& clock = parts_.shards.at(0).clock();
+  const runtime::MonotonicTime deadline = clock.now() + kMaxShutdownDrain;
+  while (broker.early_acks().has_pins()) {
+    if (clock.now() >= deadline || broker.session().has_expired(clock.now())) {
+      DOHLE_MARK("broker.stopped_without_drain");
+      log::warn("broker", "Stopping although followers may lack records that were acknowledged with acks=1.");
+      break;
+    }
+    co_await runtime::sleep_for(kShutdownDrainCheckInterval);
+  }
 }
 
 metadata::NodeEvidence Watchdog::evidence() const {

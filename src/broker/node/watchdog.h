@@ -1,14 +1,17 @@
-// Watchdog: collects the evidence about this node's disks, shards and descriptors, and hands the node's work over when
-// one of them hangs (docs/decisions/013-withdrawn-replicas.md). On shard 0.
+// Watchdog: the one loop that measures this node's disks, shards, descriptors and pauses, has a broker's measurements
+// reported, and applies metadata::decide_fitness(). On shard 0.
 #pragma once
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include <metadata/broker_lifecycle.h>
+#include <metadata/fitness.h>
 #include <metadata/node_health.h>
 #include <runtime/shard.h>
 #include <runtime/sync.h>
@@ -20,6 +23,7 @@
 namespace dohle::broker {
 
 class BrokerPart;
+class DelayReporter;
 class QuorumPart;
 
 class Watchdog {
@@ -38,6 +42,10 @@ class Watchdog {
 
   // Once the logs are loaded. `lifecycle` is null on a dedicated controller.
   void start(metadata::BrokerLifecycle* lifecycle);
+  // Once the broker serves requests. `reporter` outlives stop().
+  void start_reports(DelayReporter& reporter) { reporter_ = &reporter; }
+  // Before a controlled shutdown. Waits until the followers have what this broker has acknowledged early.
+  [[nodiscard]] runtime::Task<void> drain();
   // Completes when every disk has been probed once, or after a second.
   [[nodiscard]] runtime::Task<void> first_probes();
   // Ends the ticks, and waits for the probes that are running.
@@ -45,7 +53,6 @@ class Watchdog {
 
   // Without the phase and the role. Does no I/O.
   [[nodiscard]] metadata::NodeEvidence evidence() const;
-  [[nodiscard]] const std::vector<std::unique_ptr<DiskWatch>>& disks() { return disks_; }
 
  private:
   // How long the pending messages to a shard have waited; empty if none is pending.
@@ -58,11 +65,17 @@ class Watchdog {
   void watch_disks(runtime::Duration elapsed);
   void watch_shards(runtime::Duration elapsed);
   runtime::Task<void> ping_shard(std::size_t shard);
-  void hand_over_if_unfit();
+  [[nodiscard]] std::map<std::string, metadata::Delay> measure_flushes(bool was_paused);
+  [[nodiscard]] metadata::FitnessEvidence fitness_evidence() const;
+  void apply(const metadata::Fitness& fitness);
   [[nodiscard]] bool has_stalled_disk() const;
 
   Parts parts_;
   metadata::BrokerLifecycle* lifecycle_ = nullptr;
+  DelayReporter* reporter_ = nullptr;
+  bool is_metadata_disk_hung_ = false;
+  bool has_resigned_ = false;  // for the current cause
+  bool is_stopping_ = false;
   std::vector<std::unique_ptr<DiskWatch>> disks_;
   std::vector<ShardWaits> shard_waits_;
   std::optional<std::size_t> blocked_shard_;

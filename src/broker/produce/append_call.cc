@@ -48,13 +48,12 @@ ErrorCode code_of(const Error& error) {
 }
 
 // The producer may have continued with another leader. OUT_OF_ORDER_SEQUENCE_NUMBER would stop it.
-runtime::Task<AppendOutcome> reject_as_leader(BrokerShard& shard, replication::LeadershipClaim claim,
-                                              AppendOutcome rejection) {
-  const std::vector<bool> confirmed = co_await shard.leadership_check().confirm({std::move(claim)});
-  co_return confirmed.front() ? std::move(rejection) : refuse(ErrorCode::kNotLeaderOrFollower);
+runtime::Task<AppendOutcome> reject_as_leader(BrokerShard& shard, PartitionRef partition, AppendOutcome rejection) {
+  const bool leads = co_await shard.leadership_check().confirm(*partition, replication::LeadershipCheck::Response::kFinal);
+  co_return leads ? std::move(rejection) : refuse(ErrorCode::kNotLeaderOrFollower);
 }
 
-runtime::ValueTask<AppendOutcome> refuse(BrokerShard& shard, const replication::Partition& partition,
+runtime::ValueTask<AppendOutcome> refuse(BrokerShard& shard, replication::Partition& partition,
                                          storage::AppendFailure failure) {
   AppendOutcome out = refuse(code_of(failure.error));
   if (tells_log_start(out.error)) out.log_start = partition.log().log_start();
@@ -62,10 +61,7 @@ runtime::ValueTask<AppendOutcome> refuse(BrokerShard& shard, const replication::
   if (!failure.record_errors.empty()) out.error_message = std::move(failure.error.message);
   out.record_errors = std::move(failure.record_errors);
   if (out.error != ErrorCode::kOutOfOrderSequenceNumber) return out;
-  if (!partition.is_leader() || shard.broker().session().may_be_over(shard.shard().clock().now())) {
-    return refuse(ErrorCode::kNotLeaderOrFollower);
-  }
-  return reject_as_leader(shard, replication::LeadershipClaim(partition), std::move(out));
+  return reject_as_leader(shard, partition.shared_from_this(), std::move(out));
 }
 
 // What a batch may cost before other requests: about the time of a small fsync.
@@ -96,11 +92,25 @@ runtime::Task<AppendOutcome> answer_when_reached(PartitionRef partition, Offset 
   co_return out;
 }
 
-// After a pause, another broker may lead already, and would never get the record. So acks=1 waits as acks=all does.
-bool waits_for_replicas(BrokerShard& shard, const AppendItem& item, const replication::Partition& partition) {
-  if (item.acks != 1) return item.acks == kAllReplicas;
-  return partition.in_sync().isr_size() > 1 && partition.has_enough_in_sync() &&
-         shard.broker().session().was_paused(shard.shard().clock().now());
+// For acks=1 and acks=0. After a pause, another broker may lead already, and would never get the record.
+bool may_respond_early(BrokerShard& shard, replication::Partition& partition, bool expects_response) {
+  if (!partition.may_acknowledge_early(expects_response)) return false;
+  return partition.in_sync().isr_size() < 2 || !partition.has_enough_in_sync() ||
+         !shard.broker().session().was_paused(shard.shard().clock().now());
+}
+
+// Responds to acks=1 once the ISR has the records, or once it may respond without that.
+runtime::Task<AppendOutcome> answer_when_safe(BrokerShard& shard, PartitionRef partition, Offset end,
+                                              std::chrono::milliseconds timeout, AppendOutcome out) {
+  constexpr std::chrono::milliseconds kCheckInterval{100};
+  for (;; timeout -= kCheckInterval) {
+    const auto replicated = co_await partition->wait_high_watermark(end, kCheckInterval);
+    const bool is_pending = !replicated && replicated.error().code == Errc::kTimedOut;
+    if (replicated || (is_pending && may_respond_early(shard, *partition, true))) co_return out;
+    if (is_pending && timeout > kCheckInterval) continue;
+    out.error = protocol::error_code_of(replicated.error(), protocol::ErrorFamily::kPartition);
+    co_return out;
+  }
 }
 
 void count_append(BrokerShard& shard, const TopicId& topic, const storage::AppendInfo& appended) {
@@ -117,9 +127,13 @@ runtime::ValueTask<AppendOutcome> answer(BrokerShard& shard, const AppendItem& i
   out.log_append_time_ms = appended->log_append_time;
   out.log_start = appended->log_start;
   const Offset end = appended->last_offset.next();
-  if (!waits_for_replicas(shard, item, partition) || partition.has_reached(end)) return out;
-  return answer_when_reached(partition.shared_from_this(), end, std::chrono::milliseconds(std::max(item.timeout_ms, 0)),
-                             std::move(out));
+  const std::chrono::milliseconds timeout(std::max(item.timeout_ms, 0));
+  if (item.acks != kAllReplicas) {
+    if (may_respond_early(shard, partition, item.acks == 1) || item.acks == 0) return out;
+    return answer_when_safe(shard, partition.shared_from_this(), end, timeout, std::move(out));
+  }
+  if (partition.has_reached(end)) return out;
+  return answer_when_reached(partition.shared_from_this(), end, timeout, std::move(out));
 }
 
 using SchemaCheck = runtime::Task<SchemaValidation::Rejection>;

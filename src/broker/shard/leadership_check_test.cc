@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <protocol/messages/fetch_request.h>
+#include <protocol/messages/list_offsets_request.h>
 #include <runtime/random.h>
 
 #include "replica_world.h"
@@ -53,6 +54,34 @@ TEST_P(LeadershipCheckTest, AReplacedLeaderRedirectsClientsWithinItsSession) {
   ASSERT_FALSE(world.session(1).may_be_over(world.now()));
   EXPECT_EQ(world.fetch(1, "t", 2).error, ErrorCode::kNotLeaderOrFollower);
   EXPECT_EQ(world.produce_in_order(1, "t", 2), ErrorCode::kNotLeaderOrFollower);
+}
+
+ErrorCode list_latest_offset(ReplicaWorld& world, std::int32_t broker) {
+  protocol::ListOffsetsRequest request;
+  request.replica_id = -1;
+  auto& topic = request.topics.emplace_back();
+  topic.name = "t";
+  topic.partitions.emplace_back().timestamp = -1;
+  return protocol::error_code_from(world.call(broker, request, 7).topics.at(0).partitions.at(0).error_code);
+}
+
+TEST_P(LeadershipCheckTest, WithoutAControllerOnlyAReplacedLeaderStopsListingOffsets) {
+  ReplicaWorld world(3, GetParam());
+  world.create_topic("t", {1, 2, 3});
+  ASSERT_EQ(world.produce_in_order(1, "t", 0), ErrorCode::kNone);
+  world.session(1).heard(world.now(), world.now());
+  world.cut_off(1, true);
+  world.advance(seconds(10));
+  EXPECT_EQ(list_latest_offset(world, 1), ErrorCode::kNone);
+  world.give_up(1);
+  EXPECT_EQ(list_latest_offset(world, 1), ErrorCode::kNotLeaderOrFollower);
+}
+
+TEST_P(LeadershipCheckTest, AFollowerLeavesOffsetsBeyondItsLogToTheLeader) {
+  ReplicaWorld world(3, GetParam());
+  world.create_topic("t", {1, 2, 3});
+  ASSERT_EQ(world.produce_in_order(1, "t", 0), ErrorCode::kNone);
+  EXPECT_EQ(world.fetch(2, "t", 9, "b").error, ErrorCode::kNotLeaderOrFollower);
 }
 
 TEST_P(LeadershipCheckTest, AReplacedLeaderRedirectsClientsAfterItsFollowersWereReassigned) {

@@ -18,7 +18,28 @@ storage::AppendOptions append_options(const coordinator::TransactionCheck& check
           .transaction = {.must_be_open = check.must_be_open, .guard = check.guard, .version = check.version}};
 }
 
+runtime::Task<bool> confirm_leadership(BrokerShard* home, TopicIdPartition id) {
+  const auto leader = home->leader_of(id);
+  if (!leader) co_return false;
+  co_return co_await home->leadership_check().confirm(**leader, replication::LeadershipCheck::Response::kOrdinary);
+}
+
+runtime::Task<bool> still_leads(BrokerShard* here, std::string topic_name, std::int32_t partition) {
+  const auto* topic = here->image()->topics().find(topic_name);
+  if (topic == nullptr) co_return false;
+  const TopicIdPartition id{topic->id, partition};
+  BrokerShard* const home = &here->broker().at(here->broker().shard_of(id));
+  co_return co_await runtime::submit_to(home->shard(), [home, id] { return confirm_leadership(home, id); });
+}
+
 }  // namespace
+
+coordinator::Placement LedPartitions::placement() const {
+  return {.partitions = [this] { return count(); },
+          .shard_of = [this](std::int32_t partition) { return shard_of(partition); },
+          .is_in_doubt = [this] { return here_.leadership_check().is_in_doubt(); },
+          .still_leads = [this](std::int32_t partition) { return still_leads(&here_, topic_, partition); }};
+}
 
 bool LedPartitions::add(const PartitionRef& partition) {
   if (partition->topic() != topic_) return false;

@@ -33,9 +33,7 @@ class LedPartitions final : public coordinator::PartitionWriter {
   [[nodiscard]] std::int32_t count() const;
   // This shard when nobody knows: the coordinator here then says NOT_COORDINATOR.
   [[nodiscard]] std::size_t shard_of(std::int32_t partition) const;
-  [[nodiscard]] coordinator::Placement placement() const {
-    return {[this] { return count(); }, [this](std::int32_t partition) { return shard_of(partition); }};
-  }
+  [[nodiscard]] coordinator::Placement placement() const;
 
   // Advances the log start offset to `offset`, which is committed. Followers learn of it with their next fetch.
   [[nodiscard]] Result<> delete_records(std::int32_t partition, Offset offset);

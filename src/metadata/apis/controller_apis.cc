@@ -191,6 +191,7 @@ runtime::Task<std::optional<Writer>> ControllerApis::to_controller(Request reque
   context.client_host = request.host;
   context.forwarded = request.forwarded;
   context.token_authenticated = request.token_authenticated;
+  context.connection = request.connection;
   const auto response = co_await around_.controller.handle(*decoded, std::move(context));
   Writer writer = encode(request.header, response);
   if (observer_) observer_(request, writer.bytes());

@@ -21,6 +21,7 @@ constexpr std::string_view kModule = "metadata";
 constexpr std::size_t kMaxElectionsAtOnce = 1000;
 // Between batches of preferred elections, so that the quorum and the brokers are served during a million of them.
 constexpr std::chrono::milliseconds kElectionBatchPause{10};
+constexpr std::chrono::seconds kRebalanceOfferTime{5};
 
 }  // namespace
 
@@ -228,7 +229,8 @@ void Controller::fence_stale_brokers() {
 }
 
 void Controller::broker_has_ended(std::int32_t broker, std::int64_t epoch) {
-  if (term_ == nullptr) return;
+  // A firewall can refuse connections too.
+  if (term_ == nullptr || term_->calls.is_polling({broker, epoch})) return;
   RecordList records;
   managers_->cluster.fence_ended(term_->view(), {broker, epoch}, term_->heartbeats, records);
   static_cast<void>(append(std::move(records)));
@@ -244,6 +246,7 @@ void Controller::elect_preferred_leaders() {
       if (!self->append(std::move(records))) co_return;
       if (next) co_await runtime::sleep_for(kElectionBatchPause, &term->stop);
     } while (next && self->term_ == term);
+    term->rebalance_until = self->shard_.clock().now() + kRebalanceOfferTime;
   };
   runtime::spawn(elect_in_batches(gate_.enter(), this, term_));
 }

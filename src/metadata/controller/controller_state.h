@@ -68,6 +68,7 @@ struct Controller::Term {
   const PartitionIndex& index;
   BrokerHeartbeats heartbeats;
   DemotionPolicy demotion;
+  runtime::MonotonicTime rebalance_until;  // leaders are asked to offer their partitions to the preferred replicas
   BrokerCalls calls;
   // A broker is unfenced once its metadata has reached this: at or after its registration record.
   std::map<std::int32_t, Offset> registration_offsets;

@@ -215,6 +215,24 @@ TEST_F(ControllerTest, AHeartbeatCanReportThatABrokerHasEnded) {
   EXPECT_FALSE(metadata.image()->cluster().is_active(1));
 }
 
+TEST_F(ControllerTest, ABrokerThatStillPollsIsNotFencedForRefusedConnections) {
+  const auto is_closed = std::make_shared<std::atomic<bool>>(false);
+  protocol::BrokerHeartbeatRequest poll;
+  poll.broker_id = 1;
+  add_call_frame(poll.unknown_tags, {.broker_epoch = broker_epoch});
+  runtime::spawn([](Controller* to, const protocol::BrokerHeartbeatRequest* request, ClosedFlag connection) -> runtime::Task<void> {
+    static_cast<void>(co_await to->handle(*request, {.api_version = 1, .connection = connection}));
+  }(&controller, &poll, is_closed));
+  controller.broker_has_ended(1, broker_epoch);
+  shards.run_until_idle();
+  EXPECT_TRUE(metadata.image()->cluster().is_active(1));
+  *is_closed = true;
+  controller.broker_has_ended(1, broker_epoch);
+  controller.close_broker_calls();
+  shards.run_until_idle();
+  EXPECT_FALSE(metadata.image()->cluster().is_active(1));
+}
+
 TEST_F(ControllerTest, OneOfThreeBrokersCannotHaveAnotherFenced) {
   register_broker(2);
   register_broker(3);

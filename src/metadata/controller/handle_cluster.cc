@@ -50,7 +50,7 @@ void Controller::on_ended_report(std::int32_t reporter, std::int32_t broker, std
   if (term_->calls.add_ended_report({broker, epoch}, reporter) > 1 || watchers < 2) broker_has_ended(broker, epoch);
 }
 
-runtime::Task<protocol::BrokerHeartbeatResponse> Controller::exchange_call(std::int32_t broker, CallFrame frame) {
+runtime::Task<protocol::BrokerHeartbeatResponse> Controller::exchange_call(std::int32_t broker, CallFrame frame, ClosedFlag connection) {
   using Response = protocol::BrokerHeartbeatResponse;
   const auto pass = gate_.enter();
   const std::shared_ptr<Term> term = term_;
@@ -58,17 +58,17 @@ runtime::Task<protocol::BrokerHeartbeatResponse> Controller::exchange_call(std::
   if (const ApiError error = term->view().check_broker_epoch(broker, frame.broker_epoch); error.failed()) {
     co_return Response{.error_code = error.number()};
   }
-  const CallFrame call = co_await term->calls.exchange(broker, std::move(frame));
+  const CallFrame call = co_await term->calls.exchange(broker, std::move(frame), std::move(connection));
   Response response;
   add_call_frame(response.unknown_tags, call);
   co_return response;
 }
 
 runtime::Task<protocol::BrokerHeartbeatResponse> Controller::execute(const protocol::BrokerHeartbeatRequest& request,
-                                                                     ControllerRequestContext /*context*/) {
+                                                                     ControllerRequestContext context) {
   using Response = protocol::BrokerHeartbeatResponse;
   if (auto frame = read_call_frame(request.unknown_tags)) {
-    co_return co_await exchange_call(request.broker_id, std::move(*frame));
+    co_return co_await exchange_call(request.broker_id, std::move(*frame), std::move(context.connection));
   }
   if (auto report = read_delay_report(request.unknown_tags)) {
     co_return take_delay_report(request.broker_id, std::move(*report));

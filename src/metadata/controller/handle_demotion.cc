@@ -1,11 +1,14 @@
 // Controller: the brokers' delay reports, and what follows from a demotion.
 #include <algorithm>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include <base/collections.h>
 #include <base/log.h>
 #include <controller/controller_state.h>
 #include <metadata/node_health.h>
+#include <protocol/metadata_records.h>
 
 namespace dohle::metadata {
 
@@ -18,14 +21,33 @@ protocol::BrokerHeartbeatResponse Controller::take_delay_report(std::int32_t bro
   const runtime::MonotonicTime now = shard_.clock().now();
   DemotionPolicy& policy = term_->demotion;
   const Demotions before = policy.verdicts().demotions;
+  const EarlyAckTopics list = std::exchange(report.early_ack_topics, {});
+  std::vector<TopicIdPartition> offers = std::exchange(report.offers, {});
   policy.on_report(broker, std::move(report), term_->image->cluster(), now);
   // A node that is also a broker logs the verdicts when it receives them.
   if (term_->image->cluster().broker(config_.node_id) == nullptr) log_demotions(before, policy.verdicts().demotions);
+  DemotionVerdicts verdicts = policy.verdicts();
+  verdicts.is_rebalancing = now < term_->rebalance_until;
   protocol::BrokerHeartbeatResponse response;
-  add_demotion_verdicts(response.unknown_tags, policy.verdicts());
+  add_demotion_verdicts(response.unknown_tags, verdicts);
+
+  const BrokerRegistration& registration = *term_->image->cluster().broker(broker);
+  if (list.version < registration.early_ack_topics.version) offers.clear();
+  if (list.version > registration.early_ack_topics.version) {
+    protocol::BrokerRegistrationChangeRecord change{.broker_id = broker, .broker_epoch = registration.epoch};
+    add_early_ack_topics(change.unknown_tags, list);
+    RecordList records;
+    records.add(change, 0);
+    if (!append(std::move(records))) return response;
+  }
+  std::vector<std::int32_t> due = policy.take_due_handovers(now);
+  const bool wants_offers = verdicts.is_rebalancing || verdicts.demotions.contains(broker);
+  if (wants_offers && !offers.empty() && std::ranges::count(due, broker) == 0) due.push_back(broker);
   RecordList records;
-  for (const std::int32_t id : policy.take_due_handovers(now)) {
-    managers_->partitions.move_leaderships_from(term_->view(), id, records);
+  for (const std::int32_t id : due) {
+    const Election election = verdicts.demotions.contains(id) ? Election::kHandover : Election::kPreferred;
+    const std::span<const TopicIdPartition> offered(offers.data(), id == broker ? offers.size() : 0);
+    managers_->partitions.move_leaderships_from(term_->view(), id, offered, election, records);
   }
   static_cast<void>(append(std::move(records)));
   return response;

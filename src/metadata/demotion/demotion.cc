@@ -82,6 +82,24 @@ Demotions read_demotions(Reader& reader) {
   return demotions;
 }
 
+void write_topic_list(protocol::Writer& writer, const EarlyAckTopics& list) {
+  writer.write(list.version);
+  writer.write_bool(list.is_all);
+  writer.write(static_cast<std::uint16_t>(list.topics.size()));
+  for (const TopicId& topic : list.topics) writer.write_uuid(topic.uuid);
+}
+
+EarlyAckTopics read_topic_list(Reader& reader) {
+  EarlyAckTopics list{.version = reader.read<std::int64_t>(), .is_all = reader.read_bool()};
+  for (auto left = reader.read<std::uint16_t>(); left > 0 && reader.ok(); --left) {
+    list.topics.push_back({reader.read_uuid()});
+  }
+  if (list.version < 0 || list.topics.size() > EarlyAckTopics::kMaxTopics || !std::ranges::is_sorted(list.topics)) {
+    reader.set_failed();
+  }
+  return list;
+}
+
 std::optional<Reader> open_demotion_field(const protocol::UnknownTags& tags) {
   const auto* field = find_by(tags, &protocol::UnknownTag::tag, kDemotionTag);
   if (field == nullptr || field->data.size() > kMaxDemotionFieldBytes) return std::nullopt;
@@ -121,7 +139,7 @@ void add_delay_report(protocol::UnknownTags& tags, const DelayReport& report) {
   writer.write(report.broker_epoch);
   write_nanoseconds(writer, report.limits.stall);
   writer.write_bool(report.is_catching_up);
-  writer.write_bool(report.is_draining);
+  writer.write_bool(report.has_early_acks);
   writer.write(static_cast<std::uint16_t>(report.flushes.size()));
   for (const auto& [path, delay] : report.flushes) {
     write_demotion_text(writer, path);
@@ -134,6 +152,12 @@ void add_delay_report(protocol::UnknownTags& tags, const DelayReport& report) {
     write_delay(writer, peer.round_trip);
   }
   write_demotions(writer, report.demotions);
+  write_topic_list(writer, report.early_ack_topics);
+  writer.write(static_cast<std::uint16_t>(report.offers.size()));
+  for (const TopicIdPartition& offer : report.offers) {
+    writer.write_uuid(offer.topic.uuid);
+    writer.write(offer.partition);
+  }
   tags.push_back({kDemotionTag, Blob::copy_of(writer.bytes())});
 }
 
@@ -143,7 +167,7 @@ std::optional<DelayReport> read_delay_report(const protocol::UnknownTags& tags) 
   DelayReport report{.broker_epoch = reader->read<std::int64_t>(),
                      .limits = {read_nanoseconds(*reader)},
                      .is_catching_up = reader->read_bool(),
-                     .is_draining = reader->read_bool()};
+                     .has_early_acks = reader->read_bool()};
   for (auto left = reader->read<std::uint16_t>(); left > 0 && reader->ok(); --left) {
     Delay& delay = report.flushes[read_demotion_text(*reader)];
     delay = read_delay(*reader);
@@ -153,7 +177,12 @@ std::optional<DelayReport> read_delay_report(const protocol::UnknownTags& tags) 
     peer = {.broker_epoch = reader->read<std::int64_t>(), .round_trip = read_delay(*reader)};
   }
   report.demotions = read_demotions(*reader);
-  if (!reader->ok()) return std::nullopt;
+  if (reader->ok() && reader->rest().empty()) return report;  // from release 1.3
+  report.early_ack_topics = read_topic_list(*reader);
+  for (auto left = reader->read<std::uint16_t>(); left > 0 && reader->ok(); --left) {
+    report.offers.push_back({{reader->read_uuid()}, reader->read<std::int32_t>()});
+  }
+  if (!reader->ok() || !std::ranges::is_sorted(report.offers)) return std::nullopt;
   return report;
 }
 
@@ -161,6 +190,7 @@ void add_demotion_verdicts(protocol::UnknownTags& tags, const DemotionVerdicts& 
   protocol::Writer writer;
   write_nanoseconds(writer, verdicts.limits.stall);
   write_demotions(writer, verdicts.demotions);
+  if (verdicts.logs_early_acks) writer.write_bool(verdicts.is_rebalancing);
   tags.push_back({kDemotionTag, Blob::copy_of(writer.bytes())});
 }
 
@@ -168,8 +198,24 @@ std::optional<DemotionVerdicts> read_demotion_verdicts(const protocol::UnknownTa
   auto reader = open_demotion_field(tags);
   if (!reader) return std::nullopt;
   DemotionVerdicts verdicts{.limits = {read_nanoseconds(*reader)}, .demotions = read_demotions(*reader)};
+  verdicts.logs_early_acks = !reader->rest().empty();
+  verdicts.is_rebalancing = verdicts.logs_early_acks && reader->read_bool();
   if (!reader->ok()) return std::nullopt;
   return verdicts;
+}
+
+void add_early_ack_topics(protocol::UnknownTags& tags, const EarlyAckTopics& list) {
+  protocol::Writer writer;
+  write_topic_list(writer, list);
+  tags.push_back({kDemotionTag, Blob::copy_of(writer.bytes())});
+}
+
+std::optional<EarlyAckTopics> read_early_ack_topics(const protocol::UnknownTags& tags) {
+  auto reader = open_demotion_field(tags);
+  if (!reader) return std::nullopt;
+  EarlyAckTopics list = read_topic_list(*reader);
+  if (!reader->ok()) return std::nullopt;
+  return list;
 }
 
 }  // namespace dohle::metadata

@@ -17,21 +17,17 @@ constexpr std::chrono::milliseconds kMaxDelayReportAge{1500};
 // A review reads every report, so a large cluster gets fewer of them.
 constexpr std::chrono::microseconds kReviewPausePerBroker{250};
 constexpr std::chrono::seconds kHandoverInterval{1};
-// For the next report of a broker that drains. It can be late, because it shares a link with the followers' fetches.
-constexpr std::chrono::seconds kDrainReportWait{3};
 // Noise can hide a symptom for a moment.
 constexpr std::chrono::seconds kSymptomGap{1};
-
-// How long to wait for the broker's report on whether it still has to drain.
-runtime::Duration handover_delay(const Demotion& demotion) {
-  if (demotion.is_unresponsive()) return runtime::Duration(0);
-  return demotion.cause == DemotionCause::kLink ? kDrainReportWait : kHandoverInterval;
-}
+// After a symptom has followed the leaderships, slowness demotes no broker for this long.
+constexpr std::chrono::minutes kLoadPause{5};
 
 }  // namespace
 
 DemotionPolicy::DemotionPolicy(runtime::Duration session_timeout)
-    : min_silence_(session_timeout > kDefaultSessionTimeout ? session_timeout : runtime::Duration(0)) {}
+    : min_silence_(session_timeout > kDefaultSessionTimeout ? session_timeout : runtime::Duration(0)) {
+  verdicts_.logs_early_acks = true;
+}
 
 DemotionPolicy::Broker& DemotionPolicy::state_of(const BrokerRegistration& registration) {
   Broker& state = brokers_[registration.id];
@@ -45,19 +41,9 @@ DemotionPolicy::Broker& DemotionPolicy::state_of(const BrokerRegistration& regis
 void DemotionPolicy::on_report(std::int32_t broker, DelayReport report, const ClusterImage& cluster,
                                runtime::MonotonicTime now) {
   Broker& state = state_of(*cluster.broker(broker));
-  const bool is_first = !state.report;
-  if (is_first) {
+  if (!state.report) {
     state.first_report_at = now;
     adopt(report.demotions, cluster, now);
-  }
-  if (const auto* known = find_or_null(report.demotions, broker); known != nullptr) {
-    // It has stopped taking records. Its followers can fetch the rest only if they reach it.
-    const bool was_waited_for = is_first || state.report->is_draining || !state.report->demotions.contains(broker);
-    if (report.is_draining && !known->is_unresponsive()) {
-      state.handover_at = now + kDrainReportWait;
-    } else if (was_waited_for) {
-      state.handover_at = now;
-    }
   }
   state.report = std::move(report);
   state.last_report_at = now;
@@ -72,7 +58,6 @@ void DemotionPolicy::adopt(const Demotions& earlier, const ClusterImage& cluster
     DOHLE_MARK("controller.demotion_adopted");
     state.probation.resume(demotion.count, now);
     if (!demotion.is_on_probation) state.symptom_at = now;
-    state.handover_at = now + handover_delay(demotion);
     verdicts_.demotions[id] = demotion;
   }
 }
@@ -97,14 +82,15 @@ void DemotionPolicy::review(const ClusterImage& cluster, runtime::MonotonicTime 
   verdicts_.limits = input.limits;
   unconfirmed_ = std::move(outliers.unconfirmed);
   overdue_ = std::move(outliers.overdue);
+  const bool has_outage =
+      std::ranges::any_of(outliers.symptoms, [](const auto& entry) { return entry.second.is_outage; });
   for (auto& [id, symptom] : outliers.symptoms) on_symptom(*cluster.broker(id), std::move(symptom), now);
-  const bool has_new_demotion = last_demoted_ >= 0 && now - last_demoted_at_ <= 2 * kSymptomGap;
   for (auto& [id, demotion] : verdicts_.demotions) {
     Broker& state = brokers_.at(id);
     demotion.is_on_probation = now - state.symptom_at > kSymptomGap;
     const bool has_left = !cluster.is_active(id) || cluster.broker(id)->epoch != state.epoch;
-    // A broker that has recovered is needed to take over from one that is sick now.
-    const bool is_needed = has_new_demotion && id != last_demoted_ && demotion.is_on_probation;
+    // A broker that has recovered is needed to take over from one that hangs or is silent.
+    const bool is_needed = has_outage && demotion.is_on_probation;
     if (has_left || is_needed || !input.limits.is_enabled()) state.probation.waive();
   }
   std::erase_if(verdicts_.demotions,
@@ -112,8 +98,21 @@ void DemotionPolicy::review(const ClusterImage& cluster, runtime::MonotonicTime 
   std::erase_if(brokers_, [&cluster](const auto& entry) { return cluster.broker(entry.first) == nullptr; });
 }
 
+bool DemotionPolicy::has_followed_leaderships(const Symptom& symptom) const {
+  return std::ranges::any_of(verdicts_.demotions, [&symptom](const auto& entry) {
+    return entry.second.is_on_probation && entry.second.cause == symptom.cause;
+  });
+}
+
 void DemotionPolicy::on_symptom(const BrokerRegistration& registration, Symptom symptom, runtime::MonotonicTime now) {
   Broker& state = state_of(registration);
+  if (!symptom.is_outage && !verdicts_.demotions.contains(registration.id)) {
+    if (now >= paused_until_ && has_followed_leaderships(symptom)) {
+      DOHLE_MARK("controller.symptom_was_load");
+      paused_until_ = now + kLoadPause;
+    }
+    if (now < paused_until_ || state.probation.is_waived(now)) return;
+  }
   state.probation.on_symptom(now);
   state.symptom_at = now;
   const auto [entry, is_new] = verdicts_.demotions.try_emplace(registration.id);
@@ -124,9 +123,7 @@ void DemotionPolicy::on_symptom(const BrokerRegistration& registration, Symptom 
               .count = static_cast<std::uint8_t>(std::min<std::size_t>(state.probation.count(), UINT8_MAX)),
               .evidence = std::move(symptom.evidence)};
   DOHLE_MARK("controller.broker_demoted");
-  state.handover_at = demotion.is_unresponsive() ? now : std::max(state.handover_at, now + handover_delay(demotion));
-  last_demoted_ = registration.id;
-  last_demoted_at_ = now;
+  state.handover_at = now;
 }
 
 std::vector<std::int32_t> DemotionPolicy::take_due_handovers(runtime::MonotonicTime now) {

@@ -56,6 +56,8 @@ class DemotionPolicy {
   void adopt(const Demotions& earlier, const ClusterImage& cluster, runtime::MonotonicTime now);
   [[nodiscard]] OutlierInput collect(const ClusterImage& cluster, runtime::MonotonicTime now) const;
   void review(const ClusterImage& cluster, runtime::MonotonicTime now);
+  // Whether a demoted broker has lost the same symptom, which then came from the load of its leaderships.
+  [[nodiscard]] bool has_followed_leaderships(const Symptom& symptom) const;
   void on_symptom(const BrokerRegistration& registration, Symptom symptom, runtime::MonotonicTime now);
 
   runtime::Duration min_silence_;
@@ -64,8 +66,7 @@ class DemotionPolicy {
   std::set<std::int32_t> unconfirmed_;
   std::set<std::int32_t> overdue_;
   runtime::MonotonicTime review_at_;
-  std::int32_t last_demoted_ = -1;
-  runtime::MonotonicTime last_demoted_at_;
+  runtime::MonotonicTime paused_until_;
 };
 
 }  // namespace dohle::metadata

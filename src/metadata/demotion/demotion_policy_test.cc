@@ -50,7 +50,6 @@ class ReportingBrokers {
   // In milliseconds. A flush of a broker is its delay to itself.
   std::function<std::int64_t(std::int32_t, std::int32_t)> delay = [](auto, auto) { return 2; };
   std::int32_t frozen = -1;
-  bool is_draining = false;
   DemotionLimits limits{from_ms(500)};
   DemotionPolicy policy{from_ms(9000)};
 
@@ -72,11 +71,8 @@ class ReportingBrokers {
   }
 
   void report_from(std::int32_t id) {
-    DelayReport report{.broker_epoch = 1,
-                       .limits = limits,
-                       .is_draining = is_draining,
-                       .flushes = {{"data", measure(id, id)}},
-                       .demotions = known_};
+    DelayReport report{
+        .broker_epoch = 1, .limits = limits, .flushes = {{"data", measure(id, id)}}, .demotions = known_};
     for (const auto& [peer, broker] : cluster_.brokers) {
       if (peer != id) report.peers[peer] = {1, measure(id, peer)};
     }
@@ -140,21 +136,33 @@ TEST(DemotionPolicy, AStartingBrokerLeadsNewPartitionsUnlessItStaysUnreachable) 
   }
 }
 
-TEST(DemotionPolicy, AHandoverWaitsForADrainOnlyIfFollowersReachTheBroker) {
-  for (const bool is_reachable : {true, false}) {
-    ReportingBrokers brokers(3);
-    brokers.delay = [is_reachable](auto from, auto to) -> std::int64_t {
-      if (is_reachable) return from == 2 && to == 2 ? 200 : 2;
-      return from != 2 && to == 2 ? kForeverMs : 2;
-    };
-    brokers.is_draining = true;
-    brokers.run(20'000);
-    ASSERT_TRUE(brokers.causes().contains(2));
-    EXPECT_EQ(brokers.takes_handover(), !is_reachable);
-    brokers.is_draining = false;
+TEST(DemotionPolicy, ASymptomThatFollowsTheLeadershipsStopsTheDemotions) {
+  ReportingBrokers brokers(3);
+  std::int32_t leader = 1;
+  int handovers = 0;
+  brokers.delay = [&leader](auto from, auto to) { return from == to && from == leader ? 200 : 2; };
+  for (int step = 0; step < 4 * 240; ++step) {
     brokers.run(250);
-    EXPECT_TRUE(brokers.takes_handover());
+    if (!brokers.takes_handover() || !brokers.causes().contains(leader)) continue;
+    leader = leader % 3 + 1;
+    ++handovers;
   }
+  EXPECT_EQ(handovers, 1);
+  brokers.frozen = leader;
+  brokers.run(3000);
+  EXPECT_EQ(brokers.causes(), (Causes{{leader, DemotionCause::kSilence}}));
+}
+
+TEST(DemotionPolicy, AProbationThatWasCutShortStillDelaysTheNextDemotion) {
+  Probation probation;
+  const runtime::MonotonicTime start{from_ms(100'000)};
+  probation.on_symptom(start);
+  probation.waive();
+  EXPECT_FALSE(probation.is_running(start));
+  EXPECT_TRUE(probation.is_waived(start + from_ms(9000)));
+  EXPECT_FALSE(probation.is_waived(start + from_ms(11'000)));
+  probation.on_symptom(start + from_ms(11'000));
+  EXPECT_EQ(probation.length(), from_ms(30'000));
 }
 
 TEST(DelayWindow, CountsNoStallsWhileDemotionsAreOff) {

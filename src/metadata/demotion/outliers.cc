@@ -169,7 +169,9 @@ class Examination {
   }
 
   [[nodiscard]] std::optional<Symptom> link_symptom() const {
-    if (is_catching_up()) return std::nullopt;
+    // A backlog also fills the links of the leaders that serve it.
+    const auto copies_backlog = [](const auto& entry) { return entry.second.report->is_catching_up; };
+    if (std::ranges::any_of(input_.reports, copies_backlog)) return std::nullopt;
     auto ids = witnesses([this](std::int32_t id) {
       return is_slow(round_trip_from(id), worst_other_link(id), input_.limits.slow_round_trip());
     });

@@ -18,6 +18,7 @@ void Probation::on_symptom(runtime::MonotonicTime now) {
     starts_.push_back(now);
   }
   last_symptom_ = now;
+  is_waived_ = false;
 }
 
 void Probation::resume(std::size_t count, runtime::MonotonicTime now) {

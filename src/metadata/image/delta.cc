@@ -9,6 +9,7 @@
 #include <image/partition_records.h>
 #include <image/record_builders.h>
 #include <image/security_records.h>
+#include <metadata/demotion.h>
 #include <metadata/features.h>
 #include <protocol/metadata_record.h>
 
@@ -128,6 +129,7 @@ struct MetadataDelta::Replay {
     broker.is_migrating_zk_broker = record.is_migrating_zk_broker;
     broker.directories = sorted(record.log_dirs);
     if (record.cordoned_log_dirs) broker.cordoned_directories = sorted(*record.cordoned_log_dirs);
+    if (auto topics = read_early_ack_topics(record.unknown_tags)) broker.early_ack_topics = std::move(*topics);
     delta.cluster().brokers[broker.id] = std::make_shared<const BrokerRegistration>(std::move(broker));
     changes().brokers.insert(record.broker_id);
     return {};
@@ -173,6 +175,7 @@ struct MetadataDelta::Replay {
     if (record.in_controlled_shutdown != 0) broker->in_controlled_shutdown = true;
     if (!record.log_dirs.empty()) broker->directories = sorted(record.log_dirs);
     if (record.cordoned_log_dirs) broker->cordoned_directories = sorted(*record.cordoned_log_dirs);
+    if (auto topics = read_early_ack_topics(record.unknown_tags)) broker->early_ack_topics = std::move(*topics);
     return {};
   }
   Result<> on(const protocol::RegisterControllerRecord& record) const {

@@ -3,6 +3,7 @@
 #include <image/record_codec.h>
 #include <image/security_records.h>
 #include <metadata/delta.h>
+#include <metadata/demotion.h>
 #include <metadata/scram.h>
 #include <protocol/metadata_records.h>
 
@@ -33,6 +34,7 @@ void write_cluster(const ClusterImage& cluster, MetadataVersion version, RecordS
     if (version.has_cordoned_directories()) record.cordoned_log_dirs = broker->cordoned_directories;
     add_listeners(record.end_points, broker->endpoints);
     for (const auto& [name, range] : broker->features) add_feature(record.features, name, range);
+    if (broker->early_ack_topics.version > 0) add_early_ack_topics(record.unknown_tags, broker->early_ack_topics);
     out.add(record, version.register_broker_record());
   }
   if (!version.has_controller_registration()) return;

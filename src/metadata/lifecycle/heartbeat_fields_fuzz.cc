@@ -26,6 +26,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto verdicts = metadata::read_demotion_verdicts(demotion);
   if (verdicts) metadata::add_demotion_verdicts(encoded, *verdicts);
   DOHLE_CHECK(metadata::read_demotion_verdicts(encoded) == verdicts);
+  encoded.clear();
+  const auto topics = metadata::read_early_ack_topics(demotion);
+  if (topics) metadata::add_early_ack_topics(encoded, *topics);
+  DOHLE_CHECK(metadata::read_early_ack_topics(encoded) == topics);
 
   const auto requests = metadata::decode_log_requests(field.get());
   DOHLE_CHECK(requests.empty() || metadata::encode_log_requests(requests) == field);

@@ -71,6 +71,24 @@ void MemoryFabric::delay_link(const std::string& from, const std::string& to, Du
   link.delayed_until = world_->clock().now() + duration;
 }
 
+void MemoryFabric::narrow_link(const std::string& from, const std::string& to, std::int64_t bytes_per_second,
+                               Duration duration) {
+  Link& link = links_[{from, to}];
+  link.bytes_per_second = bytes_per_second;
+  link.narrow_until = world_->clock().now() + duration;
+}
+
+Duration MemoryFabric::transmit(const std::string& from, const std::string& to, std::size_t bytes) {
+  if (links_.empty()) return Duration{0};
+  const auto at = links_.find({from, to});
+  const MonotonicTime now = world_->clock().now();
+  if (at == links_.end() || now >= at->second.narrow_until) return Duration{0};
+  Link& link = at->second;
+  const Duration takes = Duration(std::chrono::seconds(1)) * static_cast<std::int64_t>(bytes) / link.bytes_per_second;
+  link.busy_until = std::min(std::max(link.busy_until, now) + takes, link.narrow_until);
+  return link.busy_until - now;
+}
+
 void MemoryFabric::reset_link(const std::string& one, const std::string& other) {
   for (const auto& pipes : of_machine(one)) {
     if (pipes->machine[pipes->machine[0] == one ? 1 : 0] == other) reset(*pipes);

@@ -138,7 +138,9 @@ class MemoryConnection final : public Connection {
   void put(MemoryPipe& pipe, Bytes bytes) {
     if (!is_server_) spot(bytes);
     if (pipe.swallows) return;
-    pipe.put(bytes, now(), arrival());
+    const auto& machine = pipes_->machine;
+    const Duration queued = fabric_->transmit(machine.at(out_index()), machine.at(1 - out_index()), bytes.size());
+    pipe.put(bytes, now(), arrival() + queued);
     await_arrival();
   }
 

@@ -22,6 +22,7 @@ PARTITIONS = 3
 FLUSH_S = 0.001
 SETUP_TIMEOUT_S = 180
 METADATA_TIMEOUT_S = 5
+FILE_SYSTEM_SIZE = '4G'
 JAVA_IPV4 = '-Djava.net.preferIPv4Stack=true'
 
 
@@ -31,6 +32,8 @@ class Product:
     storage_tool: list[str]
     server: list[str]
     settings: list[str]
+    has_racks: bool = True
+    has_own_file_systems: bool = False  # so that one node's can be frozen
 
 
 def dohle() -> Product:
@@ -51,6 +54,7 @@ class Node(brokers.Process):
         self.number = number
         self.config = self.directory / 'server.properties'
         self.volume = self.directory / 'volume'
+        self.data = self.directory / 'data'
 
     def settings(self) -> list[str]:
         ports = {'PLAINTEXT': BROKER_PORT} | ({'CONTROLLER': CONTROLLER_PORT} if self.number in IDS else {})
@@ -59,8 +63,8 @@ class Node(brokers.Process):
             *self.product.settings,
             'process.roles=' + ('broker,controller' if self.number in IDS else 'broker'),
             f'node.id={self.number}',
-            f'broker.rack=zone-{self.number}',
-            f'log.dirs={self.directory / "data"}',
+            *([f'broker.rack=zone-{self.number}'] if self.product.has_racks else []),
+            f'log.dirs={self.data}',
             'controller.quorum.voters=' + ','.join(f'{voter}@{routed(voter)}:{CONTROLLER_PORT}' for voter in IDS),
             *(
                 f'{key}=' + ','.join(f'{name}://{host(self.number)}:{port}' for name, port in ports.items())
@@ -68,7 +72,21 @@ class Node(brokers.Process):
             ),
         ]
 
+    def mount(self) -> None:
+        image = self.directory / 'image'
+        subprocess.run(['mkfs.ext4', '-q', image, FILE_SYSTEM_SIZE], check=True, stdout=self.log)
+        self.data.mkdir()
+        subprocess.run(['mount', '-o', 'loop', image, self.data], check=True)
+        (self.data / 'lost+found').rmdir()
+
+    def remove(self) -> None:
+        if self.data.is_mount():
+            subprocess.run(['umount', '--lazy', self.data], check=True)
+        super().remove()
+
     def install(self, cluster_id: str) -> None:
+        if self.product.has_own_file_systems:
+            self.mount()
         self.config.write_text('\n'.join([*self.settings(), '']))
         command = [*self.product.storage_tool, 'format', '-t', cluster_id, '-c', str(self.config)]
         subprocess.run(command, check=True, stdout=self.log, stderr=self.log)

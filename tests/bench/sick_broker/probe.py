@@ -27,8 +27,11 @@ class Commit(NamedTuple):
 
 
 class Probe:
-    def __init__(self, observer: Node) -> None:
+    def __init__(self, observer: Node, acks: int, record_bytes: int) -> None:
         self.observer = observer
+        self.acks = acks
+        self.record_bytes = record_bytes
+        self.acknowledged: dict[int, list[int]] = {FOLLOWS: [], LEADS: []}  # offsets
         self.partitions = observer.metadata().partitions
         self.commits: dict[int, list[Commit]] = {FOLLOWS: [], LEADS: []}
         self.history: list[dict[int, wire.Partition]] = []  # one entry for each refresh of the metadata
@@ -41,7 +44,7 @@ class Probe:
 
     def offsets(self, partition: int) -> Iterator[int]:
         """Writes a record for each item, with retries, until the probe stops."""
-        request = wire.produce_request(TOPIC, partition, bytes(RECORD_BYTES))
+        request = wire.produce_request(TOPIC, partition, bytes(self.record_bytes), self.acks)
 
         def is_current() -> bool:
             return not self.stopping.is_set() and self.partitions[partition].leader == leader
@@ -59,7 +62,8 @@ class Probe:
         sent, previous = time.monotonic(), -1
         for offset in self.offsets(partition):
             self.commits[partition].append(Commit(sent, time.monotonic() - sent))
-            if offset <= previous:
+            self.acknowledged[partition].append(offset)
+            if offset <= previous and self.acks == -1:
                 raise SystemExit(f'Partition {partition} lost records: it acknowledged {offset} after {previous}')
             time.sleep(PAUSE_S)
             sent, previous = time.monotonic(), offset
@@ -67,8 +71,8 @@ class Probe:
 
 
 @contextlib.contextmanager
-def probing(observer: Node) -> Iterator[Probe]:
-    probe = Probe(observer)
+def probing(observer: Node, acks: int = -1, record_bytes: int = RECORD_BYTES) -> Iterator[Probe]:
+    probe = Probe(observer, acks, record_bytes)
     with ThreadPoolExecutor() as threads:
         tasks = [
             threads.submit(probe.follow_metadata),

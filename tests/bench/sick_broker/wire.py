@@ -78,14 +78,14 @@ def read_metadata(response: Reader) -> Metadata:
     return metadata
 
 
-def produce_request(topic: str, partition: int, value: bytes) -> bytes:
-    """One record without key, headers or producer id, with acks=all."""
+def produce_request(topic: str, partition: int, value: bytes, acks: int = -1) -> bytes:
+    """One record without key, headers or producer id."""
     now_ms = time.time_ns() // 1_000_000
     record = varint_sized(b'\0\0\0\1' + varint_sized(value) + b'\0')
     content = struct.pack('>hiqqqhii', 0, 0, now_ms, now_ms, -1, -1, -1, 1) + record
     batch = bytes(8) + sized(struct.pack('>ibI', -1, 2, crc32c(content)) + content)
     topic_data = sized(topic.encode(), 2) + struct.pack('>ii', 1, partition) + sized(batch)
-    return request(PRODUCE, 3, struct.pack('>hhii', -1, -1, PRODUCE_TIMEOUT_MS, 1) + topic_data)
+    return request(PRODUCE, 3, struct.pack('>hhii', -1, acks, PRODUCE_TIMEOUT_MS, 1) + topic_data)
 
 
 def read_offset(response: Reader) -> int:

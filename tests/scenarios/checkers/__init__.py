@@ -1,5 +1,5 @@
 """The checkers of the scenarios: each module has check(history) -> sentences, one a violation."""
-from . import (aborted, acknowledged, atomic, availability, backups, bounds, compaction, copies, demotion, exactly_once, false_alarms, groups, last_values, leftover_objects, level,
+from . import (aborted, acknowledged, atomic, availability, backups, bounds, compaction, copies, demotion, early_acks, exactly_once, false_alarms, groups, last_values, leftover_objects, level,
                liveness, mirrors, one_value, order, plateau, quiet, registers, removed_objects, replicas, safe_stop, settled, shares, stalls,
                streams_results, surviving_copy)
 
@@ -34,4 +34,5 @@ CHECKERS = {
     'C28': backups,
     'C29': demotion,
     'C30': false_alarms,
+    'C31': early_acks,
 }

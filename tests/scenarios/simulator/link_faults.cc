@@ -1,8 +1,8 @@
 // Faults of single links. Each ends by itself after `for` seconds.
 //
-// - link: between the node and node `peer`. direction=out|in|both, as the node sees it. Without `by` the link is cut;
-//   with it, bytes arrive so many seconds late, often after their request has timed out. reset=true also resets the
-//   connections that are open.
+// - link: between the node and node `peer`. direction=out|in|both, as the node sees it. With `by`, bytes arrive so many
+//   seconds late, often after their request has timed out. With `rate`, it carries so many bytes a second. Otherwise it
+//   is cut. reset=true also resets the connections that are open.
 // - isolate: all links of the node are cut, to other nodes and to clients.
 #include "simulation.h"
 
@@ -31,6 +31,9 @@ class BadLink final : public Fault {
 
   void impair(const std::string& from, const std::string& to, runtime::Duration duration) {
     auto& fabric = simulation().world().fabric();
+    if (arguments().has("rate")) {
+      return fabric.narrow_link(from, to, static_cast<std::int64_t>(draw("rate", "")), duration);
+    }
     if (!arguments().has("by")) return fabric.cut_link(from, to, duration);
     fabric.delay_link(from, to, link_time(draw("by", "")), duration);
   }

@@ -29,6 +29,7 @@ class ProducerClient final : public ClientProgram {
     const double rate = arguments().draw(random(), "rate", "5..30");
     client::Producer producer(cluster, std::move(config));
     note("producer", sim::Json().field("acks", acks_).field("idem", idempotent_ ? 1 : 0));
+    if (arguments().has("delay")) co_await pause(arguments().draw(random(), "delay", ""));
     while (co_await pause((0.5 + 0.001 * static_cast<double>(random().below(1000))) / rate)) {
       co_await send_one(producer);
     }

@@ -39,6 +39,9 @@ Simulation::Simulation(const Scenario& scenario, std::uint64_t seed, std::set<st
       random_(world_.random().next()),
       marks_(world_.random().next(), kOddRarity),
       history_(world_.clock()) {
+  marks_.on_mark([this](std::string_view mark) {
+    if (mark == "controller.session_ended" || mark == "broker.stopped_without_drain") note("session_ended", sim::Json());
+  });
   marks_.on_breach([this](std::string_view rule) { note("breach", sim::Json().field("rule", rule)); });
   Arguments draws;
   draws.all["shards"] = scenario_.shards;

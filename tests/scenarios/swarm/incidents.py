@@ -83,6 +83,11 @@ def slow_link(it: Incident) -> str | None:
     return link and f'{link} by={it.between(0.5, 2.2)}'
 
 
+def narrow_link(it: Incident) -> str | None:
+    link = cut_link(it)
+    return link and f'{link} rate={it.rng.choice((2000, 10_000, 50_000))}'
+
+
 def flapping_link(it: Incident) -> str | None:
     """A slow link to a controller, which breaks again and again."""
     peers = [node for node in it.cluster.controllers if node != it.node]
@@ -171,6 +176,7 @@ FAULTS: dict[str, tuple[float, Callable[[Incident], str | None]]] = {
     'isolate': (1, isolate),
     'cut_link': (1, cut_link),
     'slow_link': (1.5, slow_link),
+    'narrow_link': (0.7, narrow_link),
     'flapping_link': (1, flapping_link),
     'latency': (0.5, latency),
     'late_requests': (0.7, late_requests),

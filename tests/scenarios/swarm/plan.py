@@ -35,9 +35,8 @@ ALLOWED = {
     # Queued slow operations can exceed the stall timeout, and the node then hands over as it does for a hung disk.
     'slow_disk': [
         '^log: error (storage: log directory [^ ]* has stalled|raft: stalled disk in|broker: Shard [0-9]+ is blocked)',
-        '^log: error raft: the disk of the metadata log has stalled; resigning',
     ],
-    'sick_broker': ['^log: error raft: (stalled disk in|the disk of the metadata log has stalled)'],
+    'sick_broker': ['^log: error raft: stalled disk in'],
     'unclean': ['^log: error storage: .*/u-[0-9]+: the leader lacks the committed offsets'],
 }
 
@@ -69,7 +68,7 @@ class Plan:
     def checks(self, kinds: set[str]) -> list[str]:
         checks = ['C1', 'C2', 'C3', 'C4', 'C5', 'C6', 'C7', 'C9', 'C12', 'C13', 'C14', 'C15', 'C16', 'C19']
         if self.cluster.replicated:
-            checks += ['C11', 'C18', 'C22']
+            checks += ['C11', 'C18', 'C22', 'C31']
         if 'probe' in kinds and 'voter_changes' not in kinds:  # C17 knows the initial voters only
             checks.append('C17')
         if {'probe', 'safe_stop'} <= kinds and 'voter_changes' not in kinds:

@@ -154,6 +154,13 @@ class Budget(unittest.TestCase):
         self.assertTrue(judged('C1', budget(brokers=[1]), *lost))
         self.assertFalse(judged('C1', budget(), *lost))
 
+    def test_acks_one_is_lost_only_near_a_crash_or_an_expired_session(self):
+        lost = [event(1, 'p1', 'send', tp=T, v='p1-1'), ack('p1-1', 0, acks=1), *final()]
+        self.assertTrue(judged('C31', budget(), *lost))
+        self.assertTrue(judged('C31', budget(), *lost, event(60 * S, 'node1', 'kill')))
+        self.assertFalse(judged('C31', budget(), *lost, event(5 * S, 'node1', 'kill')))
+        self.assertFalse(judged('C31', budget(), *lost, event(9 * S, 'world', 'session_ended')))
+
 
 class Availability(unittest.TestCase):
     @staticmethod

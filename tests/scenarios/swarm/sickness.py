@@ -59,6 +59,8 @@ def steady_load(cluster: Cluster, rng: random.Random) -> list[str]:
         'set log.dir.stall.timeout.ms=30000',
         f'topic steady partitions={len(cluster.brokers)} min.insync.replicas={rng.choice((1, 2))}',
         'client producer topics=steady acks=all linger=0 rate=20 patience=25000',
+        f'topic early partitions={len(cluster.brokers)}',
+        'client producer topics=early acks=1 linger=0 rate=10',
     ]
 
 

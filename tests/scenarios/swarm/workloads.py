@@ -125,7 +125,7 @@ def voter_changes(cluster: Cluster, _: random.Random) -> list[str]:
 WORKLOADS: dict[str, tuple[float, Callable[[Cluster, random.Random], list[str]]]] = {
     'probe': (1, probe),
     'reader': (0.4, reader),
-    'weak_acks': (0.15, weak_acks),
+    'weak_acks': (0.4, weak_acks),
     'delete_records': (0.25, delete_records),
     'recreation': (0.45, recreation),
     'compaction': (0.4, compaction),

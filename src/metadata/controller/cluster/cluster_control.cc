@@ -8,6 +8,7 @@
 
 #include <base/collections.h>
 #include <base/log.h>
+#include <base/mark.h>
 #include <image/record_builders.h>
 #include <protocol/metadata_records.h>
 
@@ -258,6 +259,8 @@ Decided<ClusterControl::HeartbeatReply> ClusterControl::heartbeat(const ControlV
                                                                 : "may now shut down");
     switch (next) {
       case BrokerControlState::kFenced:
+        DOHLE_MARK("controller.session_ended");
+        [[fallthrough]];
       case BrokerControlState::kShutdownNow:
         fence(view, {broker}, records);
         break;
@@ -309,7 +312,10 @@ bool ClusterControl::fence_stale(const ControlView& view, runtime::MonotonicTime
     const BrokerRegistration* broker = view.image.cluster().broker(stale->id);
     if (broker == nullptr) heartbeats.remove(stale->id);
     if (broker == nullptr || broker->epoch != stale->epoch) continue;  // an incarnation that is over
-    if (!broker->fenced) log::warn(kModule, "Fencing broker {}: its session has expired.", stale->id);
+    if (!broker->fenced) {
+      DOHLE_MARK("controller.session_ended");
+      log::warn(kModule, "Fencing broker {}: its session has expired.", stale->id);
+    }
     ids.push_back(stale->id);
   }
   if (ids.empty()) return false;

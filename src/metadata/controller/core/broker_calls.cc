@@ -9,6 +9,7 @@ namespace {
 constexpr std::chrono::seconds kBrokerCallTimeout{5};
 // A broker repeats its report until the dead one is fenced.
 constexpr std::chrono::seconds kEndedReportLifetime{3};
+constexpr std::chrono::seconds kMaxPollGap{1};
 
 }  // namespace
 
@@ -23,6 +24,7 @@ BrokerCalls::Link& BrokerCalls::link_of(BrokerIdAndEpoch broker) {
   Link& link = links_[broker.id];
   if (std::exchange(link.epoch, broker.epoch) != broker.epoch) {
     link.polls.reset();
+    link.next_poll_by = {};
     cancel(broker.id);
   }
   return link;
@@ -36,6 +38,13 @@ void BrokerCalls::set_polls(BrokerIdAndEpoch broker, bool polls) {
 bool BrokerCalls::is_known_not_to_poll(BrokerIdAndEpoch broker) const {
   const auto link = links_.find(broker.id);
   return link != links_.end() && link->second.epoch == broker.epoch && link->second.polls == false;
+}
+
+bool BrokerCalls::is_polling(BrokerIdAndEpoch broker) const {
+  const auto found = links_.find(broker.id);
+  if (found == links_.end() || found->second.epoch != broker.epoch) return false;
+  const Link& link = found->second;
+  return parts_.shard.clock().now() < link.next_poll_by && (link.poll_connection == nullptr || !*link.poll_connection);
 }
 
 std::ptrdiff_t BrokerCalls::add_ended_report(BrokerIdAndEpoch broker, std::int32_t reporter) {
@@ -54,7 +63,7 @@ runtime::Task<bool> BrokerCalls::wait_for_change(Link* link, runtime::MonotonicT
   co_return !is_closed();
 }
 
-runtime::Task<CallFrame> BrokerCalls::exchange(std::int32_t broker, CallFrame frame) {
+runtime::Task<CallFrame> BrokerCalls::exchange(std::int32_t broker, CallFrame frame, ClosedFlag connection) {
   set_polls({broker, frame.broker_epoch}, true);
   Link& link = links_.at(broker);
   if (frame.kind != CallKind::kNone) {
@@ -64,6 +73,8 @@ runtime::Task<CallFrame> BrokerCalls::exchange(std::int32_t broker, CallFrame fr
     co_return CallFrame{};
   }
   const runtime::MonotonicTime deadline = parts_.shard.clock().now() + kMaxCallPollWait;
+  link.next_poll_by = deadline + kMaxPollGap;
+  link.poll_connection = std::move(connection);
   while (link.epoch == frame.broker_epoch) {
     const auto next = link.pending.upper_bound(frame.id);
     if (next != link.pending.end()) co_return next->second.call;

@@ -14,6 +14,7 @@
 
 #include <base/result.h>
 #include <controller/core/broker_heartbeats.h>
+#include <metadata/controller_channel.h>
 #include <metadata/heartbeat_fields.h>
 #include <metadata/image.h>
 #include <runtime/sync.h>
@@ -40,12 +41,14 @@ class BrokerCalls {
   // A heartbeat has shown whether the broker polls.
   void set_polls(BrokerIdAndEpoch broker, bool polls);
   [[nodiscard]] bool is_known_not_to_poll(BrokerIdAndEpoch broker) const;
+  // Whether the broker has polled recently, over a connection that is still open. Its process is alive then.
+  [[nodiscard]] bool is_polling(BrokerIdAndEpoch broker) const;
   // Records that `reporter` has seen the process of a registered broker end. Returns how many brokers have reported
   // that in the last seconds, and since the broker was last fenced.
   [[nodiscard]] std::ptrdiff_t add_ended_report(BrokerIdAndEpoch broker, std::int32_t reporter);
   // Takes a poll or a result from a registered broker, and returns the frame of the response. A call is handed out
   // again until a poll confirms it, so a broken connection does not lose it.
-  [[nodiscard]] runtime::Task<CallFrame> exchange(std::int32_t broker, CallFrame frame);
+  [[nodiscard]] runtime::Task<CallFrame> exchange(std::int32_t broker, CallFrame frame, ClosedFlag connection = {});
 
   // Makes the same request over a connection to the broker, and returns the body of the result.
   using DirectCall = std::function<runtime::Task<Result<Blob>>(std::shared_ptr<transport::Peer>)>;
@@ -65,7 +68,9 @@ class BrokerCalls {
   };
   struct Link {
     std::int64_t epoch = -1;
-    std::optional<bool> polls;                // unknown until the broker has contacted this controller
+    std::optional<bool> polls;  // unknown until the broker has contacted this controller
+    runtime::MonotonicTime next_poll_by;
+    ClosedFlag poll_connection;
     std::map<std::int64_t, Pending> pending;  // by id
     std::size_t endpoint = 0;                 // how many have failed; direct calls continue with the next
     std::map<std::int32_t, runtime::MonotonicTime> ended_reports;                            // by reporter

@@ -82,10 +82,14 @@ void PartitionControl::directory_goes_offline(const ControlView& view, std::int3
       [&](const PartitionRegistration& p) { return p.is_replica(broker) && p.directory(broker) == directory; }, out);
 }
 
-void PartitionControl::move_leaderships_from(const ControlView& view, std::int32_t broker, RecordList& out) const {
+void PartitionControl::move_leaderships_from(const ControlView& view, std::int32_t broker,
+                                             std::span<const TopicIdPartition> offers, Election election,
+                                             RecordList& out) const {
+  const EarlyAckTopics& early_acks = view.image.cluster().broker(broker)->early_ack_topics;
   for (const IndexedPartition& at : view.index.find(view.image, broker)) {
     if (at.partition->leader != broker || at.partition->isr.size() < 2) continue;
-    change(view, at, {.election = Election::kHandover}, out);
+    const bool is_offered = std::ranges::binary_search(offers, TopicIdPartition{at.topic->id, at.id});
+    if (is_offered || !early_acks.contains(at.topic->id)) change(view, at, {.election = election}, out);
   }
 }
 
@@ -154,6 +158,9 @@ std::optional<TopicIdPartition> PartitionControl::elect_preferred(const ControlV
     const auto [id, topic] = *at;
     for (auto [index, partition] : topic->partitions) {
       if (partition->has_preferred_leader() || TopicIdPartition{id, index} < from) continue;
+      // Its leader has to offer it. One without a list is Apache Kafka or release 1.3, and never would.
+      const BrokerRegistration* leader = view.image.cluster().broker(partition->leader);
+      if (leader != nullptr && leader->early_ack_topics.version > 0 && leader->early_ack_topics.contains(id)) continue;
       if (out.size() >= limit) return TopicIdPartition{id, index};
       change(view, {topic.get(), index, partition.get()}, {.election = Election::kPreferred}, out);
     }

@@ -34,8 +34,10 @@ class PartitionControl {
                         RecordList& out) const;
   void directory_goes_offline(const ControlView& view, std::int32_t broker, const Uuid& directory,
                               RecordList& out) const;
-  // For a demoted broker. The ISRs stay as they are: the new leaders know where it is dispensable.
-  void move_leaderships_from(const ControlView& view, std::int32_t broker, RecordList& out) const;
+  // Moves those that `broker` offers (sorted), and those of topics that are not among its EarlyAckTopics. The ISRs stay
+  // as they are: the new leaders know where it is dispensable.
+  void move_leaderships_from(const ControlView& view, std::int32_t broker, std::span<const TopicIdPartition> offers,
+                             Election election, RecordList& out) const;
   [[nodiscard]] bool has_leaderships(const ControlView& view, std::int32_t broker) const;
 
   [[nodiscard]] Decided<protocol::AlterPartitionResponse> alter_partition(

@@ -130,7 +130,7 @@ class Controller final : public LeadershipListener {
                                                           std::int16_t strict_from, Decide decide);
   template <typename Request>
   runtime::Task<typename Request::Response> alter_configs(const Request& request, bool forwarded);
-  runtime::Task<protocol::BrokerHeartbeatResponse> exchange_call(std::int32_t broker, CallFrame frame);
+  runtime::Task<protocol::BrokerHeartbeatResponse> exchange_call(std::int32_t broker, CallFrame frame, ClosedFlag connection);
   [[nodiscard]] protocol::BrokerHeartbeatResponse take_delay_report(std::int32_t broker, DelayReport report);
   void on_ended_report(std::int32_t reporter, std::int32_t broker, std::int64_t epoch);
   void claim(LeaderEpoch epoch);

@@ -37,6 +37,7 @@ class ControllerApis {
     bool forwarded = false;
     std::string host{};  // of the client, numeric
     bool token_authenticated = false;
+    ClosedFlag connection{};
   };
   // Whether `handle` knows this API key; ApiVersions (18) is added by whoever owns the listener.
   [[nodiscard]] static bool serves(std::int16_t api_key);

@@ -6,6 +6,7 @@
 // have it in their image.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -54,6 +55,9 @@ DOHLE_CONTROLLER_MESSAGES(DOHLE_X)
 
 namespace dohle::metadata {
 
+// Set if the connection of a request closes before the response. Null for a request from the same process.
+using ClosedFlag = std::shared_ptr<const std::atomic<bool>>;
+
 // Who asks, and in which version of the message.
 struct ControllerRequestContext {
   std::int16_t api_version = 0;
@@ -65,6 +69,7 @@ struct ControllerRequestContext {
   // The node's own request. The controller of this process does not authorize it; another one authorizes the
   // principal of the node's connection. Channels set it for the messages that no client can have forwarded.
   bool from_this_node = false;
+  ClosedFlag connection{};
 };
 
 // Whether brokers forward this API for clients, in an Envelope (KIP-590).

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -10,6 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include <base/ids.h>
+#include <metadata/early_ack_topics.h>
 #include <protocol/message.h>
 #include <runtime/clock.h>
 
@@ -82,13 +85,17 @@ struct PeerDelay {
 // A request with a report is not a heartbeat. It leaves BrokerEpoch at -1, so that a controller that does not know the
 // field rejects it.
 struct DelayReport {
+  static constexpr std::size_t kMaxOffers = 10'000;
+
   std::int64_t broker_epoch = -1;
   DemotionLimits limits;
   bool is_catching_up = false;              // it copies a backlog, which loads its disks and its link
-  bool is_draining = false;                 // its followers are fetching what it has acknowledged with acks=1
+  bool has_early_acks = false;              // makes a controller of release 1.3 postpone the handover
   std::map<std::string, Delay> flushes;     // by log directory; empty if commits do not wait for flushes
   std::map<std::int32_t, PeerDelay> peers;  // by broker id
   Demotions demotions;                      // as last received, for a new controller
+  EarlyAckTopics early_ack_topics;          // with `is_all` in place of the topics once the metadata has this version
+  std::vector<TopicIdPartition> offers;     // drained partitions, sorted; void once the metadata has a later version
   friend bool operator==(const DelayReport&, const DelayReport&) = default;
 };
 
@@ -96,6 +103,8 @@ struct DelayReport {
 struct DemotionVerdicts {
   DemotionLimits limits;  // the most lenient of all brokers'
   Demotions demotions;
+  bool logs_early_acks = false;  // false from a controller of release 1.3
+  bool is_rebalancing = false;   // leaders are to offer their partitions to the preferred replicas
   friend bool operator==(const DemotionVerdicts&, const DemotionVerdicts&) = default;
 };
 
@@ -104,6 +113,9 @@ void add_delay_report(protocol::UnknownTags& tags, const DelayReport& report);
 [[nodiscard]] std::optional<DelayReport> read_delay_report(const protocol::UnknownTags& tags);
 void add_demotion_verdicts(protocol::UnknownTags& tags, const DemotionVerdicts& verdicts);
 [[nodiscard]] std::optional<DemotionVerdicts> read_demotion_verdicts(const protocol::UnknownTags& tags);
+// In RegisterBrokerRecord and BrokerRegistrationChangeRecord.
+void add_early_ack_topics(protocol::UnknownTags& tags, const EarlyAckTopics& list);
+[[nodiscard]] std::optional<EarlyAckTopics> read_early_ack_topics(const protocol::UnknownTags& tags);
 [[nodiscard]] bool has_demotion_tag(const protocol::UnknownTags& tags);
 
 }  // namespace dohle::metadata

@@ -15,6 +15,7 @@
 
 #include <base/ids.h>
 #include <base/persistent_map.h>
+#include <metadata/early_ack_topics.h>
 #include <metadata/partition_registration.h>
 #include <security/acl_set.h>
 
@@ -90,6 +91,7 @@ struct BrokerRegistration {
   bool is_migrating_zk_broker = false;
   std::vector<Uuid> directories;                          // online ones, sorted
   std::optional<std::vector<Uuid>> cordoned_directories;  // sorted (KIP-1066); absent until the broker has said it
+  EarlyAckTopics early_ack_topics;
 
   // May lead and be in an ISR: neither fenced nor shutting down.
   [[nodiscard]] bool is_active() const { return !fenced && !in_controlled_shutdown; }

@@ -147,10 +147,7 @@ class RaftNode {
   [[nodiscard]] virtual runtime::Task<std::string> find_other_quorum() { co_return std::string(); }
   // The disk of the metadata log is full, and what is left is for what somebody waits for.
   [[nodiscard]] virtual bool short_of_space() const = 0;
-  // The disk of the metadata log has stalled (Disk::is_stalled()). Unless it is the only voter, this node resigns
-  // and follows the log in memory until the disk is back.
-  virtual void on_disk_stalled() {}
-  // While set, the disk counts as stalled here, although log.dir.stall.timeout.ms has not passed.
+  // While set, this node follows the log in memory, unless it is the only voter. The caller has a leader resign.
   virtual void set_disk_hung(bool /*is_hung*/) {}
   // Each Fetch carries what `problems` returns at that time to the leader. Without it, this node reports nothing.
   virtual void set_health_source(const std::function<std::vector<protocol::HealthProblem>()>& /*problems*/) {}

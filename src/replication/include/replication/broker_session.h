@@ -1,5 +1,5 @@
 // BrokerSession: whether the controller may have fenced or demoted this broker without its metadata showing it. A
-// process that was paused or cut off still has the metadata in which it leads. Read from any shard.
+// process that was paused or cut off still has the metadata in which it leads. Written on shard 0, read on any.
 #pragma once
 
 #include <atomic>
@@ -12,49 +12,54 @@ namespace dohle::replication {
 
 class BrokerSession {
  public:
-  // How long the controller waits for a sign of life.
+  // How long the controller waits for a heartbeat.
   void set_timeout(runtime::Duration timeout) { timeout_ = timeout; }
-
-  // A heartbeat that was sent then was answered well. After a session that had run out, the news of who leads now may
-  // take longer than this answer: for as long again nothing is sure.
+  // A heartbeat that was sent then has succeeded.
   void heard(runtime::MonotonicTime sent, runtime::MonotonicTime now) {
-    if (has_run_out(now)) doubtful_until_.store(now + timeout_, std::memory_order_relaxed);
-    heard_.store(sent, std::memory_order_relaxed);
+    heartbeats_.renew(sent + timeout_, now + timeout_, now);
   }
+  // Likewise a delay report. The broker can be demoted for silence after `until`; never if that is empty.
+  void reported(std::optional<runtime::MonotonicTime> until, runtime::MonotonicTime now) {
+    reports_.renew(until, now + kAftermath, now);
+  }
+  // The process runs. If the next call comes after `until`, it was paused for long enough to be replaced.
+  void note_awake(std::optional<runtime::MonotonicTime> until, runtime::MonotonicTime now) {
+    process_.renew(until, now + kAftermath, now);
+  }
+
   // False before the first heartbeat: then this broker leads nothing.
   [[nodiscard]] bool may_be_over(runtime::MonotonicTime now) const {
-    return has_run_out(now) || now < doubtful_until_.load(std::memory_order_relaxed) || was_paused(now);
+    return heartbeats_.has_lapsed(now) || reports_.has_lapsed(now) || was_paused(now);
   }
-
-  // Call it at short intervals. A pause of `max_pause` can cost this broker its leaderships within its session; none
-  // means that no broker is demoted.
-  void note_awake(runtime::MonotonicTime now, std::optional<runtime::Duration> max_pause) {
-    if (has_overslept(now)) paused_until_ = now + kPauseAftermath;
-    awake_by_ = max_pause ? now + *max_pause : runtime::MonotonicTime{};
-  }
-  // Whether such a pause has just ended, so that the metadata may not have the new leaders yet. It is true from the
-  // first instant, because the requests that were queued meanwhile run before any timer.
-  [[nodiscard]] bool was_paused(runtime::MonotonicTime now) const {
-    return has_overslept(now) || now < paused_until_.load();
-  }
+  [[nodiscard]] bool has_expired(runtime::MonotonicTime now) const { return heartbeats_.has_ended(now); }
+  // True from the first instant after a pause, because the requests that were queued meanwhile run before any timer.
+  [[nodiscard]] bool was_paused(runtime::MonotonicTime now) const { return process_.has_lapsed(now); }
 
  private:
-  static constexpr std::chrono::seconds kPauseAftermath{5};
+  static constexpr std::chrono::seconds kAftermath{5};
 
-  [[nodiscard]] bool has_overslept(runtime::MonotonicTime now) const {
-    const runtime::MonotonicTime due = awake_by_;
-    return due != runtime::MonotonicTime{} && now > due;
-  }
-  [[nodiscard]] bool has_run_out(runtime::MonotonicTime now) const {
-    const auto heard = heard_.load(std::memory_order_relaxed);
-    return heard != runtime::MonotonicTime{} && now - heard > timeout_;
-  }
+  // A lapse outlasts the next renewal, because the metadata may not have the new leaders yet.
+  class Lease {
+   public:
+    void renew(std::optional<runtime::MonotonicTime> end, runtime::MonotonicTime lapse_end, runtime::MonotonicTime now) {
+      if (has_ended(now)) lapse_end_ = lapse_end;
+      end_ = end.value_or(kNever);
+    }
+    [[nodiscard]] bool has_ended(runtime::MonotonicTime now) const { return now > end_.load(); }
+    [[nodiscard]] bool has_lapsed(runtime::MonotonicTime now) const {
+      return has_ended(now) || now < lapse_end_.load();
+    }
 
-  runtime::Duration timeout_{0};  // before the first heartbeat
-  std::atomic<runtime::MonotonicTime> heard_{};
-  std::atomic<runtime::MonotonicTime> doubtful_until_{};
-  std::atomic<runtime::MonotonicTime> awake_by_{};
-  std::atomic<runtime::MonotonicTime> paused_until_{};
+   private:
+    static constexpr runtime::MonotonicTime kNever{runtime::Duration::max()};
+    std::atomic<runtime::MonotonicTime> end_{kNever};
+    std::atomic<runtime::MonotonicTime> lapse_end_{};
+  };
+
+  runtime::Duration timeout_{0};
+  Lease heartbeats_;
+  Lease reports_;
+  Lease process_;
 };
 
 }  // namespace dohle::replication

@@ -23,6 +23,7 @@ struct DemotionView {
   metadata::DemotionVerdicts verdicts;
   // The epochs, by id, of the unfenced brokers that take part. The others have replica.lag.time.max.ms.
   std::map<std::int32_t, std::int64_t> participants;
+  bool is_leaving = false;  // this broker stops, or gives up its session
   friend bool operator==(const DemotionView&, const DemotionView&) = default;
 };
 
@@ -46,6 +47,7 @@ class FollowerPace {
   [[nodiscard]] bool is_excluded(BrokerId broker) const { return excluded_.contains(broker); }
   [[nodiscard]] const std::set<BrokerId>& excluded() const { return excluded_; }
   [[nodiscard]] const metadata::Demotions& demotions() const { return view_.verdicts.demotions; }
+  [[nodiscard]] const DemotionView& view() const { return view_; }
   // Calls `visit` with each broker and its recorded delays.
   void for_each_histogram(const auto& visit) const {
     for (const auto& [broker, delays] : delays_) visit(broker, delays.histogram);

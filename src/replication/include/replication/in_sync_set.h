@@ -135,6 +135,8 @@ class InSyncSet {
   [[nodiscard]] std::size_t isr_size() const { return isr_.size(); }
   // The followers that the controller may have in the ISR: its members, and those of the open proposal.
   [[nodiscard]] std::vector<BrokerId> electable_followers() const;
+  // The offset below which all of them have the log; `log_end` if there is none.
+  [[nodiscard]] Offset electable_end(Offset log_end) const;
   // Every follower in sync has told under this epoch what it holds.
   [[nodiscard]] bool has_heard_all() const;
   // The follower's log end as of its last fetch; none when it has not fetched under this epoch.

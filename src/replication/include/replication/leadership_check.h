@@ -1,5 +1,6 @@
-// LeadershipCheck: asks the followers whether this broker still leads. A leader that is cut off from the controller can
-// be replaced without knowing it, so a client that is ahead of its log may be right. One for each shard.
+// LeadershipCheck: may this broker respond as the leader now? A leader that is cut off from the controller can be
+// replaced without knowing it, so where its session does not settle the question, it asks the followers. Produce,
+// Fetch, ListOffsets and the coordinators all use it. One for each shard.
 #pragma once
 
 #include <cstddef>
@@ -35,9 +36,15 @@ class LeadershipCheck {
   // `here` outlives the object.
   explicit LeadershipCheck(ShardReplicas& here) : here_(here), peers_(here, "leadership") {}
 
-  // For each claim, whether its quorum of witnesses responds and none knows a newer leader epoch. It sends one request
-  // to each broker, and takes at most two seconds.
-  [[nodiscard]] runtime::Task<std::vector<bool>> confirm(std::vector<LeadershipClaim> claims);
+  enum class Response : std::uint8_t {
+    kOrdinary,  // a stale one misleads the client until it finds the new leader
+    kFinal,     // an error that resets or stops the client
+  };
+  // For each claim, whether the broker may send such a response. It sends at most one request to each broker, and takes
+  // at most two seconds. For an ordinary response it sends none unless is_in_doubt().
+  [[nodiscard]] runtime::Task<std::vector<bool>> confirm(std::vector<LeadershipClaim> claims, Response response);
+  [[nodiscard]] runtime::Task<bool> confirm(const Partition& leader, Response response);
+  [[nodiscard]] bool is_in_doubt() const { return here_.broker().session().may_be_over(here_.shard().clock().now()); }
   // Fails the pending checks. Await it before destruction.
   [[nodiscard]] runtime::Task<void> close();
 
@@ -45,11 +52,13 @@ class LeadershipCheck {
   // For each partition, whether a broker knows a newer epoch. Empty if that broker did not respond.
   using Testimony = std::map<TopicPartition, bool>;
 
-  [[nodiscard]] runtime::Task<Testimony> ask(BrokerId broker, protocol::OffsetForLeaderEpochRequest request);
+  [[nodiscard]] runtime::Task<Testimony> ask(BrokerId broker, protocol::OffsetForLeaderEpochRequest request,
+                                             Response response);
   void warn_about(const LeadershipClaim& claim, const std::vector<std::int32_t>& unreachable);
 
   ShardReplicas& here_;
   BrokerPeers peers_;
+  std::map<BrokerId, runtime::MonotonicTime> silent_until_;  // so that the rows of a request do not each time out
   runtime::MonotonicTime next_warning_at_;
   runtime::Gate gate_;
 };

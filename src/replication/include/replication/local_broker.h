@@ -13,6 +13,7 @@
 #include <base/ids.h>
 #include <metadata/controller_channel.h>
 #include <replication/broker_session.h>
+#include <replication/early_acks.h>
 #include <replication/pace_signals.h>
 #include <replication/pipeline_share.h>
 #include <replication/replica_fetcher.h>
@@ -54,6 +55,7 @@ class LocalBroker {
   [[nodiscard]] BrokerSession& session() { return session_; }
   [[nodiscard]] ReplicationQuotas& quotas() { return quotas_; }
   [[nodiscard]] PaceSignals& pace_signals() { return pace_signals_; }
+  [[nodiscard]] EarlyAcks& early_acks() { return early_acks_; }
   [[nodiscard]] BusySessions& busy_sessions() { return busy_sessions_; }
   // For connections to the inter-broker listener.
   [[nodiscard]] const transport::ClientSecurityRef& peer_security() const { return peer_security_; }
@@ -71,6 +73,7 @@ class LocalBroker {
   storage::LogManager* logs_ = nullptr;
   std::atomic<std::int64_t> epoch_{-1};
   PaceSignals pace_signals_;
+  EarlyAcks early_acks_;
   BusySessions busy_sessions_;
   BrokerSession session_;
   ReplicationQuotas quotas_;

@@ -30,8 +30,6 @@ class PaceSignals {
  public:
   // A new or restarted replica, or a move between log directories, copies a backlog without a throttle.
   [[nodiscard]] RepeatedSignal& backlog() { return backlog_; }
-  // This broker is demoted, and its followers are still fetching what it has acknowledged with acks=1.
-  [[nodiscard]] RepeatedSignal& drain() { return drain_; }
 
   // A shard excludes this follower, although the controller has not demoted it.
   void repeat_suspension(BrokerId follower, runtime::MonotonicTime now) {
@@ -58,7 +56,6 @@ class PaceSignals {
   };
 
   RepeatedSignal backlog_;
-  RepeatedSignal drain_;
   std::array<Suspension, kSuspensionSlots> suspensions_;
 };
 

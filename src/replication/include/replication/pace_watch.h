@@ -1,10 +1,8 @@
 // PaceWatch: applies demotions to the partitions that one shard leads. It checks the commits that wait for a single
-// follower, and drains the partitions when this broker itself is demoted. Nothing runs while no commit waits.
+// follower, and the handovers. Nothing runs while there are none.
 #pragma once
 
-#include <cstdint>
 #include <set>
-#include <span>
 #include <vector>
 
 #include <base/ids.h>
@@ -37,10 +35,6 @@ class PaceWatch {
   runtime::Task<void> notify_partitions();
   void review_suspensions();
   [[nodiscard]] bool has_stopped_fetching(BrokerId follower) const;
-  // The members of the ISR that the controller would elect.
-  [[nodiscard]] std::vector<BrokerId> successors(const Partition& partition) const;
-  [[nodiscard]] runtime::Task<std::int64_t> count_undrained(std::span<const PartitionRef> partitions) const;
-  runtime::Task<void> drain();
 
   ShardReplicas& here_;
   FollowerPace pace_;

@@ -17,6 +17,7 @@
 #include <base/check.h>
 #include <base/ids.h>
 #include <base/result.h>
+#include <replication/handover.h>
 #include <replication/in_sync_set.h>
 #include <replication/offset_waiters.h>
 #include <replication/replica_host.h>
@@ -111,11 +112,15 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // The log's directory has failed: everything waiting and to come gets kStorage.
   void fail_storage(const Error& error);
   [[nodiscard]] bool has_failed() const { return failed_.has_value(); }
-  // While a leader hands over, clients' appends get kNotLeader, so that its followers can fetch all that it has
-  // acknowledged. Ends with the epoch at the latest.
-  void set_handing_over(bool is_handing_over) { is_handing_over_ = is_handing_over; }
-  // Of a leader: how many offsets that it has acknowledged with acks=1 would be lost if `follower` were elected now.
-  [[nodiscard]] std::int64_t acknowledged_beyond(BrokerId follower) const;
+
+  // Handovers (<replication/handover.h>). The host calls review_handover() when its handover_need() may have changed.
+  void review_handover();
+  // Requires a handover of this partition alone.
+  void set_unfit(bool is_unfit) { is_unfit_ = is_unfit, review_handover(); }
+  [[nodiscard]] bool is_drained() const { return handover_.is_drained(); }
+  // Call it after each append with acks=1 or acks=0. False if the response has to wait for the ISR, because the
+  // controller could replace this leader without its consent. That normally ends within a second.
+  [[nodiscard]] bool may_acknowledge_early(bool expects_response);
 
   // `wait_for_all`: acks=all, refused with kNotEnoughReplicas when the in-sync set is too small.
   [[nodiscard]] storage::AppendResult append(Slice records, bool wait_for_all, storage::AppendOptions options = {});
@@ -160,10 +165,11 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // Asks the controller for another in-sync set if one is due. `drop_laggards`: see InSyncSet::propose().
   void review_isr(bool drop_laggards);
   void settle_isr(std::uint64_t proposal, const IsrAnswer& answer);
-  // Suspends a follower that holds up a commit; see InSyncSet::check_pace(). Returns whether to call it again.
+  // Suspends a follower that holds up a commit; see InSyncSet::check_pace(). Also reviews a handover. Returns whether
+  // to call it again.
   [[nodiscard]] bool check_pace(runtime::MonotonicTime awake_since);
-  // The host's FollowerPace excludes other brokers than before.
-  void on_exclusions_changed() { review_isr(false), advance_high_watermark(); }
+  // The host's FollowerPace has other verdicts or exclusions than before.
+  void on_verdicts_changed() { review_isr(false), advance_high_watermark(), review_handover(); }
   // Whether this replica has been in the ISR since it was opened.
   [[nodiscard]] bool has_been_in_isr() const { return has_been_in_isr_; }
   void note_in_isr() { has_been_in_isr_ = true; }
@@ -235,7 +241,8 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   [[nodiscard]] Result<PartitionRead> describe_read(const ReadRequest& request);
   [[nodiscard]] Result<> note_follower(const ReadRequest& request);
   [[nodiscard]] storage::ReadLimits limits_of(const ReadRequest& request) const;
-  [[nodiscard]] std::optional<Error> refuse_append(bool wait_for_all, storage::AppendOrigin origin) const;
+  [[nodiscard]] std::optional<Error> refuse_append(bool wait_for_all) const;
+  [[nodiscard]] bool is_held(bool wait_for_all) const { return !wait_for_all && handover_.holds_appends(); }
   void after_failed_append(const Error& error);
   void after_append(const storage::AppendInfo& appended, bool wait_for_all);
   [[nodiscard]] Circumstances circumstances() const;
@@ -261,7 +268,8 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   WatchList end_watches_;  // for the log's end
   Offset watched_start_;   // of the log
   Role role_ = Role::kNone;
-  bool is_handing_over_ = false;
+  bool is_unfit_ = false;
+  bool is_pin_granted_ = false;
   bool is_pace_watched_ = false;
   bool has_been_in_isr_ = false;
   LeaderEpoch epoch_ = kNoLeaderEpoch;
@@ -270,6 +278,8 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   ReplicaHost* host_;
   Offset leader_high_watermark_{0};  // as a follower heard last
   Offset leader_acknowledged_end_{0};  // of the last append that did not wait for the high watermark
+  Handover handover_;
+  std::optional<std::int64_t> pin_;  // of its topic in the host's EarlyAcks
   storage::OffsetSpan lost_{Offset(0), Offset(0)};  // uncommitted offsets of this epoch that no replica has
   Offset purged_end_ = log_->cleaned_end();         // how far an earlier run has purged is not stored
   bool has_leaders_purged_end_ = false;             // since this follower last caught up

@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <map>
-#include <optional>
 #include <string>
 
 #include <base/ids.h>
@@ -43,12 +42,11 @@ class ReplicaHealth {
  private:
   using Time = runtime::MonotonicTime;
   struct Watched {
-    bool append_failed = false;    // since the last review
-    bool has_run_out = false;      // an append has failed since the disk last had space
-    bool was_withdrawn = false;    // at any time while it was watched
-    bool is_requested = false;     // its withdrawal, and not its return since
-    std::optional<Time> drain_by;  // of a leader that hands over
-    Time request_at;               // the next request to the controller
+    bool append_failed = false;  // since the last review
+    bool has_run_out = false;    // an append has failed since the disk last had space
+    bool was_withdrawn = false;  // at any time while it was watched
+    bool is_requested = false;   // its withdrawal, and not its return since
+    Time request_at;             // the next request to the controller
     Time fetch_at;
     Offset damage_end = kNoOffset;  // of the damage that a scan has confirmed
     bool is_repairing = false;

@@ -2,13 +2,16 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include <base/ids.h>
+#include <replication/handover.h>
 #include <replication/in_sync_set.h>
 #include <runtime/clock.h>
 
 namespace dohle::replication {
 
+class EarlyAcks;
 class Partition;
 class RemoteTier;
 
@@ -33,6 +36,13 @@ class ReplicaHost : public ClusterView {
   [[nodiscard]] virtual FollowerPace* follower_pace() { return nullptr; }
   // Of a leader: calls Partition::check_pace() at short intervals, until that returns false.
   virtual void watch_pace(Partition& /*partition*/) {}
+  // Null if no controller moves a leadership without the leader's consent. It outlives the partitions.
+  [[nodiscard]] virtual EarlyAcks* early_acks() { return nullptr; }
+  // Of a leader: the version of this broker's metadata::EarlyAckTopics in the newest metadata. Nothing if the partition
+  // has another leader there.
+  [[nodiscard]] virtual std::optional<std::int64_t> logged_early_acks(const Partition& /*partition*/) const { return 0; }
+  // Of a leader: whether the state of its broker calls for a handover.
+  [[nodiscard]] virtual HandoverNeed handover_need(const Partition& /*partition*/) { return HandoverNeed::kNone; }
   // Null if the broker has no remote storage.
   [[nodiscard]] virtual RemoteTier* remote_tier() const { return nullptr; }
   // The current value of follower.fetch.last.tiered.offset.enable.

@@ -60,6 +60,9 @@ class Replicator final : public ReplicaHost {
   void on_damage(const Partition& partition) override;
   [[nodiscard]] FollowerPace* follower_pace() override { return &pace_watch_.pace(); }
   void watch_pace(Partition& partition) override { pace_watch_.watch(partition.shared_from_this()); }
+  [[nodiscard]] EarlyAcks* early_acks() override { return &here_.broker().early_acks(); }
+  [[nodiscard]] std::optional<std::int64_t> logged_early_acks(const Partition& partition) const override;
+  [[nodiscard]] HandoverNeed handover_need(const Partition& partition) override;
   [[nodiscard]] RemoteTier* remote_tier() const override { return here_.remote_tier(); }
   [[nodiscard]] bool starts_after_uploads() const override { return starts_after_uploads_; }
 

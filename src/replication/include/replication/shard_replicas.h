@@ -77,6 +77,8 @@ class ShardReplicas {
   // Nothing for a broker that is unknown or fenced.
   [[nodiscard]] std::optional<LiveBroker> live(BrokerId broker) const;
   [[nodiscard]] ReplicaDirectory directory_of(const TopicIdPartition& partition, BrokerId broker) const;
+  // The other members of the ISR that the controller could elect.
+  [[nodiscard]] std::vector<std::int32_t> successors(const TopicIdPartition& partition) const;
   // Fails the calls of all BrokerPeers to these brokers, now and until the next call.
   void set_unresponsive(std::set<std::int32_t> brokers);
   // The inter-broker listener of `broker`.

@@ -24,13 +24,11 @@ struct ReplicaStatus {
   bool is_unfit_to_lead = false;  // its disk is full, or others have what is damaged here
   bool is_healthy = true;
   bool cannot_append = false;  // an append has just failed for lack of space
-  bool may_hand_over = false;  // the successors have all of its log, or it cannot wait for that any longer
 };
 
 enum class WithdrawalStep : std::uint8_t {
   kNone,
-  kDrain,  // stop taking records, so that the successors catch up
-  kWithdraw,
+  kWithdraw,  // a leader drains first
   kReturn,
 };
 

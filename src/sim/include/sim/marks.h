@@ -20,7 +20,11 @@ class Marks final : public MarkObserver {
   Marks(const Marks&) = delete;
   Marks& operator=(const Marks&) = delete;
 
-  void reached(std::string_view mark) override { ++counts_[mark]; }
+  void reached(std::string_view mark) override {
+    ++counts_[mark];
+    if (on_mark_) on_mark_(mark);
+  }
+  void on_mark(std::function<void(std::string_view mark)> listener) { on_mark_ = std::move(listener); }
   bool make_it_so(std::string_view odd) override;
   void breached(std::string_view rule) override {
     if (on_breach_) on_breach_(rule);
@@ -35,6 +39,7 @@ class Marks final : public MarkObserver {
   runtime::SeededRandom random_;
   std::uint64_t rarity_;
   bool stopped_ = false;
+  std::function<void(std::string_view)> on_mark_;
   std::function<void(std::string_view)> on_breach_;
   std::map<std::string_view, std::uint64_t> counts_;
   std::map<std::string_view, bool> possible_;

@@ -38,7 +38,7 @@ class ConnectionContext {
   // From the client's ApiVersions request; set by its handler.
   std::string client_software_name;
   std::string client_software_version;
-  bool is_replica = false;  // its last Fetch request was a follower's; set by that handler
+  bool is_replica = false;  // another broker has fetched or pinged on it; set by those handlers
   // Set by authentication.
   std::string principal = "User:ANONYMOUS";
   bool token_authenticated = false;

@@ -25,6 +25,9 @@ struct Placement {
   std::function<std::int32_t()> partitions;
   // Any shard for a partition that is not on this node: its coordinator responds with NOT_COORDINATOR.
   std::function<std::size_t(std::int32_t partition)> shard_of;
+  // Whether another broker may have taken over without this one knowing, and the check that settles it. May be empty.
+  std::function<bool()> is_in_doubt;
+  std::function<runtime::Task<bool>(std::int32_t partition)> still_leads;
 };
 
 // Keys, and arguments that are passed by reference, must outlive the returned tasks.
@@ -44,8 +47,11 @@ class Router {
   [[nodiscard]] runtime::Task<R> call(std::string_view key,
                                       runtime::Task<R> (Coordinator::*method)(std::int32_t, Params...),
                                       std::type_identity_t<Params>... args) {
-    const std::int32_t partition = partition_for(key);
+    std::int32_t partition = partition_for(key);
     const std::size_t shard = placement_.shard_of(partition);
+    if (placement_.is_in_doubt && placement_.is_in_doubt()) {
+      if (!co_await placement_.still_leads(partition)) partition = kUnledPartition;
+    }
     co_return co_await runtime::submit_to(
         shards_.at(shard), [&] { return (coordinators_.at(shard).*method)(partition, std::forward<Params>(args)...); });
   }
@@ -81,6 +87,9 @@ class Router {
   }
 
  private:
+  // Every coordinator responds to it with NOT_COORDINATOR.
+  static constexpr std::int32_t kUnledPartition = -1;
+
   runtime::Shards& shards_;
   const runtime::PerShard<Coordinator>& coordinators_;
   Placement placement_;

@@ -58,6 +58,8 @@ class MemoryFabric {
   void cut_link(const std::string& from, const std::string& to, Duration duration);
   // For `duration`, what machine `from` writes to machine `to` arrives `by` later.
   void delay_link(const std::string& from, const std::string& to, Duration by, Duration duration);
+  // For `duration`, all connections from machine `from` to machine `to` share this bandwidth.
+  void narrow_link(const std::string& from, const std::string& to, std::int64_t bytes_per_second, Duration duration);
   // Resets the connections between two machines.
   void reset_link(const std::string& one, const std::string& other);
   // A process has died: what it listened on is free again.
@@ -86,12 +88,17 @@ class MemoryFabric {
     MonotonicTime cut_until{};
     MonotonicTime delayed_until{};
     Duration delay{0};
+    MonotonicTime narrow_until{};
+    std::int64_t bytes_per_second = 0;
+    MonotonicTime busy_until{};
   };
   using Place = std::pair<std::string, std::uint16_t>;  // machine and port
 
   [[nodiscard]] Duration draw_latency();
   // The extra time that bytes written now need from one machine to the other.
   [[nodiscard]] Duration link_delay(const std::string& from, const std::string& to) const;
+  // Queues `bytes` on a narrow link, and returns how long it takes until they have left.
+  [[nodiscard]] Duration transmit(const std::string& from, const std::string& to, std::size_t bytes);
   // How long a request that begins now is held back.
   [[nodiscard]] Duration take_hold(std::int16_t api_key);
   [[nodiscard]] Reach reach(const std::string& machine) const;
