@@ -47,16 +47,12 @@ std::optional<std::int64_t> Replicator::logged_early_acks(const Partition& parti
 
 HandoverNeed Replicator::handover_need(const Partition& partition) {
   const DemotionView& view = pace_watch_.pace().view();
-  if (view.is_leaving) return HandoverNeed::kRequired;
-  const metadata::Demotions& demotions = view.verdicts.demotions;
-  const bool is_demoted = demotions.contains(self().value());
-  if (!is_demoted && !view.verdicts.is_rebalancing) return HandoverNeed::kNone;
-  for (const std::int32_t successor : here_.successors(partition.id())) {
-    if (demotions.contains(successor)) continue;
-    if (is_demoted) return HandoverNeed::kOptional;
-    if (successor == here_.image()->topics().find(partition.id())->replicas.front()) return HandoverNeed::kRequired;
+  if (view.is_leaving || std::ranges::binary_search(view.verdicts.requested_offers, partition.id())) {
+    return HandoverNeed::kRequired;
   }
-  return HandoverNeed::kNone;
+  const auto is_demoted = [&view](std::int32_t broker) { return view.verdicts.demotions.contains(broker); };
+  const bool is_optional = is_demoted(self().value()) && !std::ranges::all_of(here_.successors(partition.id()), is_demoted);
+  return is_optional ? HandoverNeed::kOptional : HandoverNeed::kNone;
 }
 
 Replicator::Fetchers Replicator::make_fetchers(BrokerId leader) {

@@ -21,7 +21,6 @@ constexpr std::string_view kModule = "metadata";
 constexpr std::size_t kMaxElectionsAtOnce = 1000;
 // Between batches of preferred elections, so that the quorum and the brokers are served during a million of them.
 constexpr std::chrono::milliseconds kElectionBatchPause{10};
-constexpr std::chrono::seconds kRebalanceOfferTime{5};
 
 }  // namespace
 
@@ -246,7 +245,6 @@ void Controller::elect_preferred_leaders() {
       if (!self->append(std::move(records))) co_return;
       if (next) co_await runtime::sleep_for(kElectionBatchPause, &term->stop);
     } while (next && self->term_ == term);
-    term->rebalance_until = self->shard_.clock().now() + kRebalanceOfferTime;
   };
   runtime::spawn(elect_in_batches(gate_.enter(), this, term_));
 }

@@ -50,6 +50,9 @@ struct Controller::Managers {
   std::optional<std::int64_t> first_registration_ms;
 };
 
+// How long a preferred election waits for a leader to drain.
+inline constexpr std::chrono::seconds kMaxOfferWait{5};
+
 struct Controller::Term {
   Term(LeaderEpoch leader_epoch, ImageRef committed, runtime::Duration session_timeout, const Managers& managers,
        BrokerCalls::Parts call_parts)
@@ -60,7 +63,7 @@ struct Controller::Term {
         demotion(session_timeout),
         calls(std::move(call_parts), leader_epoch),
         recovery(managers.configs, *image, index, managers.complete) {}
-  [[nodiscard]] ControlView view() const { return {*image, index, heartbeats, nullptr, &recovery, {}, &demotion}; }
+  [[nodiscard]] ControlView view() const { return {*image, index, heartbeats, nullptr, &recovery, {}, &demotion, &requested_offers}; }
 
   LeaderEpoch epoch;
   ImageRef image;            // newest, uncommitted changes included
@@ -68,7 +71,7 @@ struct Controller::Term {
   const PartitionIndex& index;
   BrokerHeartbeats heartbeats;
   DemotionPolicy demotion;
-  runtime::MonotonicTime rebalance_until;  // leaders are asked to offer their partitions to the preferred replicas
+  mutable RequestedOffers requested_offers;  // elections add to it through view()
   BrokerCalls calls;
   // A broker is unfenced once its metadata has reached this: at or after its registration record.
   std::map<std::int32_t, Offset> registration_offsets;

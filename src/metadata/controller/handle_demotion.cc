@@ -11,6 +11,25 @@
 #include <protocol/metadata_records.h>
 
 namespace dohle::metadata {
+namespace {
+
+// Also forgets the requests that have been met or have expired.
+std::vector<TopicIdPartition> offers_to_request(RequestedOffers& requested, const MetadataImage& image,
+                                                std::int32_t broker, runtime::MonotonicTime now) {
+  std::erase_if(requested, [&](const auto& entry) {
+    const PartitionRegistration* partition = image.topics().find(entry.first);
+    return partition == nullptr || partition->has_preferred_leader() || now > entry.second.value_or(now);
+  });
+  std::vector<TopicIdPartition> partitions;
+  for (auto& [id, deadline] : requested) {
+    if (image.topics().find(id)->leader != broker || partitions.size() == DelayReport::kMaxOffers) continue;
+    if (!deadline) deadline = now + kMaxOfferWait;
+    partitions.push_back(id);
+  }
+  return partitions;
+}
+
+}  // namespace
 
 // The response does not wait for a commit, so it also arrives while the metadata log is slow.
 protocol::BrokerHeartbeatResponse Controller::take_delay_report(std::int32_t broker, DelayReport report) {
@@ -27,7 +46,7 @@ protocol::BrokerHeartbeatResponse Controller::take_delay_report(std::int32_t bro
   // A node that is also a broker logs the verdicts when it receives them.
   if (term_->image->cluster().broker(config_.node_id) == nullptr) log_demotions(before, policy.verdicts().demotions);
   DemotionVerdicts verdicts = policy.verdicts();
-  verdicts.is_rebalancing = now < term_->rebalance_until;
+  verdicts.requested_offers = offers_to_request(term_->requested_offers, *term_->image, broker, now);
   protocol::BrokerHeartbeatResponse response;
   add_demotion_verdicts(response.unknown_tags, verdicts);
 
@@ -41,7 +60,7 @@ protocol::BrokerHeartbeatResponse Controller::take_delay_report(std::int32_t bro
     if (!append(std::move(records))) return response;
   }
   std::vector<std::int32_t> due = policy.take_due_handovers(now);
-  const bool wants_offers = verdicts.is_rebalancing || verdicts.demotions.contains(broker);
+  const bool wants_offers = !verdicts.requested_offers.empty() || verdicts.demotions.contains(broker);
   if (wants_offers && !offers.empty() && std::ranges::count(due, broker) == 0) due.push_back(broker);
   RecordList records;
   for (const std::int32_t id : due) {

@@ -100,6 +100,23 @@ EarlyAckTopics read_topic_list(Reader& reader) {
   return list;
 }
 
+void write_partition_list(protocol::Writer& writer, const std::vector<TopicIdPartition>& partitions) {
+  writer.write(static_cast<std::uint16_t>(partitions.size()));
+  for (const TopicIdPartition& id : partitions) {
+    writer.write_uuid(id.topic.uuid);
+    writer.write(id.partition);
+  }
+}
+
+std::vector<TopicIdPartition> read_partition_list(Reader& reader) {
+  std::vector<TopicIdPartition> partitions;
+  for (auto left = reader.read<std::uint16_t>(); left > 0 && reader.ok(); --left) {
+    partitions.push_back({{reader.read_uuid()}, reader.read<std::int32_t>()});
+  }
+  if (!std::ranges::is_sorted(partitions)) reader.set_failed();
+  return partitions;
+}
+
 std::optional<Reader> open_demotion_field(const protocol::UnknownTags& tags) {
   const auto* field = find_by(tags, &protocol::UnknownTag::tag, kDemotionTag);
   if (field == nullptr || field->data.size() > kMaxDemotionFieldBytes) return std::nullopt;
@@ -153,11 +170,7 @@ void add_delay_report(protocol::UnknownTags& tags, const DelayReport& report) {
   }
   write_demotions(writer, report.demotions);
   write_topic_list(writer, report.early_ack_topics);
-  writer.write(static_cast<std::uint16_t>(report.offers.size()));
-  for (const TopicIdPartition& offer : report.offers) {
-    writer.write_uuid(offer.topic.uuid);
-    writer.write(offer.partition);
-  }
+  write_partition_list(writer, report.offers);
   tags.push_back({kDemotionTag, Blob::copy_of(writer.bytes())});
 }
 
@@ -179,10 +192,8 @@ std::optional<DelayReport> read_delay_report(const protocol::UnknownTags& tags) 
   report.demotions = read_demotions(*reader);
   if (reader->ok() && reader->rest().empty()) return report;  // from release 1.3
   report.early_ack_topics = read_topic_list(*reader);
-  for (auto left = reader->read<std::uint16_t>(); left > 0 && reader->ok(); --left) {
-    report.offers.push_back({{reader->read_uuid()}, reader->read<std::int32_t>()});
-  }
-  if (!reader->ok() || !std::ranges::is_sorted(report.offers)) return std::nullopt;
+  report.offers = read_partition_list(*reader);
+  if (!reader->ok()) return std::nullopt;
   return report;
 }
 
@@ -190,7 +201,7 @@ void add_demotion_verdicts(protocol::UnknownTags& tags, const DemotionVerdicts& 
   protocol::Writer writer;
   write_nanoseconds(writer, verdicts.limits.stall);
   write_demotions(writer, verdicts.demotions);
-  if (verdicts.logs_early_acks) writer.write_bool(verdicts.is_rebalancing);
+  if (verdicts.logs_early_acks) write_partition_list(writer, verdicts.requested_offers);
   tags.push_back({kDemotionTag, Blob::copy_of(writer.bytes())});
 }
 
@@ -199,7 +210,7 @@ std::optional<DemotionVerdicts> read_demotion_verdicts(const protocol::UnknownTa
   if (!reader) return std::nullopt;
   DemotionVerdicts verdicts{.limits = {read_nanoseconds(*reader)}, .demotions = read_demotions(*reader)};
   verdicts.logs_early_acks = !reader->rest().empty();
-  verdicts.is_rebalancing = verdicts.logs_early_acks && reader->read_bool();
+  if (verdicts.logs_early_acks) verdicts.requested_offers = read_partition_list(*reader);
   if (!reader->ok()) return std::nullopt;
   return verdicts;
 }

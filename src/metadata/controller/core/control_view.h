@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -19,6 +21,9 @@ namespace dohle::metadata {
 class DemotionPolicy;
 class RecoveryTracker;
 
+// Preferred elections that wait for the leader's offer, each with its deadline once the leader has been asked.
+using RequestedOffers = std::map<TopicIdPartition, std::optional<runtime::MonotonicTime>>;
+
 struct ControlView {
   const MetadataImage& image;
   const PartitionIndex& index;  // covers `image`
@@ -27,6 +32,7 @@ struct ControlView {
   const RecoveryTracker* recovery = nullptr;  // null: no logs were compared
   std::span<const protocol::HealthReport> health = {};  // for placement
   const DemotionPolicy* demotion = nullptr;             // null: no broker is demoted
+  RequestedOffers* requested_offers = nullptr;          // null: elections do not wait
   bool is_forming = false;  // the cluster is new, and more brokers are expected to register
 
   [[nodiscard]] MetadataVersion version() const { return MetadataVersion(image.features().metadata_version()); }

@@ -88,14 +88,27 @@ void PartitionControl::move_leaderships_from(const ControlView& view, std::int32
   const EarlyAckTopics& early_acks = view.image.cluster().broker(broker)->early_ack_topics;
   for (const IndexedPartition& at : view.index.find(view.image, broker)) {
     if (at.partition->leader != broker || at.partition->isr.size() < 2) continue;
-    const bool is_offered = std::ranges::binary_search(offers, TopicIdPartition{at.topic->id, at.id});
-    if (is_offered || !early_acks.contains(at.topic->id)) change(view, at, {.election = election}, out);
+    const TopicIdPartition id{at.topic->id, at.id};
+    if (election == Election::kPreferred && !view.requested_offers->contains(id)) continue;
+    const bool is_offered = std::ranges::binary_search(offers, id);
+    if (is_offered || !early_acks.contains(id.topic)) change(view, at, {.election = election}, out);
   }
 }
 
 bool PartitionControl::has_leaderships(const ControlView& view, std::int32_t broker) const {
   return std::ranges::any_of(view.index.find(view.image, broker),
                              [broker](const IndexedPartition& each) { return each.partition->leader == broker; });
+}
+
+bool PartitionControl::elect_preferred_leader(const ControlView& view, const IndexedPartition& at, RecordList& out) const {
+  // A leader without a list is Apache Kafka or release 1.3, and would never make an offer.
+  const BrokerRegistration* leader = view.image.cluster().broker(at.partition->leader);
+  const bool needs_offer = view.requested_offers != nullptr && leader != nullptr &&
+                           leader->early_ack_topics.version > 0 && leader->early_ack_topics.contains(at.topic->id);
+  RecordList postponed;
+  if (!change(view, at, {.election = Election::kPreferred}, needs_offer ? postponed : out)) return false;
+  if (needs_offer) view.requested_offers->try_emplace({at.topic->id, at.id});
+  return true;
 }
 
 ApiError PartitionControl::elect_one(const ControlView& view, std::string_view name, std::int32_t id, ElectionType type,
@@ -114,8 +127,8 @@ ApiError PartitionControl::elect_one(const ControlView& view, std::string_view n
       return {};
     }
   }
-  const Election election = preferred ? Election::kPreferred : Election::kUnclean;
-  if (change(view, {topic, id, partition}, {.election = election}, out)) return {};
+  const IndexedPartition at{topic, id, partition};
+  if (preferred ? elect_preferred_leader(view, at, out) : change(view, at, {.election = Election::kUnclean}, out).has_value()) return {};
   return preferred ? ErrorCode::kPreferredLeaderNotAvailable : ErrorCode::kEligibleLeadersNotAvailable;
 }
 
@@ -158,11 +171,8 @@ std::optional<TopicIdPartition> PartitionControl::elect_preferred(const ControlV
     const auto [id, topic] = *at;
     for (auto [index, partition] : topic->partitions) {
       if (partition->has_preferred_leader() || TopicIdPartition{id, index} < from) continue;
-      // Its leader has to offer it. One without a list is Apache Kafka or release 1.3, and never would.
-      const BrokerRegistration* leader = view.image.cluster().broker(partition->leader);
-      if (leader != nullptr && leader->early_ack_topics.version > 0 && leader->early_ack_topics.contains(id)) continue;
       if (out.size() >= limit) return TopicIdPartition{id, index};
-      change(view, {topic.get(), index, partition.get()}, {.election = Election::kPreferred}, out);
+      elect_preferred_leader(view, {topic.get(), index, partition.get()}, out);
     }
   }
   return std::nullopt;

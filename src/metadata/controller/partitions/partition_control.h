@@ -34,8 +34,8 @@ class PartitionControl {
                         RecordList& out) const;
   void directory_goes_offline(const ControlView& view, std::int32_t broker, const Uuid& directory,
                               RecordList& out) const;
-  // Moves those that `broker` offers (sorted), and those of topics that are not among its EarlyAckTopics. The ISRs stay
-  // as they are: the new leaders know where it is dispensable.
+  // Moves those that `broker` offers (sorted), and those of topics that are not among its EarlyAckTopics; for kPreferred,
+  // only requested ones. The ISRs stay as they are: the new leaders know where it is dispensable.
   void move_leaderships_from(const ControlView& view, std::int32_t broker, std::span<const TopicIdPartition> offers,
                              Election election, RecordList& out) const;
   [[nodiscard]] bool has_leaderships(const ControlView& view, std::int32_t broker) const;
@@ -74,6 +74,8 @@ class PartitionControl {
   // Updates the `concerned` partitions among those that the index lists under `brokers`.
   void update_leaders_and_isrs(const ControlView& view, const ReplicaIds& brokers, const PartitionTarget& target,
                                const Filter& concerned, RecordList& out) const;
+  // Returns whether the leader changes, now or after its offer.
+  bool elect_preferred_leader(const ControlView& view, const IndexedPartition& at, RecordList& out) const;
   [[nodiscard]] ApiError elect_one(const ControlView& view, std::string_view topic, std::int32_t id, ElectionType type,
                                    RecordList& out) const;
   [[nodiscard]] ApiError reassign_one(const ControlView& view, std::string_view topic,

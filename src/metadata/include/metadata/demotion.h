@@ -104,7 +104,7 @@ struct DemotionVerdicts {
   DemotionLimits limits;  // the most lenient of all brokers'
   Demotions demotions;
   bool logs_early_acks = false;  // false from a controller of release 1.3
-  bool is_rebalancing = false;   // leaders are to offer their partitions to the preferred replicas
+  std::vector<TopicIdPartition> requested_offers;  // of the receiver, for preferred elections; sorted
   friend bool operator==(const DemotionVerdicts&, const DemotionVerdicts&) = default;
 };
 
