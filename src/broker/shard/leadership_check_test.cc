@@ -77,13 +77,6 @@ TEST_P(LeadershipCheckTest, WithoutAControllerOnlyAReplacedLeaderStopsListingOff
   EXPECT_EQ(list_latest_offset(world, 1), ErrorCode::kNotLeaderOrFollower);
 }
 
-TEST_P(LeadershipCheckTest, AFollowerLeavesOffsetsBeyondItsLogToTheLeader) {
-  ReplicaWorld world(3, GetParam());
-  world.create_topic("t", {1, 2, 3});
-  ASSERT_EQ(world.produce_in_order(1, "t", 0), ErrorCode::kNone);
-  EXPECT_EQ(world.fetch(2, "t", 9, "b").error, ErrorCode::kNotLeaderOrFollower);
-}
-
 TEST_P(LeadershipCheckTest, AReplacedLeaderRedirectsClientsAfterItsFollowersWereReassigned) {
   for (const std::vector<std::int32_t>& target : {std::vector{2, 4}, std::vector{4}}) {
     ReplicaWorld world(4, GetParam());

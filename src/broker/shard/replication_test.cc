@@ -228,10 +228,10 @@ TEST_P(Replication, AFollowerWithABrokenDiskLeavesItsLeaderAlone) {
 }
 
 // A consumer that takes it for the leader would reset its position, and skip or repeat records.
-TEST_P(Replication, AReplicaOutsideTheIsrDoesNotReportAnOffsetOutOfRange) {
+TEST_P(Replication, AFollowerDoesNotReportAnOffsetOutOfRange) {
   ReplicaWorld world(2, shards());
   world.create_topic("t", {1, 2}, configs(1));
-  EXPECT_EQ(world.fetch(2, "t", 9).error, ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(world.fetch(2, "t", 9).error, ErrorCode::kNotLeaderOrFollower);
   world.stop(2, runtime::CrashLoss::kNothing);
   world.give_up(2);
   ASSERT_EQ(world.produce(1, "t", "a").error, ErrorCode::kNone);
