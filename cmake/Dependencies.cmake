@@ -2,12 +2,7 @@
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-# The shared library, so that the system's security updates apply. An older build directory has the archive cached.
-foreach(cached OPENSSL_CRYPTO_LIBRARY OPENSSL_SSL_LIBRARY)
-  if("${${cached}}" MATCHES "\\.a$")
-    unset(${cached} CACHE)
-  endif()
-endforeach()
+# The shared library, so that the system's security updates apply.
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(absl REQUIRED)

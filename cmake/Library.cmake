@@ -52,8 +52,7 @@ add_custom_command(
 add_custom_target(dohle_library ALL DEPENDS ${DOHLE_LIBRARY})
 
 include(CMakePackageConfigHelpers)
-# Not SameMajorVersion: 1.x also serves programs that ask for 0.1.
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/dohleConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
+write_basic_package_version_file(${CMAKE_BINARY_DIR}/dohleConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 configure_file(${PROJECT_SOURCE_DIR}/packaging/library/dohle.pc.in ${CMAKE_BINARY_DIR}/dohle.pc @ONLY)
 install(FILES ${DOHLE_LIBRARY} ${archive} DESTINATION lib COMPONENT library)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/dohle DESTINATION include COMPONENT library)

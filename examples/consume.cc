@@ -1,5 +1,5 @@
 // Reads orders as a member of the group "shop", until there have been as many as asked for. Start it several times: the
-// members share the partitions. What poll() gave is committed now and then, and at the end.
+// members share the partitions. The records that it has read are committed now and then, and at the end.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>

@@ -29,7 +29,7 @@ int main(int argc, char** argv) {
     const auto records = consumer->poll(std::chrono::seconds(1)).get();
     if (!records) return std::fprintf(stderr, "%s\n", records.error().message.c_str()), 1;
     for (const dohle::ConsumerRecord& record : *records) {
-      const auto text = schemas->deserialize_record(record);
+      const auto text = schemas->deserialize(record);
       if (!text) return std::fprintf(stderr, "%s\n", text.error().message.c_str()), 1;
       std::printf("%s\n", text->c_str());
       found = true;

@@ -56,7 +56,7 @@ int main(int argc, char** argv) {
   const auto records = consumer->poll(std::chrono::seconds(30)).get();
   if (!records) return fail(records.error());
   for (const dohle::ConsumerRecord& record : *records) {
-    const auto payment = payments->deserialize_record(record);
+    const auto payment = payments->deserialize(record);
     if (!payment) return fail(payment.error());
     std::printf("%s %s %s\n", payment->customer.c_str(), payment->status == Status::kPaid ? "has paid" : "owes",
                 payment->amount.to_string().c_str());

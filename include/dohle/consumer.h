@@ -40,7 +40,7 @@ class ConsumerCore;
 }
 
 // What one poll() gave: partition by partition, in the order of offsets. A copy shares the memory.
-// The consumer notes which of them the program has accessed last, for the commit in close().
+// The consumer notes which of them the program accesses; size() and empty() access none.
 class Records {
  public:
   Records() = default;
@@ -52,7 +52,7 @@ class Records {
   [[nodiscard]] auto begin() const { return detail::RecordIterator(records_.data(), 0, progress_); }
   [[nodiscard]] auto end() const { return detail::RecordIterator(records_.data(), std::ssize(records_), progress_); }
   [[nodiscard]] const ConsumerRecord& operator[](std::size_t index) const {
-    if (progress_) progress_->reach(static_cast<std::ptrdiff_t>(index));
+    if (progress_) progress_->access(static_cast<std::ptrdiff_t>(index));
     return records_[index];
   }
 
@@ -106,46 +106,40 @@ class Consumer {
   // coordinator.
   Result<> subscribe_pattern(std::string pattern, RebalanceListener listener = {});
   // Exactly these, without a group's help. A subscriber leaves its group, without a commit. Fails in a listener.
-  void assign(std::vector<TopicPartition> partitions);
+  Future<> assign(std::vector<TopicPartition> partitions);
   // Commits and leaves the group, with the errors of close().
   Future<> unsubscribe();
   [[nodiscard]] std::vector<TopicPartition> assignment() const;
   // Has the group share its partitions anew, with the next poll(). Needs a subscription and the classic protocol.
-  void enforce_rebalance(std::string reason);
+  Future<> enforce_rebalance(std::string reason);
 
   // Up to max.poll.records; none when `timeout` is over first. A member of a group calls it at least every
   // max.poll.interval.ms. Records are committed only once they are taken from the Future. If they are still in it at
   // the next poll(), seek or close(), it becomes empty and they are read again.
+  //
+  // A later poll() returns the records again if an exception has left a loop over the Records or destroyed them. With
+  // automatic commits, it also returns those that were not accessed before the Records were destroyed, beginning with
+  // the one before them. No automatic commit includes such records; commit() or a seek skips them.
   [[nodiscard]] Future<Records> poll(std::chrono::milliseconds timeout);
   // Ends a poll() that waits, or the next one, without records. From any thread.
   void wakeup();
 
-  // The seeks, pause() and resume() take effect before any later call. Their try_ forms, below, fail
-  // with kUnknownTopicOrPartition if a partition is not assigned, and still apply to the others. After subscribe(),
-  // call them in RebalanceListener::assigned. A partition that is revoked loses its position and its pause.
-  void seek(TopicPartition partition, std::int64_t offset);
-  void seek_to_beginning(std::vector<TopicPartition> partitions = {});  // none named: all assigned
-  void seek_to_end(std::vector<TopicPartition> partitions = {});
+  // The seeks, pause() and resume() take effect before any later call. They fail with kUnknownTopicOrPartition if a
+  // partition is not assigned, and still apply to the others. After subscribe(), call them in
+  // RebalanceListener::assigned. A partition that is revoked loses its position and its pause.
+  Future<> seek(TopicPartition partition, std::int64_t offset);
+  Future<> seek_to_beginning(std::vector<TopicPartition> partitions = {});  // none named: all assigned
+  Future<> seek_to_end(std::vector<TopicPartition> partitions = {});
   // Back to the committed offsets, for all assigned partitions: after a transaction was aborted.
-  void rewind();
+  Future<> rewind();
   // The offset of the next record that poll() will give.
   [[nodiscard]] Future<std::int64_t> position(TopicPartition partition);
-  void pause(std::vector<TopicPartition> partitions);
-  void resume(std::vector<TopicPartition> partitions);
+  Future<> pause(std::vector<TopicPartition> partitions);
+  Future<> resume(std::vector<TopicPartition> partitions);
   [[nodiscard]] std::vector<TopicPartition> paused() const;
   // How many records are behind the position, as of the last fetch.
   // While that is unknown, returns nothing, and later polls request it from the leader, also for a paused partition.
   [[nodiscard]] std::optional<std::int64_t> lag(const TopicPartition& partition) const;
-
-  // The calls of these names that return nothing log their failure. These return it.
-  Future<> try_assign(std::vector<TopicPartition> partitions);
-  Future<> try_enforce_rebalance(std::string reason);
-  Future<> try_seek(TopicPartition partition, std::int64_t offset);
-  Future<> try_seek_to_beginning(std::vector<TopicPartition> partitions = {});
-  Future<> try_seek_to_end(std::vector<TopicPartition> partitions = {});
-  Future<> try_rewind();
-  Future<> try_pause(std::vector<TopicPartition> partitions);
-  Future<> try_resume(std::vector<TopicPartition> partitions);
 
   // With enable.auto.offset.store=false: marks a record, and those before it in its partition, as processed. Fails with
   // kUnknownTopicOrPartition if the partition is no longer assigned. Each call waits for the consumer's thread, so at
@@ -155,7 +149,7 @@ class Consumer {
   Result<> store_offsets(const Offsets& offsets);
 
   // Commits everything that poll() has returned or, with enable.auto.offset.store=false, the stored offsets. Needs
-  // group.id. Leaves out the last poll if an exception has left a loop over its Records or destroyed them.
+  // group.id. Leaves out a poll if an exception has left a loop over its Records or destroyed them.
   Future<> commit();
   // Commits these: the offset after the last record that is done, so record.offset + 1.
   Future<> commit(Offsets offsets);
@@ -174,9 +168,9 @@ class Consumer {
   [[nodiscard]] GroupMetadata group_metadata() const;
   [[nodiscard]] Metrics metrics() const;
   // Commits with enable.auto.commit, leaves the group, ends. Fails if that commit or the listener's fails; the consumer
-  // is closed in any case. The commit stops before the record that the program has accessed last, unless that is the
-  // last one of its poll. It leaves out that whole poll if commit() would, or if the caller is unwinding or handling an
-  // exception.
+  // is closed in any case. Like any automatic commit, it leaves out records that were not accessed. It also stops before
+  // the record that the program has accessed last, unless that is the last one of its poll, and leaves out the whole
+  // last poll if the caller is unwinding or handling an exception.
   Future<> close(std::chrono::milliseconds timeout = std::chrono::seconds(30));
 
  private:

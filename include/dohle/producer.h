@@ -88,8 +88,8 @@ class Producer {
 
   // Done when buffer.memory has room again: on a loop, await this between records.
   [[nodiscard]] Future<> room();
-  // Done when everything sent before has its fate. Nothing lingers meanwhile. As in Java, it also succeeds if
-  // records have failed.
+  // Done when everything sent before has its fate. Nothing lingers meanwhile. Fails if records have failed since the
+  // last flush() or abort whose results the program has not received, from a Future or in a callback.
   Future<> flush();
   [[nodiscard]] Future<std::vector<PartitionInfo>> partitions_for(std::string topic);
   [[nodiscard]] Metrics metrics() const;
@@ -115,7 +115,7 @@ class Producer {
   // Sends what it has taken, gives up what is left after `timeout`, and ends. Nothing is taken after this. An open
   // transaction is aborted. Fails with kInvalidTxnState if that transaction has records or offsets, or if its commit
   // has not succeeded. Also fails if a record that was still pending is not delivered, with kRequestTimedOut if the
-  // time ran out. The producer is closed in any case.
+  // time ran out, and whenever flush() would fail. The producer is closed in any case.
   Future<> close(std::chrono::milliseconds timeout = std::chrono::minutes(2));
 
  private:

@@ -101,15 +101,15 @@ struct RecordMetadata {
 
 // A record that arrived. Its views live as long as the Records it came in.
 struct ConsumerRecord {
-  std::string_view topic;
+  std::string_view topic = {};
   std::int32_t partition = 0;
   std::int64_t offset = 0;
   std::int64_t timestamp_ms = -1;
   bool is_log_append_time = false;  // the timestamp is the broker's, not the producer's
   std::int32_t leader_epoch = -1;
-  Bytes key;
-  Bytes value;
-  std::span<const Header> headers;
+  Bytes key = {};
+  Bytes value = {};
+  std::span<const Header> headers = {};
   std::int16_t delivery_count = 0;  // from a ShareConsumer: 1 for the first delivery. Otherwise 0
 
   // The last header of that name; null without one.

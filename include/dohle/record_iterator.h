@@ -4,23 +4,32 @@
 #include <atomic>
 #include <compare>
 #include <cstddef>
-#include <cstdint>
 #include <exception>
 #include <iterator>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include <dohle/record.h>
 #include <dohle/version.h>
 
 namespace dohle::DOHLE_V1::detail {
 
-// How far the program has read the records of a poll. Any of its threads may write it, and the consumer reads it.
+// Which records of a poll the program has accessed. Any of its threads may write it, and the consumer reads it.
 struct ReadProgress {
-  std::atomic<std::ptrdiff_t> reached = -1;  // the latest access, not the highest: there may be several loops
-  std::atomic<bool> is_interrupted = false;  // by an exception
+  explicit ReadProgress(std::size_t size) : accessed(size) {}
 
-  void reach(std::ptrdiff_t index) { reached.store(index, std::memory_order_relaxed); }
+  std::vector<std::atomic<bool>> accessed;
+  std::atomic<std::ptrdiff_t> latest = 0;    // the index of the latest access
+  std::atomic<bool> is_untracked = false;    // all records count as processed
+  std::atomic<bool> is_interrupted = false;  // by an exception
+  std::atomic<bool> is_released = false;     // the Records are destroyed, so no access can follow
+
+  void access(std::ptrdiff_t index) {
+    latest.store(index, std::memory_order_relaxed);
+    const auto at = static_cast<std::size_t>(index);
+    if (at < accessed.size()) accessed[at].store(true, std::memory_order_relaxed);
+  }
 };
 
 // A contiguous iterator that reports to a ReadProgress, if it has one.
@@ -46,14 +55,14 @@ class RecordIterator {
   }
 
   reference operator[](difference_type distance) const {
-    if (progress_) progress_->reach(index_ + distance);
+    if (progress_) progress_->access(index_ + distance);
     return first_[index_ + distance];
   }
   reference operator*() const { return (*this)[0]; }
   pointer operator->() const { return &**this; }
   // Accesses through this address cannot be followed, so all records count as read.
   [[nodiscard]] pointer untracked_address() const {
-    if (progress_) progress_->reach(PTRDIFF_MAX);
+    if (progress_) progress_->is_untracked = true;
     return first_ + index_;
   }
 

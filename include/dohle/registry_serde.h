@@ -4,7 +4,7 @@
 //   auto orders = dohle::RegistrySerde<Order>::open({{"schema.registry.url", url}}, {.text = schema});
 //   auto value = orders->serialize("orders", order);
 //   if (value) producer.send({.topic = "orders", .value = *value});
-//   auto read = orders->deserialize_record(record);
+//   auto read = orders->deserialize(record);
 //
 // docs/STREAMS-AVRO.md lists the types and the rules of evolution.
 #pragma once
@@ -74,13 +74,8 @@ class RegistrySerde {
   }
 
   // Resolves the writer's schema against this serde's. Null fails with kInvalidRecord, so check for a tombstone first.
-  [[nodiscard]] Result<T> deserialize(Bytes bytes) const {
-    ConsumerRecord record;
-    record.key = record.value = bytes;
-    return deserialize_record(record);
-  }
-  // Also reads a schema id from the record's headers.
-  [[nodiscard]] Result<T> deserialize_record(const ConsumerRecord& record) const {
+  // A schema id in the record's headers takes precedence over a prefix.
+  [[nodiscard]] Result<T> deserialize(const ConsumerRecord& record) const {
     T object{};
     if (const Result<> read = codec_->read(record, is_key_, &object); !read) return read.error();
     return object;

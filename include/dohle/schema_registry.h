@@ -6,7 +6,7 @@
 //   "long"}]})"}; auto value = schemas->serialize("orders", order, R"({"id": 7})"); producer.send({.topic = "orders",
 //   .value = *value});
 //   ...
-//   auto read = schemas->deserialize_record(record);  // {"id":7}
+//   auto read = schemas->deserialize(record);  // {"id":7}
 //
 // What is asked of the registry is remembered; the first record of a schema blocks until it has answered. An object is
 // used by one thread at a time, in callbacks and coroutines too.
@@ -76,31 +76,24 @@ class SchemaRegistry {
   SchemaRegistry(SchemaRegistry&&) noexcept;
   SchemaRegistry& operator=(SchemaRegistry&&) noexcept;
 
-  // The bytes of a record's value, or key. Errors with is_retriable(): the registry is away. Errors with is_fatal: it
-  // has rejected the credentials or the schema, whatever the value.
+  // The bytes of a record's value or key, for a `value` in `form`. A missing Avro field is written as its default. A
+  // value is not validated against a JSON Schema, and a Protobuf message is written unchanged. Fails with
+  // kInvalidRecord if the value is not valid JSON or does not fit an Avro schema. Errors with is_retriable(): the
+  // registry is away. Errors with is_fatal: it has rejected the credentials or the schema, whatever the value.
   [[nodiscard]] Result<std::string> serialize(std::string_view topic, const Schema& schema, std::string_view value,
-                                              bool is_key = false);
-  [[nodiscard]] Result<std::string> deserialize(Bytes record);
-  // Like the other serialize(), for a `value` in `form`. A missing Avro field is written as its default. Fails with
-  // kInvalidRecord if the value is not valid JSON or does not fit an Avro schema. A value is not validated against a
-  // JSON Schema, and a Protobuf message is written unchanged.
-  [[nodiscard]] Result<std::string> serialize(std::string_view topic, const Schema& schema, std::string_view value,
-                                              bool is_key, JsonForm form);
-  // Returns an Avro value in `form`, resolved to `reader` unless that is another type altogether; a field that has
-  // neither a value nor a default is left out. `reader` is not registered. JSON and Protobuf values are returned
-  // unchanged. Fails with kInvalidRecord for null, and for bytes that do not match their schema id.
-  [[nodiscard]] Result<std::string> deserialize(Bytes record, const Schema& reader, JsonForm form);
+                                              bool is_key = false, JsonForm form = JsonForm::kExact);
+  // The value or key of `record`; for bytes without a record, pass {.value = bytes}. A schema id or GUID in the header
+  // __value_schema_id or __key_schema_id takes precedence over a prefix.
+  //
+  // Returns an Avro value in `form`, resolved to `reader` if that is an Avro schema; a field that has neither a value
+  // nor a default is left out. `reader` is not registered. JSON and Protobuf values are returned unchanged. Fails with
+  // kInvalidRecord for null, and for bytes that do not match their schema id.
+  [[nodiscard]] Result<std::string> deserialize(const ConsumerRecord& record, bool is_key = false,
+                                                const Schema& reader = {}, JsonForm form = JsonForm::kExact);
 
   // For values that another library encodes, such as Avro's own: what stands before them, and both apart again.
   [[nodiscard]] Result<std::string> prefix(std::string_view topic, const Schema& schema, bool is_key = false);
-  [[nodiscard]] Result<EncodedValue> split(Bytes record);
-
-  // Like deserialize() and split(), for the value or key of `record`. These also read a schema id or GUID from the
-  // header __value_schema_id or __key_schema_id, which takes precedence over a prefix.
-  [[nodiscard]] Result<std::string> deserialize_record(const ConsumerRecord& record, bool is_key = false);
-  [[nodiscard]] Result<std::string> deserialize_record(const ConsumerRecord& record, bool is_key, const Schema& reader,
-                                                       JsonForm form);
-  [[nodiscard]] Result<EncodedValue> split_record(const ConsumerRecord& record, bool is_key = false);
+  [[nodiscard]] Result<EncodedValue> split(const ConsumerRecord& record, bool is_key = false);
 
   // The texts of the schemas that `schema`, or that of a record's value or key, refers to. Each follows those that it
   // uses. These calls may block until the registry responds.

@@ -81,9 +81,12 @@ class ShareConsumer {
   Future<> unsubscribe();
 
   // Sends the acknowledgements for the previous poll and returns the next records, or an empty result if `timeout`
-  // passes first. With share.acknowledgement.mode=implicit, the default, it accepts the previous records. Keys, values
-  // and headers are views that stay valid as long as the returned Records or a copy of it. A batch is never split to
-  // meet `max.poll.records`, so a result can have more records than that unless share.acquire.mode=record_limit.
+  // passes first. With share.acknowledgement.mode=implicit, the default, it accepts the previous records that the
+  // program has accessed. It releases the others, along with the one before them, and releases all if an exception has
+  // left a loop over the Records or destroyed them.
+  //
+  // Keys, values and headers are views that stay valid as long as the returned Records or a copy of it. A batch is
+  // never split to meet `max.poll.records`, so a result can have more records unless share.acquire.mode=record_limit.
   //
   // A poll is pending until its result is taken from the Future, with get(), then() or co_await. If the Future is
   // dropped instead, the poll is pending until it ends. Its records are not accepted, and the next poll returns them.
@@ -102,9 +105,9 @@ class ShareConsumer {
   // acknowledgement has been sent.
   Result<> acknowledge(const ConsumerRecord& record, AcknowledgeType type = AcknowledgeType::kAccept);
   // Sends the acknowledgements made so far, and waits up to `timeout` (by default `default.api.timeout.ms`) for their
-  // outcomes. In implicit mode it first accepts the records of the last poll. Check each entry of the result: there is
-  // one for each partition with acknowledgements, and it is kRequestTimedOut if no response came in time. The call
-  // itself fails with kInvalidRequest while a poll is pending.
+  // outcomes. In implicit mode it first accepts the records of the last poll that the program has accessed so far.
+  // Check each entry of the result: there is one for each partition with acknowledgements, and it is kRequestTimedOut
+  // if no response came in time. The call itself fails with kInvalidRequest while a poll is pending.
   Future<Each<TopicPartition>> commit_sync(std::optional<std::chrono::milliseconds> timeout = {});
   // Like commit_sync(), but returns at once. The outcomes go to ShareConsumerOptions::on_acknowledgement, during a
   // later call. Does nothing after close(), or in implicit mode while a poll is pending: that poll accepts the

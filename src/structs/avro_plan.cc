@@ -211,22 +211,14 @@ void AvroPlan::check_own_symbols(const AvroNode& node) const {
                     node.wire->described()));
 }
 
-void AvroPlan::report_unmatched(const AvroNode& record, std::string_view name) const {
-  constexpr std::size_t kMaxNames = 100;  // the keys of a map that is written as a record are data
-  constexpr std::size_t kMaxNameBytes = 200;
-  if (!warn_) return;
-  name = name.substr(0, kMaxNameBytes);
-  {
-    const auto hold = monitor_.enter();
-    auto& names = record.reported_members;
-    if (names.size() == kMaxNames || names.contains(name)) return;
-    names.emplace(name);
-  }
+void AvroPlan::reject_unmatched(const AvroNode& record, std::string_view name) const {
+  constexpr std::size_t kMaxNameBytes = 200;  // the keys of a map that is written as a record are data
   const bool is_own = std::ranges::count(record.own->fields, name, &avro::Field::name) > 0;
-  warn_(fmt::format("Avro member {:?} {}: {} schema of {} has no such field", name,
-                    direction_ == Direction::kWrite ? "is not written" : "keeps its initial value",
-                    is_own || record.own == record.wire ? "the writer's" : "the application's",
-                    record.wire->full_name()));
+  const bool needs_default = direction_ == Direction::kRead && (is_own || record.own == record.wire);
+  fail_avro(fmt::format("{} schema of {} has no field {:?}; {}, or leave the member out of json_fields()",
+                        is_own || record.own == record.wire ? "the writer's" : "the application's",
+                        record.wire->full_name(), name.substr(0, kMaxNameBytes),
+                        needs_default ? "give it a default in the application's schema" : "add it"));
 }
 
 }  // namespace dohle::v1::structs

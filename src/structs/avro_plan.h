@@ -8,7 +8,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,7 +15,6 @@
 #include <dohle/structs/avro_fields.h>
 #include <formats/avro/resolution.h>
 #include <formats/avro/schema.h>
-#include <runtime/live/monitor.h>
 
 namespace dohle::v1::structs {
 
@@ -46,7 +44,6 @@ struct AvroNode {
   std::vector<std::size_t> own_symbols = {};   // by wire index
   std::vector<const AvroNode*> branches = {};  // by wire index
   std::size_t null_branch = kAvroAbsent;
-  mutable std::set<std::string, std::less<>> reported_members = {};  // without a field; each causes one warning
   // The position in the application's union, that union's size, and the position of its null.
   std::size_t own_branch = 0;
   std::size_t own_branch_count = 1;
@@ -72,8 +69,8 @@ class AvroPlan {
   void read(std::string_view bytes, AvroInput::Visitor visit) const;
   // Appends to `out`.
   void write(std::string& out, AvroOutput::Visitor visit) const;
-  // Warns once about a member that `record` lacks. It may be misspelt, but structs may also have members of their own.
-  void report_unmatched(const AvroNode& record, std::string_view name) const;
+  // Fails for a member that `record` lacks, because it would be dropped or keep its initial value.
+  [[noreturn]] void reject_unmatched(const AvroNode& record, std::string_view name) const;
   // A C++ enum holds positions in the application's schema. Fails or warns if that lacks the enum of `node`.
   void check_own_symbols(const AvroNode& node) const;
 
@@ -84,7 +81,6 @@ class AvroPlan {
   Direction direction_;
   Warn warn_;
   mutable std::atomic<bool> has_reported_symbols_ = false;
-  mutable runtime::Monitor monitor_;  // guards the nodes' `reported_members`
 };
 
 }  // namespace dohle::v1::structs

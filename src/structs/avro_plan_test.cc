@@ -77,7 +77,8 @@ TEST(AvroStructs, ValueThatDoesNotFitFailsWithItsPath) {
   EXPECT_THAT([] { to_avro(kMoney, 19.999); }, fails_with("does not fit decimal(4, 2)"));
   EXPECT_THAT([] { to_avro(kMoney, 100.0); }, fails_with("does not fit decimal(4, 2)"));
   EXPECT_THAT([] { from_avro<std::chrono::sys_seconds>(kMillis, "\x02"); }, fails_with("not a multiple"));
-  EXPECT_THAT([] { to_avro(holder_of("\"int\"", "other"), Holder<int>()); }, fails_with("field other: it is missing"));
+  const std::string wider = holder_of(R"("int"},{"name":"other","type":"int")");
+  EXPECT_THAT([&] { to_avro(wider, Holder<int>()); }, fails_with("field other: it is missing"));
   EXPECT_THAT([] { from_avro<std::vector<std::monostate>>(R"({"type":"array","items":"null"})", "\xfe\xff\xff\x7f"); },
               fails_with("too large"));
 }
@@ -137,19 +138,23 @@ TEST(AvroStructs, VariantFollowsTheApplicationsUnion) {
   EXPECT_THAT([&] { to_avro(R"(["int","long","string"])", text); }, fails_with("has 2 types"));
 }
 
-TEST(AvroStructs, WarnsOnceAboutMemberThatSchemaLacks) {
-  std::vector<std::string> warnings;
-  const auto warn = [&](const std::string& message) { warnings.push_back(message); };
+TEST(AvroStructs, RejectsMemberThatSchemaLacks) {
+  const auto same = avro::parse(holder_of("\"int\"")).value();
   const auto other = avro::parse(holder_of(R"("int","default":1)", "other")).value();
-  const AvroPlan writer(other, other, AvroPlan::Direction::kWrite, warn);
-  const AvroPlan reader(other, avro::parse(holder_of("\"int\"")).value(), AvroPlan::Direction::kRead, warn);
-  for (Holder<int> holder : {Holder<int>{7}, Holder<int>{8}}) {
+  Holder<int> holder{7};
+  const auto write = [&](const AvroPlan::Document& wire, const AvroPlan::Document& own) {
     std::string bytes;
-    writer.write(bytes, [&](AvroOutput& out) { write_avro(out, holder); });
-    reader.read(bytes, [&](AvroInput& in) { read_avro(in, holder); });
-  }
-  EXPECT_THAT(warnings, ::testing::ElementsAre(::testing::HasSubstr("\"v\" is not written"),
-                                               ::testing::HasSubstr("\"v\" keeps its initial value")));
+    AvroPlan(wire, own, AvroPlan::Direction::kWrite).write(bytes, [&](AvroOutput& out) { write_avro(out, holder); });
+  };
+  const auto read = [&](const AvroPlan::Document& wire, const AvroPlan::Document& own) {
+    AvroPlan(wire, own, AvroPlan::Direction::kRead).read("\x02", [&](AvroInput& in) { read_avro(in, holder); });
+  };
+  EXPECT_THAT([&] { write(other, other); }, fails_with("has no field \"v\"; add it"));
+  EXPECT_THAT([&] { write(other, same); }, fails_with("the writer's schema"));
+  EXPECT_THAT([&] { read(same, other); }, fails_with("the application's schema of"));
+  EXPECT_THAT([&] { read(other, same); }, fails_with("give it a default"));
+  read(other, avro::parse(holder_of(R"("int","default":3)")).value());
+  EXPECT_EQ(holder.value, 3);
 }
 
 struct Scalars {

@@ -119,7 +119,7 @@ class AvroReader final : public AvroInput {
     const AvroNode& node = *frame_.node;
     if (node.type == Type::kMap) return map_entry(name, read);
     const std::size_t index = name == cursor.slot->name ? cursor.slot->field : node.find_field(name, frame_.next_field);
-    if (index == kAvroAbsent) return plan_.report_unmatched(node, name);
+    if (index == kAvroAbsent) plan_.reject_unmatched(node, name);
     frame_.next_field = index + 1;
     const AvroNode::Field& found = node.fields[index];
     if (found.wire_index == kAvroAbsent) return at_avro_path(name, [&] { default_value(found, read); });

@@ -203,7 +203,7 @@ class AvroWriter final : public AvroOutput {
     }
     const bool is_next = name == cursor.slot->name;
     const std::size_t index = is_next ? cursor.slot->field : node_->find_field(name, frame_->next_field);
-    if (index == kAvroAbsent) return plan_.report_unmatched(*node_, name);
+    if (index == kAvroAbsent) plan_.reject_unmatched(*node_, name);
     frame_->next_field = index + 1;
     const std::size_t start = out_.size();
     at_avro_path(name, [&] { value(*node_->fields[index].node, write); });

@@ -87,7 +87,7 @@ class RegistryStructCodec final : public StructCodec {
 
   Result<> read_through_json(const ConsumerRecord& record, bool is_key, void* object) const {
     const auto hold = monitor_.enter();
-    const Result<std::string> text = registry_.deserialize_record(record, is_key, schema_, JsonForm::kPlain);
+    const Result<std::string> text = registry_.deserialize(record, is_key, schema_, JsonForm::kPlain);
     if (!text) return text.error();
     return JsonValue::parse(*text, [&](const JsonValue& json) { type_.from_json(json, object); });
   }
@@ -126,7 +126,7 @@ class RegistryStructCodec final : public StructCodec {
 
   // Null if the record's schema is not Avro.
   Result<Plan> make_plan(const ConsumerRecord& record, bool is_key, AvroPlan::Direction direction) const {
-    const Result<EncodedValue> written = registry_.split_record(record, is_key);
+    const Result<EncodedValue> written = registry_.split(record, is_key);
     if (!written) return written.error();
     if (written->schema.type != SchemaType::kAvro) return Plan();
     const auto wire = parse(written->schema, registry_.referenced_texts(record, is_key));

@@ -89,7 +89,7 @@ template <typename T>
   const auto own = std::make_shared<const Schema>(std::move(schema));
   const JsonForm form = structs::HasJsonFields<T> ? JsonForm::kPlain : JsonForm::kExact;
   const detail::RecordDecoder decode = [=](const ConsumerRecord& record, bool reads_key, detail::Box& out) {
-    const std::string text = detail::value_or_fail(registry->deserialize_record(record, reads_key, *own, form));
+    const std::string text = detail::value_or_fail(registry->deserialize(record, reads_key, *own, form));
     out.emplace<T>(detail::value_or_fail(payload.deserialize(record.topic, text)));
   };
   return Serde<T>(detail::registry_codec(

@@ -70,7 +70,7 @@ class AvroInput {
   // For a record or map. `each` calls key() before it reads the value.
   virtual void entries(Visitor each) = 0;
   [[nodiscard]] virtual std::string_view key() const = 0;
-  // For a record or map. `fields` calls field(), in any order; that only warns about an unknown name.
+  // For a record or map. `fields` calls field(), in any order; it throws for an unknown name.
   virtual void object(Visitor fields) = 0;
   virtual void field(std::string_view name, Visitor read) = 0;
 

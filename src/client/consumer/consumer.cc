@@ -69,11 +69,9 @@ class Consumer::Impl {
   Task<Answer<std::int64_t>> position(TopicPartition partition, std::int64_t timeout_ms);
   Task<Answer<>> commit(Offsets offsets, std::int64_t timeout_ms);
   [[nodiscard]] Offsets positions() const { return fetcher_.positions(); }
-  [[nodiscard]] Offsets auto_commit_offsets() const {
-    return config_.enable_auto_offset_store ? positions() : fetcher_.stored_offsets();
-  }
+  [[nodiscard]] Offsets auto_commit_offsets() const;
   [[nodiscard]] bool auto_commits_assignment() const {
-    return !in_group() && config_.group_id && config_.enable_auto_commit && config_.auto_commits_with_assign;
+    return !in_group() && config_.group_id && config_.enable_auto_commit;
   }
   [[nodiscard]] std::optional<KafkaError> take_error();
   Task<void> close();
@@ -126,6 +124,7 @@ class Consumer::Impl {
   std::function<bool(std::string_view)> matches_;
   std::optional<std::string> pattern_;  // that the coordinator looks after
   RebalanceListener listener_;
+  std::function<ConsumerPositions()> unprocessed_ = [] { return ConsumerPositions(); };
   std::vector<TopicPartition> owned_before_;  // for sticky eager assignors, which let go before they join
   std::optional<runtime::MonotonicTime> topics_found_at_;
   runtime::MonotonicTime ids_not_before_{};  // that no name is known for may be asked about
@@ -160,6 +159,7 @@ void Consumer::Impl::replace_subscription(std::vector<std::string> topics, Rebal
 }
 
 void Consumer::Impl::tell_subscription(std::string reason) {
+  fetcher_.request_starts(topics_);
   if (member_) {
     keep_metadata();  // to know the names of what the coordinator will assign
     return member_->subscribe({topics_.begin(), topics_.end()}, pattern_);
@@ -499,6 +499,13 @@ Task<Answer<std::int64_t>> Consumer::Impl::position(TopicPartition partition, st
 
 // --- offsets
 
+Offsets Consumer::Impl::auto_commit_offsets() const {
+  if (!config_.enable_auto_offset_store) return fetcher_.stored_offsets();
+  Offsets out = positions();
+  for (const auto& [partition, next] : unprocessed_()) out[partition] = {next.offset, next.leader_epoch, ""};
+  return out;
+}
+
 void Consumer::Impl::auto_commit_now_and_then() {
   if (!config_.enable_auto_commit || auto_committing_ || now_ms() < next_auto_commit_ms_) return;
   if (in_group() && !can_commit()) return;
@@ -662,6 +669,10 @@ Answer<> Consumer::final_commit() const { return impl_->last_commit_; }
 bool Consumer::auto_commits_positions() const {
   return impl_->config_.enable_auto_offset_store && impl_->config_.enable_auto_commit &&
          (impl_->in_group() || impl_->auto_commits_assignment());
+}
+
+void Consumer::limit_auto_commits(std::function<ConsumerPositions()> unprocessed) {
+  impl_->unprocessed_ = std::move(unprocessed);
 }
 
 void Consumer::enforce_rebalance(std::string reason) {

@@ -74,7 +74,7 @@ struct ConsumerTexts {
   std::string protocol = "CLASSIC";
   std::string remote_assignor;
   std::string assignors = "range,cooperative-sticky";
-  std::string reset = "latest";
+  std::string reset;
   std::string isolation = "read_uncommitted";
 };
 
@@ -117,14 +117,12 @@ Result<ConsumerConfig> ConsumerConfig::from(const Properties& given) {
   ConsumerTexts texts;
   config.enable_auto_commit = !setting_text(properties, "group.id").empty();
   DOHLE_TRY(read_keys(properties, consumer_keys(config, texts), kKafkaWording));
-  // Only on request: programs for release 1.1 rely on assign() not committing by default.
-  config.auto_commits_with_assign = properties.contains("enable.auto.commit") || !config.enable_auto_offset_store;
   if (!texts.group_id.empty()) config.group_id = texts.group_id;
   if (!texts.instance_id.empty()) config.group_instance_id = texts.instance_id;
   if (!texts.remote_assignor.empty()) config.group_remote_assignor = texts.remote_assignor;
   DOHLE_TRY(read_protocol(properties, texts.protocol, config));
   DOHLE_ASSIGN(config.partition_assignment_strategy, assignors_of(texts.assignors));
-  DOHLE_TRY(read_reset(texts.reset, config));
+  if (properties.contains("auto.offset.reset")) DOHLE_TRY(read_reset(texts.reset, config));
   if (texts.isolation == "read_committed") config.isolation_level = IsolationLevel::kReadCommitted;
   return config;
 }

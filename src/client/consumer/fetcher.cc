@@ -390,8 +390,9 @@ void Fetcher::take_fetch_error(State& state, const Asked& asked, ErrorCode code)
                         fmt::format("Fetch position {} is out of range for partition {}-{}, and no reset policy is set",
                                     asked.offset, asked.partition.topic, asked.partition.partition)};
   } else {
-    log::warn("client", "Fetch position {} is out of range for partition {}-{}; resetting it by auto.offset.reset",
-              asked.offset, asked.partition.topic, asked.partition.partition);
+    log::warn("client", "Fetch position {} is out of range for partition {}-{}; resetting it {}", asked.offset,
+              asked.partition.topic, asked.partition.partition,
+              config_.auto_offset_reset == OffsetReset::kDefault ? "to the log start" : "by auto.offset.reset");
     seek_by(asked.partition, kByPolicy);
   }
 }
@@ -502,6 +503,7 @@ Task<void> Fetcher::refresh(std::vector<std::string> topics) {
 Task<void> Fetcher::stop() {
   stopped_ = true;
   states_.clear();
+  co_await starts_.stop();
   co_await gate_.wait_empty();
 }
 

@@ -25,6 +25,7 @@
 
 #include <client/fetched_records.h>
 #include "consumer/fetch_session.h"
+#include "consumer/group_starts.h"
 
 namespace dohle::client {
 
@@ -44,6 +45,8 @@ class Fetcher {
   [[nodiscard]] bool has(const TopicPartition& partition) const { return states_.contains(partition); }
   // Metadata is kept of these topics too, and asked for until they exist. `may_create`: asking may create them.
   void watch_topics(std::set<std::string> topics, bool may_create);
+  // Call it before joining the group for these topics.
+  void request_starts(const std::vector<std::string>& topics);
 
   void seek(const TopicPartition& partition, std::int64_t offset, std::int32_t leader_epoch = -1);
   // Finds the position by a special timestamp when next asked to.
@@ -103,7 +106,7 @@ class Fetcher {
     Uuid topic_id;
     bool is_from_commit = false;           // the position is a committed offset that no fetch has confirmed yet
     std::int64_t obsolete_end = 0;         // the last position before the topic was re-created
-    std::optional<std::int64_t> reset_to;  // a timestamp, or kByPolicy
+    std::optional<std::int64_t> reset_to;  // a timestamp, kByPolicy or kByGroup
     std::int32_t leader_epoch = -1;        // the leader's that is known
     bool unvalidated = false;              // the position was reached under another leader, whose log may differ
     bool asking = false;                   // for the position, whether it holds, or the end offset
@@ -140,6 +143,7 @@ class Fetcher {
     bool holds_records = false;  // of this node some wait to be taken
   };
   static constexpr std::int64_t kByPolicy = INT64_MIN;
+  static constexpr std::int64_t kByGroup = INT64_MIN + 1;  // by GroupStarts
 
   // Moves the position past what was taken from `state.fetched`.
   static void advance(State& state);
@@ -158,6 +162,7 @@ class Fetcher {
   void notice_topic_id(const TopicPartition& partition, State& state);
   void find_positions();
   [[nodiscard]] bool begin_by_policy(const TopicPartition& partition, State& state);
+  [[nodiscard]] bool begin_by_group(const TopicPartition& partition, State& state);
   [[nodiscard]] std::int64_t timestamp_of(std::int64_t reset_to) const;
   runtime::Task<void> find_committed(std::vector<Asked> asked);
   runtime::Task<void> list_offsets(std::int32_t leader, std::vector<Asked> asked);
@@ -187,6 +192,7 @@ class Fetcher {
   const ConsumerConfig& config_;
   Admin admin_;
   std::function<void()> wake_;
+  GroupStarts starts_{cluster_, config_, wake_};
   std::function<void(const TopicPartition&, Bytes)> observer_;
   Counts counts_;
   std::map<TopicPartition, State> states_;

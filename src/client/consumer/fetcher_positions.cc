@@ -70,6 +70,7 @@ void Fetcher::notice_topic_id(const TopicPartition& partition, State& state) {
 
 void Fetcher::find_positions() {
   std::vector<Asked> uncommitted;
+  std::vector<std::string> unknown_starts;
   std::map<std::int32_t, std::vector<Asked>> to_list;
   std::map<std::int32_t, std::vector<Asked>> moved;
   for (auto& [partition, state] : states_) {
@@ -82,6 +83,10 @@ void Fetcher::find_positions() {
         continue;
       }
       if (!begin_by_policy(partition, state)) continue;
+    }
+    if (state.reset_to == kByGroup && !begin_by_group(partition, state)) {
+      if (!state.position) unknown_starts.push_back(partition.topic);
+      continue;
     }
     const std::int32_t leader = cluster_.metadata().leader_of(partition);
     if (leader == kNoNode) {
@@ -101,6 +106,7 @@ void Fetcher::find_positions() {
     finding_committed_ = true;
     runtime::spawn(find_committed(std::move(uncommitted)));
   }
+  starts_.request(unknown_starts);
   for (auto& [leader, asked] : to_list) runtime::spawn(list_offsets(leader, std::move(asked)));
   for (auto& [leader, asked] : moved) runtime::spawn(validate(leader, std::move(asked)));
 }
@@ -116,13 +122,34 @@ bool Fetcher::begin_by_policy(const TopicPartition& partition, State& state) {
     return false;
   }
   state.reset_to = kByPolicy;
+  if (config_.auto_offset_reset == OffsetReset::kDefault) {
+    state.reset_to = config_.group_id ? kByGroup : kLatestTimestamp;
+  }
   return true;
+}
+
+void Fetcher::request_starts(const std::vector<std::string>& topics) {
+  if (config_.auto_offset_reset == OffsetReset::kDefault) starts_.request(topics);
+}
+
+// Returns whether the leader has to be asked for the position.
+bool Fetcher::begin_by_group(const TopicPartition& partition, State& state) {
+  const auto start = starts_.find(partition);
+  if (!start) {
+    back_off(state, cluster_.config().retry_backoff_ms);
+    return false;
+  }
+  state.reset_to = start;
+  if (*start < 0) return true;
+  state.reset_to.reset();
+  state.position = ConsumerPosition{.offset = *start};
+  return false;
 }
 
 std::int64_t Fetcher::timestamp_of(std::int64_t reset_to) const {
   if (reset_to != kByPolicy) return reset_to;
-  if (config_.auto_offset_reset == OffsetReset::kEarliest) return kEarliestTimestamp;
-  if (config_.auto_offset_reset != OffsetReset::kByDuration) return kLatestTimestamp;
+  if (config_.auto_offset_reset == OffsetReset::kLatest) return kLatestTimestamp;
+  if (config_.auto_offset_reset != OffsetReset::kByDuration) return kEarliestTimestamp;
   const std::int64_t now_ms = cluster_.shard().clock().wall_ms();
   return now_ms - std::min(config_.auto_offset_reset_duration_ms, now_ms);
 }

@@ -1,5 +1,6 @@
 #include "core/foreign_settings.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -196,6 +197,14 @@ SettingNames librdkafka_aliases() {
   SettingNames names{kCompressionLevel};
   for (const SettingAlias& alias : kSettingAliases) names.push_back(alias.name);
   return names;
+}
+
+std::string_view librdkafka_setting_in(const Properties& properties) {
+  SettingNames names = librdkafka_aliases();
+  names.insert(names.end(), {"sasl.mechanisms", "sasl.username", "ssl.certificate.location", "batch.num.messages",
+                             "queue.buffering.max.messages", "statistics.interval.ms", "socket.keepalive.enable"});
+  const auto found = std::ranges::find_if(names, [&](auto name) { return properties.contains(std::string(name)); });
+  return found == names.end() ? std::string_view() : *found;
 }
 
 std::string_view replacement_advice(std::string_view name) {

@@ -17,6 +17,8 @@ namespace dohle::client {
 // Our name for librdkafka's `name`; `name` itself if it is not an alias.
 [[nodiscard]] std::string translated_name(std::string_view name, const Properties& properties);
 [[nodiscard]] SettingNames librdkafka_aliases();
+// A setting of `properties` that shows that they were written for librdkafka; empty if there is none.
+[[nodiscard]] std::string_view librdkafka_setting_in(const Properties& properties);
 
 // What to do instead of using a setting that is not supported; empty for any other name.
 [[nodiscard]] std::string_view replacement_advice(std::string_view name);

@@ -98,7 +98,7 @@ Result<> Consumer::subscribe_pattern(std::string pattern, RebalanceListener list
   });
 }
 
-Future<> Consumer::try_assign(std::vector<TopicPartition> partitions) {
+Future<> Consumer::assign(std::vector<TopicPartition> partitions) {
   OwnConsumer& own = co_await core_->enter();
   co_return co_await own.assign(detail::to_own(partitions));
 }
@@ -113,7 +113,7 @@ std::vector<TopicPartition> Consumer::assignment() const {
   return core_->ask([](OwnConsumer& own) { return detail::to_public(own.consumer().assignment()); });
 }
 
-Future<> Consumer::try_enforce_rebalance(std::string reason) {
+Future<> Consumer::enforce_rebalance(std::string reason) {
   const bool is_classic = !core_->config().uses_consumer_protocol;
   return core_->change([is_classic, reason = std::move(reason)](OwnConsumer& own) -> Result<> {
     if (!is_classic || !own.consumer().is_subscribed()) {
@@ -133,7 +133,7 @@ void Consumer::wakeup() {
   core_->loop().post([own = core_->own()] { own->consumer().wakeup(); });
 }
 
-Future<> Consumer::try_seek(TopicPartition partition, std::int64_t offset) {
+Future<> Consumer::seek(TopicPartition partition, std::int64_t offset) {
   return core_->change([key = detail::to_own(partition), offset](OwnConsumer& own) -> Result<> {
     if (offset < 0) {
       return Error{ErrorCode::kInvalidRequest, "The offset is negative; use seek_to_beginning() or seek_to_end()"};
@@ -154,13 +154,13 @@ auto seek_with(void (client::Consumer::*seek)(const OwnConsumer::Partitions&), O
 }
 }  // namespace
 
-Future<> Consumer::try_seek_to_beginning(std::vector<TopicPartition> partitions) {
+Future<> Consumer::seek_to_beginning(std::vector<TopicPartition> partitions) {
   return core_->change(seek_with(&client::Consumer::seek_to_beginning, detail::to_own(partitions)));
 }
-Future<> Consumer::try_seek_to_end(std::vector<TopicPartition> partitions) {
+Future<> Consumer::seek_to_end(std::vector<TopicPartition> partitions) {
   return core_->change(seek_with(&client::Consumer::seek_to_end, detail::to_own(partitions)));
 }
-Future<> Consumer::try_rewind() {
+Future<> Consumer::rewind() {
   return core_->change([](OwnConsumer& own) {
     own.repositioning(own.consumer().assignment()).rewind();
     return Result<>();
@@ -173,30 +173,22 @@ Future<std::int64_t> Consumer::position(TopicPartition partition) {
   co_await own.wait_for_turn();
   const dohle::TopicPartition key = detail::to_own(partition);
   DOHLE_CO_ASSIGN(const std::int64_t position, co_await own.consumer().position(key, own.api_timeout_ms()));
-  co_return state == detail::PollState::kReceived ? position : own.positions(state)[key].offset;
+  const client::ConsumerPositions repeated = own.to_repeat(state);
+  co_return repeated.contains(key) ? repeated.at(key).offset : position;
 }
 
-Future<> Consumer::try_pause(std::vector<TopicPartition> partitions) {
+Future<> Consumer::pause(std::vector<TopicPartition> partitions) {
   return core_->change([keys = detail::to_own(partitions)](OwnConsumer& own) {
     own.consumer().pause(keys);
     return own.check_assigned(keys);
   });
 }
-Future<> Consumer::try_resume(std::vector<TopicPartition> partitions) {
+Future<> Consumer::resume(std::vector<TopicPartition> partitions) {
   return core_->change([keys = detail::to_own(partitions)](OwnConsumer& own) {
     own.consumer().resume(keys);
     return own.check_assigned(keys);
   });
 }
-
-void Consumer::assign(std::vector<TopicPartition> partitions) { try_assign(std::move(partitions)); }
-void Consumer::enforce_rebalance(std::string reason) { try_enforce_rebalance(std::move(reason)); }
-void Consumer::seek(TopicPartition partition, std::int64_t offset) { try_seek(std::move(partition), offset); }
-void Consumer::seek_to_beginning(std::vector<TopicPartition> partitions) { try_seek_to_beginning(std::move(partitions)); }
-void Consumer::seek_to_end(std::vector<TopicPartition> partitions) { try_seek_to_end(std::move(partitions)); }
-void Consumer::rewind() { try_rewind(); }
-void Consumer::pause(std::vector<TopicPartition> partitions) { try_pause(std::move(partitions)); }
-void Consumer::resume(std::vector<TopicPartition> partitions) { try_resume(std::move(partitions)); }
 
 std::vector<TopicPartition> Consumer::paused() const {
   return core_->ask([](OwnConsumer& own) { return detail::to_public(own.consumer().paused()); });

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <chrono>
 #include <coroutine>
+#include <cstdint>
 #include <exception>
 #include <functional>
 #include <memory>
@@ -116,13 +117,19 @@ class Pending final : public Outcome<T> {
   // A call without a value is made only for its effect, so a failure that the application has not read is logged.
   ~Pending() override {
     if (!std::is_void_v<T> || call_ == nullptr || this->is_taken || !ready_ || *this->value) return;
-    std::string_view call = call_;
-    if (call.starts_with("try_")) call.remove_prefix(4);
-    log::warn("client", "{}() failed: {}", call, this->value->error().message);
+    log::warn("client", "{}() failed: {}", call_, this->value->error().message);
   }
   void attach(std::weak_ptr<LoopCore> loop, const char* call) {
     loop_ = std::move(loop);
     call_ = call;
+  }
+
+  // Before set(): counts the result in `unread` for as long as the application has not asked for it.
+  void count_while_unread(std::shared_ptr<std::atomic<std::uint64_t>> unread) {
+    const auto hold = monitor_.enter();
+    if (is_claimed_) return;
+    unread_ = std::move(unread);
+    ++*unread_;
   }
 
   void set(Result<T> result) {
@@ -146,13 +153,13 @@ class Pending final : public Outcome<T> {
   [[nodiscard]] Result<> wait(std::optional<std::chrono::milliseconds> at_most) override {
     Result<> waited = wait_until_ready(at_most);
     const auto hold = monitor_.enter();
-    is_claimed_ = is_claimed_ || static_cast<bool>(waited);
+    if (waited) claim();
     return waited;
   }
 
   [[nodiscard]] bool when_ready(std::function<void()> go_on) override {
     const auto hold = monitor_.enter();
-    is_claimed_ = true;
+    claim();
     if (ready_) return false;
     go_on_ = std::move(go_on);
     return true;
@@ -167,6 +174,10 @@ class Pending final : public Outcome<T> {
   }
 
  private:
+  void claim() {
+    if (!std::exchange(is_claimed_, true) && unread_) --*unread_;
+  }
+
   [[nodiscard]] Result<> wait_until_ready(std::optional<std::chrono::milliseconds> at_most) {
     if (is_ready()) return {};
     const auto loop = loop_.lock();
@@ -199,6 +210,7 @@ class Pending final : public Outcome<T> {
   runtime::Monitor monitor_;
   bool ready_ = false;
   bool is_claimed_ = false;
+  std::shared_ptr<std::atomic<std::uint64_t>> unread_;
   std::function<void()> go_on_;
 };
 

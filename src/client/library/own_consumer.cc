@@ -1,11 +1,13 @@
 #include "own_consumer.h"
 
+#include <algorithm>
 #include <exception>
-#include <iterator>
+#include <ranges>
 #include <span>
 #include <string>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <base/scoped_value.h>
 #include <dohle/record_iterator.h>
@@ -17,19 +19,12 @@ namespace dohle::v1::detail {
 
 using runtime::Task;
 
-// The application's Records own it, so it is destroyed on their thread, and sees an exception that unwinds them.
-struct OwnConsumer::Lease {
-  Records records;
-  std::shared_ptr<ReadProgress> reading = std::make_shared<ReadProgress>();
-
-  ~Lease() {
-    if (std::uncaught_exceptions() > 0) reading->is_interrupted = true;
-  }
-};
-
 OwnConsumer::OwnConsumer(runtime::Shard& shard, const client::ClientConfig& client,
                          const client::ConsumerConfig& config, std::vector<ConsumerInterceptor> interceptors)
-    : Tenant(shard, client), consumer_(cluster_, config), interceptors_(std::move(interceptors)) {}
+    : Tenant(shard, client), consumer_(cluster_, config), interceptors_(std::move(interceptors)) {
+  consumer_.limit_auto_commits(
+      [this] { return lowest_remainder([this](const Poll& poll) { return first_unprocessed(poll); }); });
+}
 
 Result<> OwnConsumer::run_listener(const std::function<void()>& callback) {
   const ScopedValue in_listener(is_in_listener_, true);
@@ -48,15 +43,15 @@ Result<> OwnConsumer::run_listener(const std::function<void()>& callback) {
 
 client::RebalanceListener OwnConsumer::wrap(RebalanceListener listener) {
   client::RebalanceListener out;
-  if (listener.assigned) {
-    out.assigned = [this, assigned = std::move(listener.assigned)](const Partitions& partitions) {
-      const Result<> result = run_listener([&] { assigned(to_public(partitions)); });
-      if (result) return;
-      // Its seeks may be missing.
-      assigned_result_ = Error{result.error().code, result.error().message + "; seek before the next poll(), or close"};
-      consumer_.wakeup();
-    };
-  }
+  out.assigned = [this, assigned = std::move(listener.assigned)](const Partitions& partitions) {
+    forget(partitions);
+    if (!assigned) return;
+    const Result<> result = run_listener([&] { assigned(to_public(partitions)); });
+    if (result) return;
+    // Its seeks may be missing.
+    assigned_result_ = Error{result.error().code, result.error().message + "; seek before the next poll(), or close"};
+    consumer_.wakeup();
+  };
   if (listener.lost) {
     out.lost = [this, lost = std::move(listener.lost)](const Partitions& partitions) {
       (void)run_listener([&] { lost(to_public(partitions)); });
@@ -86,17 +81,9 @@ Result<> OwnConsumer::check_assigned(const Partitions& partitions) const {
   return {};
 }
 
-client::ConsumerPositions OwnConsumer::Poll::start() const {
+client::ConsumerPositions OwnConsumer::Poll::remainder(std::size_t first) const {
   client::ConsumerPositions out;
-  for (const client::ConsumerRecord& record : *records) {
-    out.try_emplace({std::string(record.topic), record.partition}, records->position_before(record));
-  }
-  return out;
-}
-
-client::ConsumerPositions OwnConsumer::Poll::remainder(std::ptrdiff_t first) const {
-  client::ConsumerPositions out;
-  for (const client::ConsumerRecord& record : std::span(records->begin() + first, records->end())) {
+  for (const client::ConsumerRecord& record : std::span(*records).subspan(first)) {
     const dohle::TopicPartition partition{std::string(record.topic), record.partition};
     const auto reached = progress.find(partition);
     const auto next = reached == progress.end() ? records->position_before(record) : reached->second;
@@ -105,72 +92,115 @@ client::ConsumerPositions OwnConsumer::Poll::remainder(std::ptrdiff_t first) con
   return out;
 }
 
-client::ConsumerPositions OwnConsumer::Poll::interrupted() const {
-  return reading && reading->is_interrupted ? remainder(0) : client::ConsumerPositions();
+// A program that commits by itself decides which records it needs.
+std::size_t OwnConsumer::first_unprocessed(const Poll& poll) const {
+  const bool is_tracked = poll.reading->is_interrupted || consumer_.auto_commits_positions();
+  return is_tracked ? processed_count(*poll.reading) : poll.records->size();
 }
 
-// A program that stops at the last record cannot be told from one that has finished. Before that, the record that it
-// has accessed last may have failed. One that has accessed none may only count or skip records.
-client::ConsumerPositions OwnConsumer::Poll::unprocessed() const {
-  if (!reading || reading->is_interrupted) return interrupted();
-  const std::ptrdiff_t reached = reading->reached;
-  if (reached < 0 || reached >= std::ssize(*records) - 1) return {};
-  return remainder(reached);
+// A partition may have been revoked, or moved back by a truncation.
+client::ConsumerPositions OwnConsumer::behind_positions(client::ConsumerPositions starts) const {
+  if (starts.empty()) return starts;
+  const client::Offsets positions = consumer_.positions();
+  std::erase_if(starts, [&](const auto& next) { return find_or(positions, next.first).offset <= next.second.offset; });
+  return starts;
 }
 
-OwnConsumer::Poll& OwnConsumer::received() {
-  return last_poll_.result && last_poll_.result->is_taken ? latest_ : previous_;
+client::ConsumerPositions OwnConsumer::lowest_remainder(const std::function<std::size_t(const Poll&)>& first) const {
+  client::ConsumerPositions out;
+  for (const Poll& poll : polls_) out.merge(poll.remainder(first(poll)));
+  return behind_positions(std::move(out));
 }
 
-void OwnConsumer::return_unreceived() {
-  if (last_poll_.withdraw().empty()) return;
-  consumer_.give_back(std::exchange(latest_, {}).start());
+bool OwnConsumer::is_unreceived(const Poll& poll, PollState state) const {
+  return state != PollState::kReceived && poll.reading == last_poll_.reading;
 }
 
-void OwnConsumer::interrupt() {
-  if (const auto& reading = received().reading) reading->is_interrupted = true;
+client::ConsumerPositions OwnConsumer::to_repeat(PollState state) const {
+  return lowest_remainder([&](const Poll& poll) -> std::size_t {
+    if (is_unreceived(poll, state)) return 0;
+    return poll.is_left() ? first_unprocessed(poll) : poll.records->size();
+  });
 }
 
-void OwnConsumer::return_unprocessed() {
-  return_unreceived();
-  Poll& last = received();
-  const client::ConsumerPositions unprocessed = last.unprocessed();
-  if (unprocessed.empty()) {
-    if (last.reading && last.reading->reached < 0 && consumer_.auto_commits_positions()) {
-      log::warn("client", "The last poll is committed, although the program has read none of its records");
-      last.reading.reset();
-    }
-    return;
-  }
-  consumer_.give_back(unprocessed);
-  const bool is_interrupted = std::exchange(last.reading, nullptr)->is_interrupted;
-  if (!consumer_.auto_commits_positions()) return;
-  log::warn("client", "{}, so its uncommitted records will be read again",
-            is_interrupted ? "An exception interrupted the last poll" : "The last poll was not read to its end");
-}
-
-client::Offsets OwnConsumer::processed_positions(PollState state) {
-  client::Offsets out = positions(state);
-  for (const auto& [partition, next] : received().interrupted()) {
-    if (!out.contains(partition) || out[partition].offset <= next.offset) continue;
-    out[partition] = {next.offset, next.leader_epoch, ""};
-    log::warn("client", "An exception interrupted the last poll, so commit() stops at offset {} of {}-{}", next.offset,
-              partition.topic, partition.partition);
-  }
+client::Offsets OwnConsumer::processed_positions(PollState state) const {
+  const client::ConsumerPositions excluded = lowest_remainder([&](const Poll& poll) -> std::size_t {
+    return is_unreceived(poll, state) || poll.reading->is_interrupted ? 0 : poll.records->size();
+  });
+  client::Offsets out = consumer_.positions();
+  for (const auto& [partition, next] : excluded) out[partition] = {next.offset, next.leader_epoch, ""};
   return out;
+}
+
+void OwnConsumer::forget(const Partitions& partitions) {
+  for (Poll& poll : polls_) {
+    for (const auto& partition : partitions) poll.progress[partition] = {};
+  }
 }
 
 client::Consumer& OwnConsumer::repositioning(const Partitions& partitions) {
   return_unreceived();
-  for (const auto& partition : partitions) latest_.progress[partition] = previous_.progress[partition] = {};
+  forget(partitions);
   return consumer_;
 }
 
-client::Offsets OwnConsumer::positions(PollState state) const {
-  client::Offsets out = consumer_.positions();
-  if (state == PollState::kReceived || last_poll_.records.empty()) return out;
-  for (const auto& [partition, start] : latest_.start()) out[partition] = {start.offset, start.leader_epoch, ""};
-  return out;
+void OwnConsumer::interrupt() {
+  const bool is_taken = last_poll_.result && last_poll_.result->is_taken;
+  for (const Poll& poll : polls_ | std::views::reverse) {
+    if (is_unreceived(poll, is_taken ? PollState::kReceived : PollState::kInFuture)) continue;
+    poll.reading->is_interrupted = true;
+    return;
+  }
+}
+
+// A record that always fails is logged once.
+void OwnConsumer::read_again(const client::ConsumerPositions& unprocessed) {
+  if (unprocessed.empty()) return;
+  consumer_.give_back(unprocessed);
+  for (const auto& [partition, next] : unprocessed) {
+    if (std::exchange(logged_repeat_[partition], next).offset == next.offset) continue;
+    log::warn("client", "The program has not finished the records of a poll, so {}-{} is read again from offset {}",
+              partition.topic, partition.partition, next.offset);
+  }
+}
+
+void OwnConsumer::return_unreceived() {
+  if (last_poll_.withdraw().empty() || polls_.empty() || polls_.back().reading != last_poll_.reading) return;
+  polls_.back().progress.clear();
+  consumer_.give_back(polls_.back().remainder(0));
+  polls_.pop_back();
+}
+
+// Records that still exist may be waiting for another thread, so they only hold back the automatic commits.
+void OwnConsumer::return_left() {
+  client::ConsumerPositions unprocessed;
+  std::vector<Poll> kept;
+  for (Poll& poll : polls_) {
+    for (const auto& [partition, next] : unprocessed) poll.progress[partition] = {};  // they are returned again too
+    const bool is_left = poll.is_left();
+    const std::size_t first = first_unprocessed(poll);
+    if (is_left) {
+      unprocessed.merge(poll.remainder(first));
+    } else if (first < poll.records->size() || &poll == &polls_.back()) {
+      kept.push_back(std::move(poll));
+    }
+  }
+  polls_ = std::move(kept);
+  read_again(behind_positions(std::move(unprocessed)));
+}
+
+// A program that stops at the last record cannot be told from one that has finished. Before that, the record that it
+// has accessed last may have failed, even if an earlier loop has accessed all.
+void OwnConsumer::return_unprocessed() {
+  return_unreceived();
+  const client::ConsumerPositions unprocessed = lowest_remainder([this](const Poll& poll) {
+    const auto latest = static_cast<std::size_t>(poll.reading->latest);
+    const bool has_stopped = !poll.reading->is_untracked && latest + 1 < poll.records->size();
+    return std::min(first_unprocessed(poll), has_stopped ? latest : poll.records->size());
+  });
+  polls_.clear();
+  if (consumer_.auto_commits_positions()) return read_again(unprocessed);
+  consumer_.give_back(unprocessed);  // the listener may commit
 }
 
 Task<void> OwnConsumer::subscribe(std::function<void(client::Consumer&)> apply) {
@@ -205,34 +235,25 @@ Task<Result<>> OwnConsumer::unsubscribe() {
 Task<Result<Records>> OwnConsumer::poll(std::shared_ptr<Pending<Records>> result, std::int64_t timeout_ms) {
   co_await wait_for_turn();
   return_unreceived();
-  if (&received() == &latest_) {
-    previous_ = std::move(latest_);
-    for (const auto& [partition, next] : previous_.interrupted()) {
-      log::warn(
-          "client",
-          "poll() continues after records that an exception interrupted; to read them again, seek {}-{} to offset {}",
-          partition.topic, partition.partition, next.offset);
-    }
-  }
-  last_poll_ = {.result = std::move(result), .records = {}};
-  latest_ = {};
+  return_left();
+  last_poll_ = {.result = std::move(result)};
   auto polled = co_await consumer_.poll(timeout_ms);
   if (!polled) co_return error_of(polled.error());
-  for (const auto& partition : consumer_.take_recreated()) previous_.progress[partition] = {};
-  latest_.progress.clear();
-  if (!polled->empty()) latest_.records = std::make_shared<const client::ConsumerRecords>(std::move(*polled));
-  if (const Result<> assigned = std::exchange(assigned_result_, {}); !assigned) {
-    if (latest_.records) consumer_.give_back(latest_.start());
+  forget(consumer_.take_recreated());
+  const Result<> assigned = std::exchange(assigned_result_, {});
+  if (polled->empty()) co_return assigned ? Result<Records>(Records()) : assigned.error();
+  Poll poll{.records = std::make_shared<const client::ConsumerRecords>(std::move(*polled)), .reading = nullptr};
+  if (!assigned) {
+    consumer_.give_back(poll.remainder(0));
     co_return assigned.error();
   }
-  if (!latest_.records) co_return Records();
-  const auto lease = std::make_shared<Lease>();
-  last_poll_.records = lease->records = to_public(latest_.records);
-  latest_.reading = lease->reading;
+  Records tracked = last_poll_.hand_over(to_public(poll.records));
+  poll.reading = last_poll_.reading;
+  polls_.push_back(std::move(poll));
   for (const auto& interceptor : interceptors_) {
-    if (interceptor.on_consume) guarded("An interceptor", [&] { interceptor.on_consume(lease->records); });
+    if (interceptor.on_consume) guarded("An interceptor", [&] { interceptor.on_consume(Records(last_poll_.records)); });
   }
-  co_return Records(std::span(lease->records.begin(), lease->records.end()), lease, lease->reading);
+  co_return tracked;
 }
 
 Task<Result<>> OwnConsumer::commit(Offsets offsets) {
@@ -243,7 +264,7 @@ Task<Result<>> OwnConsumer::commit(Offsets offsets) {
   }
   for (const auto& [partition, next] : offsets) {
     if (next.offset < 0) continue;
-    for (Poll* poll : {&latest_, &previous_}) poll->progress[to_own(partition)] = {next.offset, next.leader_epoch};
+    for (Poll& poll : polls_) poll.progress[to_own(partition)] = {next.offset, next.leader_epoch};
   }
   const auto committed = co_await consumer_.commit(to_own(offsets));
   if (!committed && is_closing()) closing_commit_ = result_of(committed);

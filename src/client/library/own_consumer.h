@@ -30,10 +30,10 @@ class OwnConsumer final : public Tenant {
   // For calls that move the positions of `partitions`.
   [[nodiscard]] client::Consumer& repositioning(const Partitions& partitions);
   [[nodiscard]] Result<> check_assigned(const Partitions& partitions) const;
-  // The positions that the application had reached when its last poll was in `state`.
-  [[nodiscard]] client::Offsets positions(PollState state) const;
-  // The same without the records of an interrupted poll.
-  [[nodiscard]] client::Offsets processed_positions(PollState state);
+  // Where poll() will begin again, if the application's last poll is in `state`.
+  [[nodiscard]] client::ConsumerPositions to_repeat(PollState state) const;
+  // The positions for commit(): without the records that are not received, and those of interrupted polls.
+  [[nodiscard]] client::Offsets processed_positions(PollState state) const;
   // An exception has interrupted the processing of the last poll.
   void interrupt();
 
@@ -46,26 +46,31 @@ class OwnConsumer final : public Tenant {
   [[nodiscard]] bool is_in_listener() const override { return is_in_listener_; }
 
  private:
-  struct Lease;
+  // A poll that has returned records.
   struct Poll {
-    std::shared_ptr<const client::ConsumerRecords> records;  // null without any
+    std::shared_ptr<const client::ConsumerRecords> records;
     std::shared_ptr<ReadProgress> reading;
-    client::ConsumerPositions progress;  // committed since then; offset -1 if it was moved instead
+    client::ConsumerPositions progress = {};  // committed since then; offset -1 if it was moved instead
 
-    [[nodiscard]] client::ConsumerPositions start() const;
     // Where the records from index `first` on begin, without those that are committed or were sought past.
-    [[nodiscard]] client::ConsumerPositions remainder(std::ptrdiff_t first) const;
-    // The whole remainder if an exception has interrupted it, and otherwise empty.
-    [[nodiscard]] client::ConsumerPositions interrupted() const;
-    // Also the remainder of a poll that the application has not read to its end.
-    [[nodiscard]] client::ConsumerPositions unprocessed() const;
+    [[nodiscard]] client::ConsumerPositions remainder(std::size_t first) const;
+    // Whether the application has left it, so that its unprocessed records have to be read again.
+    [[nodiscard]] bool is_left() const { return reading->is_interrupted || reading->is_released; }
   };
 
   runtime::Task<void> end(std::int64_t timeout_ms) override;
   runtime::Task<void> close_in_turn();
   Result<> run_listener(const std::function<void()>& callback);
-  [[nodiscard]] Poll& received();
+  [[nodiscard]] std::size_t first_unprocessed(const Poll& poll) const;
+  [[nodiscard]] client::ConsumerPositions behind_positions(client::ConsumerPositions starts) const;
+  // The lowest remainder of all polls, each from the index `first(poll)`.
+  [[nodiscard]] client::ConsumerPositions lowest_remainder(const std::function<std::size_t(const Poll&)>& first) const;
+  [[nodiscard]] bool is_unreceived(const Poll& poll, PollState state) const;
+  // The records that earlier polls have returned of these partitions no longer affect their positions.
+  void forget(const Partitions& partitions);
+  void read_again(const client::ConsumerPositions& unprocessed);
   void return_unreceived();
+  void return_left();
   void return_unprocessed();
 
   client::Consumer consumer_;
@@ -76,8 +81,8 @@ class OwnConsumer final : public Tenant {
   Result<> assigned_result_;  // of the listener, for the running poll
   Result<> closing_commit_;   // of commit() calls that end during close()
   LastPoll last_poll_;
-  Poll latest_;
-  Poll previous_;  // the application may still be processing it until it receives the latest
+  std::vector<Poll> polls_;  // that may have unprocessed records; the oldest comes first
+  client::ConsumerPositions logged_repeat_;
 };
 
 }  // namespace dohle::v1::detail

@@ -2,6 +2,7 @@
 // Until then they are neither committed nor accepted, and the next poll returns them if the Future does not.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <utility>
@@ -16,13 +17,21 @@ namespace dohle::v1::detail {
 // A consumer's last poll, on its shard.
 struct LastPoll {
   std::shared_ptr<Pending<Records>> result;
-  Records records;  // empty until the poll has ended
+  Records records = {};                        // empty until the poll has ended
+  std::shared_ptr<ReadProgress> reading = {};  // of the application's copy
 
+  // Keeps `polled`, and returns the copy for the application, whose accesses `reading` follows.
+  [[nodiscard]] Records hand_over(Records polled);
   // The records, if the application has not asked for them. Its Future then has none.
   [[nodiscard]] Records withdraw() {
     return result != nullptr && result->withdraw() ? std::exchange(records, {}) : Records();
   }
 };
+
+// How many records the application has accessed before the first one that it has not; 0 after an exception.
+[[nodiscard]] std::size_t accessed_count(const ReadProgress& reading);
+// The same without the last of them, at which the application has stopped, unless it has accessed all.
+[[nodiscard]] std::size_t processed_count(const ReadProgress& reading);
 
 enum class PollState : std::uint8_t {
   kReceived,  // also before the first poll

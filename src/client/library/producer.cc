@@ -1,6 +1,7 @@
 #include <dohle/producer.h>
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include <base/log.h>
@@ -55,6 +56,33 @@ struct Intake {
   [[nodiscard]] std::size_t waiting_bytes() const { return records.bytes() + backlog_bytes; }
 };
 
+// Counts the failed records whose results the application has not received. Thread-safe.
+class UnreadFailures {
+ public:
+  // `result` is that of the record's Future, before it is set; null if there is none.
+  void add(const Error& cause, Pending<RecordMetadata>* result) {
+    const auto hold = monitor_.enter();
+    last_cause_ = cause.message;
+    if (result != nullptr) return result->count_while_unread(count_);
+    ++*count_;
+  }
+
+  // Reports them once.
+  Result<> take() {
+    const auto hold = monitor_.enter();
+    const std::uint64_t count = *count_;
+    if (count == 0) return {};
+    count_ = std::make_shared<std::atomic<std::uint64_t>>();
+    return Error{ErrorCode::kUnknownServerError,
+                 fmt::format("{} of the records were not delivered; the last cause: {}", count, last_cause_)};
+  }
+
+ private:
+  runtime::Monitor monitor_;
+  std::shared_ptr<std::atomic<std::uint64_t>> count_ = std::make_shared<std::atomic<std::uint64_t>>();
+  std::string last_cause_;
+};
+
 // The producer on its shard.
 class OwnProducer final : public Tenant {
  public:
@@ -66,6 +94,7 @@ class OwnProducer final : public Tenant {
   }
 
   [[nodiscard]] Intake& intake() { return *intake_; }
+  [[nodiscard]] UnreadFailures& unread_failures() { return unread_failures_; }
   [[nodiscard]] client::Producer& producer() { return producer_; }
   [[nodiscard]] std::int64_t patience_ms() const override { return config_.delivery_timeout_ms; }
   [[nodiscard]] Result<> close_result() const override;
@@ -94,6 +123,7 @@ class OwnProducer final : public Tenant {
   void log_failures();
   [[nodiscard]] std::int64_t now_ms() const { return cluster_.now().ms(); }
 
+  UnreadFailures unread_failures_;
   client::Producer producer_;
   client::ProducerConfig config_;
   std::unique_ptr<Intake> intake_ = std::make_unique<Intake>();
@@ -101,6 +131,7 @@ class OwnProducer final : public Tenant {
   bool looks_ = false;
   std::uint64_t failed_before_close_ = 0;
   bool close_timed_out_ = false;
+  Result<> unread_at_close_;
   std::uint64_t logged_failures_ = 0;
   runtime::TimerId log_timer_ = runtime::kNoTimer;  // failures are only counted while it runs
   Transaction transaction_ = Transaction::kNone;
@@ -149,6 +180,7 @@ Task<Result<>> OwnProducer::commit_transaction() {
 Task<Result<>> OwnProducer::abort_transaction() {
   collect();
   const auto aborted = co_await producer_.abort_transaction();
+  if (aborted) (void)unread_failures_.take();  // the program has given up these records
   if (aborted || transaction_ != Transaction::kCommitRequested) transaction_ = Transaction::kNone;
   co_return result_of(aborted);
 }
@@ -163,7 +195,7 @@ Result<> OwnProducer::close_result() const {
                  "The producer was closed before commit_transaction() had succeeded; the transaction may be aborted"};
   }
   const std::uint64_t failed = producer_.failed_records() - failed_before_close_;
-  if (failed == 0) return {};
+  if (failed == 0) return unread_at_close_;
   return Error{close_timed_out_ ? ErrorCode::kRequestTimedOut : ErrorCode::kUnknownServerError,
                fmt::format("The producer was closed with {} of its records undelivered; {}", failed,
                            close_timed_out_ ? "the timeout expired" : producer_.last_failure().message)};
@@ -219,6 +251,7 @@ Task<void> OwnProducer::end(std::int64_t timeout_ms) {
   const std::int64_t deadline_ms = runtime::deadline_ms(now_ms(), timeout_ms);
   co_await finish_within(timeout_ms, producer_.close(timeout_ms));
   close_timed_out_ = now_ms() >= deadline_ms;
+  unread_at_close_ = unread_failures_.take();
 }
 
 using Interceptors = std::vector<ProducerInterceptor>;
@@ -372,7 +405,7 @@ Result<Producer> Producer::open(const Settings& settings, ProducerOptions option
   const auto properties = detail::to_properties(settings);
   const auto client = client::checked_client_config(properties, client::ClientKind::kProducer);
   if (!client) return detail::error_of(client.error());
-  const auto config = client::ProducerConfig::from(properties);
+  const auto config = client::ProducerConfig::for_application(properties);
   if (!config) return detail::error_of(config.error());
   auto partitioner = detail::partitioner_of(std::move(options.partitioner));
   return Producer(std::make_shared<detail::ProducerCore>(options.loop, *client, *config, std::move(partitioner),
@@ -388,14 +421,23 @@ Producer& Producer::operator=(Producer&&) noexcept = default;
 
 Future<RecordMetadata> Producer::send(const ProducerRecord& record) {
   auto pending = std::make_shared<detail::Pending<RecordMetadata>>(core_->loop().weak_from_this());
+  detail::UnreadFailures* const unread = &core_->own()->unread_failures();
+  auto finish = [pending, unread](Result<RecordMetadata> result) {
+    if (!result) unread->add(result.error(), pending.get());
+    pending->set(std::move(result));
+  };
   const auto taken =
-      core_->send(record, [pending](const auto& answer) { pending->set(detail::ProducerCore::result_of(answer)); });
-  if (!taken) pending->set(taken.error());
+      core_->send(record, [finish](const auto& answer) { finish(detail::ProducerCore::result_of(answer)); });
+  if (!taken) finish(taken.error());
   return Future<RecordMetadata>(std::move(pending));
 }
 
 Result<> Producer::send(const ProducerRecord& record, Callback callback) {
-  if (!callback) return core_->send(record, {});
+  if (!callback) {
+    return core_->send(record, [unread = &core_->own()->unread_failures()](const auto& answer) {
+      if (!answer) unread->add(detail::error_of(answer.error()), nullptr);
+    });
+  }
   return core_->send(record, [callback = std::move(callback)](const auto& answer) {
     detail::guarded("A delivery callback", [&] { callback(detail::ProducerCore::result_of(answer)); });
   });
@@ -409,7 +451,7 @@ Future<> Producer::flush() {
   OwnProducer& own = co_await core_->enter();
   own.collect();
   co_await own.producer().flush();
-  co_return {};
+  co_return own.unread_failures().take();
 }
 
 Future<std::vector<PartitionInfo>> Producer::partitions_for(std::string topic) {

@@ -34,12 +34,21 @@ class OwnShareConsumer final : public Tenant {
   [[nodiscard]] client::ShareConsumer& consumer() { return consumer_; }
 
   runtime::Task<Result<Records>> poll(std::shared_ptr<Pending<Records>> result, std::int64_t timeout_ms) {
-    last_poll_ = {.result = std::move(result), .records = last_poll_.withdraw()};
-    if (!last_poll_.records.empty()) co_return last_poll_.records;
-    auto polled = co_await consumer_.poll(timeout_ms);
-    if (!polled) co_return error_of(polled.error());
-    last_poll_.records = to_public(std::move(*polled));
-    co_return last_poll_.records;
+    Records records = last_poll_.withdraw();
+    if (records.empty() && last_poll_.reading) consumer_.limit_implicit_accept(processed_count(*last_poll_.reading));
+    last_poll_ = {.result = std::move(result)};
+    if (records.empty()) {
+      auto polled = co_await consumer_.poll(timeout_ms);
+      if (!polled) co_return error_of(polled.error());
+      records = to_public(std::move(*polled));
+    }
+    co_return last_poll_.hand_over(std::move(records));
+  }
+
+  // For a commit. The application may be in its loop, so the records that it has not reached stay unacknowledged.
+  [[nodiscard]] client::ShareConsumer& committing() {
+    if (last_poll_.reading) consumer_.limit_implicit_accept(accessed_count(*last_poll_.reading));
+    return consumer_;
   }
 
   // In implicit mode a commit accepts the records of the last poll. That poll has sent all earlier acknowledgements.
@@ -149,12 +158,12 @@ Future<Each<TopicPartition>> ShareConsumer::commit_sync(std::optional<std::chron
   OwnShareConsumer& own = co_await core_->enter();
   if (!own.may_commit(state)) co_return Each<TopicPartition>();
   const std::int64_t timeout_ms = timeout ? timeout->count() : own.api_timeout_ms();
-  co_return detail::each_of<void>(co_await own.consumer().commit_sync(timeout_ms), 0);
+  co_return detail::each_of<void>(co_await own.committing().commit_sync(timeout_ms), 0);
 }
 
 void ShareConsumer::commit_async() {
   core_->tell([state = core_->poll_state()](OwnShareConsumer& own) {
-    if (!own.is_closing() && own.may_commit(state)) own.consumer().commit_async();
+    if (!own.is_closing() && own.may_commit(state)) own.committing().commit_async();
   });
 }
 

@@ -124,7 +124,7 @@ Result<Transformer> Transformer::open(const Settings& settings, Transform transf
   if (!client) return detail::error_of(client.error());
   const auto consumer = client::ConsumerConfig::from(properties);
   if (!consumer) return detail::error_of(consumer.error());
-  const auto producer = client::ProducerConfig::from(properties);
+  const auto producer = client::ProducerConfig::for_application(properties);
   if (!producer) return detail::error_of(producer.error());
   if (!consumer->group_id) return Error{ErrorCode::kInvalidGroupId, "group.id must be set"};
   if (!transform.each == !transform.all) {

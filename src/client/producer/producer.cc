@@ -43,6 +43,9 @@ std::optional<Answer<>> Producer::Impl::append(const ProducerRecord& record, std
   const TopicInfo* topic = cluster_.metadata().topic_with_partition(record.topic, record.partition.value_or(0));
   if (topic == nullptr || !accumulator_.has_room(charge)) return std::nullopt;
   const Choice choice = choose_partition(*topic, record);
+  if (choice.is_by_key && !config_.key_hash_error.empty()) {
+    return lose_record({ErrorCode::kInvalidConfig, config_.key_hash_error});
+  }
   if (!choice.exists) {
     return lose_record({ErrorCode::kUnknownTopicOrPartition,
                         fmt::format("The partitioner chose partition {}, which topic {} does not have",

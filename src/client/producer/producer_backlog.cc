@@ -20,7 +20,7 @@ namespace {
 
 // A max.block.ms that does not fit into delivery.timeout.ms precedes it, as in Java.
 std::int64_t max_wait_ms(const ProducerConfig& config) {
-  return std::max(config.max_block_ms, config.delivery_timeout_ms);
+  return std::max(config.has_message_timeout ? 0 : config.max_block_ms, config.delivery_timeout_ms);
 }
 
 KafkaError missing_partition_error(const ClusterMetadata& metadata, const ProducerRecord& record) {
@@ -101,7 +101,7 @@ bool Producer::Impl::admit_front(RecordQueue& records, std::int64_t now, std::in
   Answer<> outcome = check_pending();
   if (outcome) {
     const bool is_expired = now - sent_ms >= max_wait_ms(config_);
-    const std::int64_t start_ms = config_.max_block_ms > config_.delivery_timeout_ms ? now : sent_ms;
+    const std::int64_t start_ms = max_wait_ms(config_) > config_.delivery_timeout_ms ? now : sent_ms;
     if (auto appended = is_expired ? std::nullopt : append(record, start_ms, callback)) {
       outcome = std::move(*appended);
     } else if (cluster_.metadata().topic_with_partition(record.topic, record.partition.value_or(0)) == nullptr) {
@@ -130,7 +130,8 @@ Answer<> Producer::Impl::request_metadata(const ProducerRecord& record, std::int
   }
   TopicLookup& lookup = found->second;
   const bool is_current = lookup.finished_ms >= sent_ms;
-  const std::int64_t limit_ms = is_current ? config_.max_block_ms : max_wait_ms(config_);
+  const bool is_blocked = is_current && (lookup.outcome || !config_.has_message_timeout);
+  const std::int64_t limit_ms = std::min(is_blocked ? config_.max_block_ms : INT64_MAX, max_wait_ms(config_));
   const bool is_rejected = is_current && !lookup.outcome && !lookup.outcome.error().is_retriable();
   if (!is_rejected && now - sent_ms < limit_ms) {
     lookup.wanted_partition = std::max(lookup.wanted_partition, record.partition.value_or(0));

@@ -131,6 +131,7 @@ Result<ProducerConfig> ProducerConfig::from(const Properties& given) {
   DOHLE_TRY(read_transactions(properties, inputs, config));
   // librdkafka's time limit may be shorter than that of a request.
   if (given.contains("message.timeout.ms") && !given.contains("delivery.timeout.ms")) {
+    config.has_message_timeout = !given.contains("max.block.ms");
     if (config.delivery_timeout_ms > config.linger_ms) return config;
     return fail(Errc::kInvalidConfig, "message.timeout.ms must be greater than linger.ms");
   }
@@ -141,6 +142,17 @@ Result<ProducerConfig> ProducerConfig::from(const Properties& given) {
                             config.delivery_timeout_ms, least_ms));
   }
   config.delivery_timeout_ms = std::max(config.delivery_timeout_ms, least_ms);
+  return config;
+}
+
+Result<ProducerConfig> ProducerConfig::for_application(const Properties& properties) {
+  DOHLE_ASSIGN(ProducerConfig config, from(properties));
+  const std::string_view name = librdkafka_setting_in(properties);
+  if (name.empty() || properties.contains("partitioner")) return config;
+  config.key_hash_error = fmt::format(
+      "{} is a setting of librdkafka, which places keys in other partitions than Java's clients do. To send records "
+      "with keys, set partitioner=consistent_random for librdkafka's partitions, or murmur2_random for Java's",
+      name);
   return config;
 }
 

@@ -1,6 +1,7 @@
 // What a producer makes of brokers that die, leaders that move, logs that lose their tail, and batches that are
 // refused.
 #include <client/producer.h>
+#include <client/record_queue.h>
 
 #include <limits>
 #include <string>
@@ -73,6 +74,21 @@ TEST_F(ProducerFaults, WhatABrokerWasNotThereToTakeHasNotBeenTried) {
     EXPECT_EQ(brokers.partitions[0].values(), (std::vector<std::string>{"before", "first of the outage"}));
   });
   EXPECT_EQ(lost_, std::vector<std::string>{});
+}
+
+TEST_F(ProducerFaults, MessageTimeoutOutlastsMaxBlockBeforeFirstContact) {
+  config_ = ProducerConfig::from({{"message.timeout.ms", "0"}}).value();
+  with_producer(1, 1, [&](Producer& producer, ScriptedCluster& brokers) -> Task<void> {
+    co_await runtime::sleep_for(std::chrono::milliseconds(1));  // until the broker accepts connections
+    co_await brokers.kill(1);
+    RecordQueue records;
+    records.push({.topic = "t", .value = as_bytes("a")}, now_ms(), {});
+    producer.submit(std::move(records));
+    co_await runtime::sleep_for(std::chrono::milliseconds(2 * config_.max_block_ms));
+    brokers.start(1);
+    co_await producer.flush();
+    EXPECT_EQ(brokers.partitions[0].values(), std::vector<std::string>{"a"});
+  });
 }
 
 TEST_F(ProducerFaults, RetriesLastThroughAnElection) {

@@ -79,6 +79,7 @@ class Producer::Impl {
     std::int32_t partition;
     bool exists = true;
     StickyPartitioner* sticky = nullptr;  // to be told of the record
+    bool is_by_key = false;
   };
   [[nodiscard]] Choice choose_partition(const TopicInfo& topic, const ProducerRecord& record);
   [[nodiscard]] std::int32_t next_in_turn(const TopicInfo& topic);

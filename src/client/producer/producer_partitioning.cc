@@ -11,7 +11,9 @@ Producer::Impl::Choice Producer::Impl::choose_partition(const TopicInfo& topic, 
     if (const auto chosen = partitioner_(record, topic)) return {*chosen, topic.partition(*chosen) != nullptr};
   }
   if (config_.partitioner_round_robin) return {next_in_turn(topic)};
-  if (const auto keyed = keyed_partition(config_, record.key, topic.partitions.size())) return {*keyed};
+  if (const auto keyed = keyed_partition(config_, record.key, topic.partitions.size())) {
+    return {.partition = *keyed, .is_by_key = true};
+  }
   StickyPartitioner& stays =
       sticky_.try_emplace(topic.name, config_.batch_size, cluster_.shard().random()).first->second;
   const auto rack = config_.partitioner_rack_aware ? std::string_view(cluster_.config().client_rack) : "";

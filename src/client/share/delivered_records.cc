@@ -1,6 +1,7 @@
 #include "delivered_records.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 namespace dohle::client {
@@ -8,6 +9,7 @@ namespace dohle::client {
 void DeliveredRecords::begin_poll() {
   records_ = std::make_shared<ConsumerRecords>();
   states_.clear();
+  accept_limit_ = SIZE_MAX;
   runs_.clear();
 }
 
@@ -72,7 +74,13 @@ bool DeliveredRecords::acknowledge(std::string_view topic, std::int32_t partitio
 }
 
 void DeliveredRecords::accept_remaining() {
-  for (State& state : states_) state.type = state.type.value_or(AcknowledgeType::kAccept);
+  for (State& state : std::span(states_).first(std::min(accept_limit_, states_.size()))) {
+    state.type = state.type.value_or(AcknowledgeType::kAccept);
+  }
+}
+
+void DeliveredRecords::release_remaining() {
+  for (State& state : states_) state.type = state.type.value_or(AcknowledgeType::kRelease);
 }
 
 void DeliveredRecords::cancel_renewals() {

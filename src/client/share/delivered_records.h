@@ -35,7 +35,10 @@ class DeliveredRecords {
   // False if there is no such record, or its acknowledgement was taken.
   [[nodiscard]] bool acknowledge(std::string_view topic, std::int32_t partition, std::int64_t offset,
                                  AcknowledgeType type);
+  // Until begin_poll(), accept_remaining() applies only to the first `count` records.
+  void limit_accept(std::size_t count) { accept_limit_ = count; }
   void accept_remaining();
+  void release_remaining();
   // Takes back the renewals that were not taken yet.
   void cancel_renewals();
   [[nodiscard]] bool all_acknowledged() const;
@@ -68,6 +71,7 @@ class DeliveredRecords {
 
   std::shared_ptr<ConsumerRecords> records_ = std::make_shared<ConsumerRecords>();
   std::vector<State> states_;  // one for each record
+  std::size_t accept_limit_ = SIZE_MAX;
   std::vector<Run> runs_;
   std::vector<Renewal> renewals_;
 };

@@ -119,7 +119,10 @@ Task<Answer<std::shared_ptr<const ConsumerRecords>>> ShareConsumer::Impl::poll(s
   const auto turn = co_await turn_.lock();
   run_callbacks();
   if (membership_.topics().empty()) co_return failure(ErrorCode::kInvalidRequest, "The consumer is not subscribed");
-  if (!config_.explicit_acknowledgement) delivered_.accept_remaining();
+  if (!config_.explicit_acknowledgement) {
+    delivered_.accept_remaining();
+    delivered_.release_remaining();
+  }
   if (!delivered_.all_acknowledged()) {
     co_return failure(
         ErrorCode::kInvalidRequest,
@@ -154,6 +157,8 @@ Answer<> ShareConsumer::acknowledge(std::string_view topic, std::int32_t partiti
                  fmt::format("Offset {} of {}-{} is not a record of the last poll, or its acknowledgement was sent",
                              offset, topic, partition));
 }
+
+void ShareConsumer::limit_implicit_accept(std::size_t count) { impl_->delivered_.limit_accept(count); }
 
 void ShareConsumer::commit_async() {
   if (!impl_->config_.explicit_acknowledgement) impl_->delivered_.accept_remaining();

@@ -38,7 +38,9 @@ template <typename T>
 
 // Invalid settings fail with kInvalidConfig.
 template <typename Client>
-[[nodiscard]] Result<Client> open_client(const kafka::Settings& settings) {
+[[nodiscard]] Result<Client> open_client(kafka::Settings settings) {
+  // Keys are placed as Kafka Connect places them, also if a setting has librdkafka's name.
+  if constexpr (std::is_same_v<Client, kafka::Producer>) settings.try_emplace("partitioner", "murmur2_random");
   auto client = Client::open(settings);
   if (!client) return fail(Errc::kInvalidConfig, client.error().message);
   return std::move(*client);

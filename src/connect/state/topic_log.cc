@@ -125,7 +125,8 @@ void TopicLog::follow() {
 // Beyond transactions that others have open too: among those that end later may be what matters.
 Result<> TopicLog::catch_up(std::chrono::milliseconds at_most) {
   constexpr std::int64_t kLatest = -1;
-  if (const auto sent = producer_.flush().get(at_most); !sent) return fail(error_of(sent.error()));
+  const auto sent = producer_.flush().get(at_most);  // write() has reported the records that failed
+  if (!sent && sent.error().code == kafka::ErrorCode::kRequestTimedOut) return fail(error_of(sent.error()));
   Offsets missing;
   for (const auto& partition : partitions_) missing[partition] = kLatest;
   DOHLE_ASSIGN(const auto ends, to_result(admin_.list_offsets(missing).get(at_most)));

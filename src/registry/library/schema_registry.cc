@@ -231,7 +231,7 @@ class SchemaRegistryCore {
   }
 
   dohle::Result<std::string> serialize(std::string_view topic, const Schema& schema, std::string_view value,
-                                       bool is_key, std::optional<JsonForm> form = {}) {
+                                       bool is_key, JsonForm form) {
     DOHLE_ASSIGN(const Known* known, blaming_schema(to_write(topic, schema, is_key)));
     std::string out = prefix(*known, schema);
     if (schema.type == SchemaType::kProtobuf) return out.append(value);
@@ -241,9 +241,7 @@ class SchemaRegistryCore {
       if (!is_plain || !value.contains("null")) return out.append(value);
       return out.append(registry::without_forbidden_nulls(known->json_documents, json).dump());
     }
-    if (form) {
-      DOHLE_ASSIGN(json, registry::to_avro_json(avro_root(*known->avro), json, is_plain));
-    }
+    DOHLE_ASSIGN(json, registry::to_avro_json(avro_root(*known->avro), json, is_plain));
     DOHLE_ASSIGN(const auto encoded, known->avro->encode(json));
     return out.append(as_text(encoded));
   }
@@ -264,9 +262,8 @@ class SchemaRegistryCore {
     return out;
   }
 
-  // Without a `form`, an Avro value is returned as it was written.
-  dohle::Result<std::string> deserialize(const ConsumerRecord& record, bool is_key, const Schema& reader = {},
-                                         std::optional<JsonForm> form = {}) {
+  dohle::Result<std::string> deserialize(const ConsumerRecord& record, bool is_key, const Schema& reader,
+                                         JsonForm form) {
     const registry::ParsedSchema* writer = nullptr;
     DOHLE_ASSIGN(const EncodedValue value, split(record, is_key, &writer));
     if (writer == nullptr) return value.bytes.str();
@@ -275,7 +272,7 @@ class SchemaRegistryCore {
       DOHLE_ASSIGN(target, blaming_schema(parsed_reader(reader)));
     }
     DOHLE_ASSIGN(const Json json, writer->decode(as_bytes(value.bytes.text())));
-    if (!form) return json.dump();
+    if (target == writer && form == JsonForm::kExact) return json.dump();
     DOHLE_ASSIGN(const Json resolved, registry::resolve_avro_json(avro_root(*writer), avro_root(*target), json,
                                                                   form == JsonForm::kPlain));
     return resolved.dump();
@@ -341,23 +338,11 @@ Result<SchemaRegistry> SchemaRegistry::open(const Settings& settings) {
 }
 
 Result<std::string> SchemaRegistry::serialize(std::string_view topic, const Schema& schema, std::string_view value,
-                                              bool is_key) {
-  return detail::result_of(core_->serialize(topic, schema, value, is_key));
-}
-Result<std::string> SchemaRegistry::deserialize(Bytes record) { return deserialize_record({.value = record}); }
-Result<std::string> SchemaRegistry::deserialize_record(const ConsumerRecord& record, bool is_key) {
-  return detail::result_of(core_->deserialize(record, is_key));
-}
-
-Result<std::string> SchemaRegistry::serialize(std::string_view topic, const Schema& schema, std::string_view value,
                                               bool is_key, JsonForm form) {
   return detail::result_of(core_->serialize(topic, schema, value, is_key, form));
 }
-Result<std::string> SchemaRegistry::deserialize(Bytes record, const Schema& reader, JsonForm form) {
-  return deserialize_record({.value = record}, false, reader, form);
-}
-Result<std::string> SchemaRegistry::deserialize_record(const ConsumerRecord& record, bool is_key, const Schema& reader,
-                                                       JsonForm form) {
+Result<std::string> SchemaRegistry::deserialize(const ConsumerRecord& record, bool is_key, const Schema& reader,
+                                                JsonForm form) {
   return detail::result_of(core_->deserialize(record, is_key, reader, form));
 }
 
@@ -366,8 +351,7 @@ Result<std::string> SchemaRegistry::prefix(std::string_view topic, const Schema&
   if (!known) return detail::error_of(known.error());
   return detail::SchemaRegistryCore::prefix(**known, schema);
 }
-Result<EncodedValue> SchemaRegistry::split(Bytes record) { return split_record({.value = record}); }
-Result<EncodedValue> SchemaRegistry::split_record(const ConsumerRecord& record, bool is_key) {
+Result<EncodedValue> SchemaRegistry::split(const ConsumerRecord& record, bool is_key) {
   return detail::result_of(core_->split(record, is_key));
 }
 

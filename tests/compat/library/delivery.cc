@@ -57,7 +57,7 @@ void ignored_failure_is_logged(const std::string& servers) {
   dohle::set_log(dohle::LogLevel::kWarn, [&](dohle::LogLevel /*level*/, auto message) { log += message; });
   auto producer = dohle::Producer::open({{"bootstrap.servers", servers}});
   require(producer && producer->send({.topic = "two words", .value = "v"}, {}));
-  require(producer->flush().get() && producer->close().get());
+  require(!producer->flush().get() && producer->close().get());
   dohle::set_log(dohle::LogLevel::kWarn);
   require(log.find("failed to deliver 1 of its records") != std::string::npos);
   std::cout << "ok a failure that the program ignores is logged\n";
@@ -92,22 +92,6 @@ void commits_only_stored_offsets(const std::string& servers, const std::string& 
   std::cout << "ok commits only stored offsets: " << kind << '\n';
 }
 
-void assigned_consumer_commits_on_request(const std::string& servers) {
-  const dohle::TopicPartition partition{kTopic, 0};
-  dohle::Settings settings{{"bootstrap.servers", servers}, {"group.id", "assigned"}, {"auto.offset.reset", "earliest"}};
-  for (const bool is_committed : {false, false, true}) {
-    auto consumer = dohle::Consumer::open(settings);
-    require(consumer);
-    consumer->assign({partition});
-    const auto position = consumer->position(partition).get();
-    require(position && (*position > 0) == is_committed);
-    if (!is_committed) require(consumer->poll(60s).get());
-    require(consumer->close().get());
-    settings["enable.auto.commit"] = "true";
-  }
-  std::cout << "ok assign() commits automatically on request\n";
-}
-
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -115,6 +99,5 @@ int main(int argc, char** argv) {
   close_reports_dropped_records(argv[1]);
   close_reports_open_transaction(argv[1]);
   ignored_failure_is_logged(argv[1]);
-  assigned_consumer_commits_on_request(argv[1]);
   for (const char* kind : {"classic", "consumer", "assign"}) commits_only_stored_offsets(argv[1], kind);
 }

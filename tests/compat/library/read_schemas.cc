@@ -19,7 +19,7 @@ int main(int count, char** arguments) {
     while (!std::filesystem::exists(path + ".in")) std::this_thread::sleep_for(std::chrono::milliseconds(10));
     std::ifstream input(path + ".in", std::ios::binary);
     const std::string bytes(std::istreambuf_iterator<char>(input), {});
-    const auto value = registry->deserialize(std::string_view(bytes));
+    const auto value = registry->deserialize({.value = std::string_view(bytes)});
     const bool is_retriable = !value && value.error().code == dohle::ErrorCode::kNetworkException;
     std::ofstream(path + ".out") << (is_retriable ? "retriable: " : "") << (value ? *value : value.error().message);
   }

@@ -49,8 +49,8 @@ void writes_avro() {
   CHECK(bytes[0] == 0 && bytes.substr(5) ==
                              "\x0e\x02\x0a"
                              "fresh");
-  CHECK(value_of(open().deserialize(bytes)) == kValue);
-  const auto encoded = value_of(schemas.split(bytes));
+  CHECK(value_of(open().deserialize({.value = bytes})) == kValue);
+  const auto encoded = value_of(schemas.split({.value = bytes}));
   CHECK(encoded.bytes.text() == bytes.substr(5) && encoded.schema.type == SchemaType::kAvro);
   CHECK(value_of(schemas.prefix("notes", kNote)) == bytes.substr(0, 5));
   const auto wrong = schemas.serialize("notes", kNote, R"({"id":"seven","text":null})");
@@ -62,7 +62,7 @@ void writes_json() {
   const Schema letter{.type = SchemaType::kJson, .text = R"({"title":"Letter","type":"object"})"};
   auto schemas = open({{"value.subject.name.strategy", "TopicRecordNameStrategy"}});
   const std::string bytes = value_of(schemas.serialize("letters", letter, R"({"to":"anna"})"));
-  CHECK(bytes.substr(5) == R"({"to":"anna"})" && value_of(schemas.deserialize(bytes)) == R"({"to":"anna"})");
+  CHECK(bytes.substr(5) == R"({"to":"anna"})" && value_of(schemas.deserialize({.value = bytes})) == R"({"to":"anna"})");
   CHECK(!schemas.serialize("letters", letter, "no JSON"));
   // It stands under the name that the strategy says: others find it there.
   auto others = open({{"auto.register.schemas", "false"}, {"value.subject.name.strategy", "TopicRecordNameStrategy"}});
@@ -81,9 +81,9 @@ void writes_protobuf() {
   file.message = {0, 0};
   const std::string bytes = value_of(schemas.serialize("messages", file, message));
   CHECK(bytes.substr(5) == std::string("\x04\0\0", 3) + message);
-  const auto encoded = value_of(schemas.split(bytes));
+  const auto encoded = value_of(schemas.split({.value = bytes}));
   CHECK(encoded.schema.message == file.message && encoded.bytes.text() == message);
-  CHECK(value_of(schemas.deserialize(bytes)) == message);
+  CHECK(value_of(schemas.deserialize({.value = bytes})) == message);
 }
 
 void reads_ids_in_headers() {
@@ -99,10 +99,10 @@ void reads_ids_in_headers() {
   record.key = "\x08\x05";
   record.value = value.substr(5);
   record.headers = headers;
-  CHECK(value_of(open().deserialize_record(record)) == kValue);
-  CHECK(value_of(schemas.deserialize_record(record, false, kNote, dohle::JsonForm::kPlain)) ==
+  CHECK(value_of(open().deserialize(record)) == kValue);
+  CHECK(value_of(schemas.deserialize(record, false, kNote, dohle::JsonForm::kPlain)) ==
         R"({"id":7,"text":"fresh"})");
-  const auto key = value_of(schemas.split_record(record, true));
+  const auto key = value_of(schemas.split(record, true));
   CHECK(key.schema.message == file.message && key.bytes == record.key);
 }
 
@@ -114,7 +114,7 @@ void refers_to_others() {
   const Schema sale{.text = R"({"type":"record","name":"Sale","fields":[{"name":"by","type":"Customer"}]})",
                     .references = {{"Customer", "customers-value", 1}}};
   const std::string bytes = value_of(schemas.serialize("sales", sale, R"({"by":{"id":7}})"));
-  CHECK(value_of(open().deserialize(bytes)) == R"({"by":{"id":7}})");
+  CHECK(value_of(open().deserialize({.value = bytes})) == R"({"by":{"id":7}})");
 }
 
 void says_what_is_wrong() {
@@ -124,8 +124,8 @@ void says_what_is_wrong() {
       .text = R"({"type":"record","name":"Note","namespace":"shop","fields":[{"name":"id","type":"string"}]})"};
   const auto refused = schemas.serialize("strict", other, R"({"id":"x"})");
   CHECK(!refused && refused.error().message.find("TYPE_MISMATCH") != std::string::npos);
-  CHECK(!schemas.deserialize("plain text") && !schemas.deserialize({}));
-  CHECK(!schemas.deserialize(std::string_view("\0\x7f\0\0\0x", 6)));  // no such id
+  CHECK(!schemas.deserialize({.value = "plain text"}) && !schemas.deserialize({}));
+  CHECK(!schemas.deserialize({.value = std::string_view("\0\x7f\0\0\0x", 6)}));  // no such id
   CHECK(!SchemaRegistry::open({}) && !SchemaRegistry::open({{"schema.registry.url", "localhost"}}));
   // One that takes the connection and says nothing is away.
   const SilentServer silent;
@@ -155,7 +155,7 @@ void transforms() {
   std::string found;
   for (int turn = 0; turn < 20 && found.empty(); ++turn) {
     const auto records = value_of(consumer.poll(std::chrono::seconds(1)).get());
-    for (const auto& record : records) found = value_of(schemas.deserialize(record.value));
+    for (const auto& record : records) found = value_of(schemas.deserialize(record));
   }
   CHECK(found == R"({"id":1,"text":{"string":"fresh"}})");
 }

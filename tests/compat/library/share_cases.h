@@ -184,7 +184,7 @@ inline void manages_share_groups() {
   const std::string name = "managed-queue";
   prepare_queue(name, 3);
   auto consumer = share_member(name);
-  CHECK(next_records(consumer).size() == 3);
+  CHECK(deliveries(next_records(consumer)) == "0:1 1:1 2:1");
   commit_all(consumer);
   const auto described = value_of(admin().describe_share_group(name).get());
   CHECK(described.state == "Stable" && described.members.size() == 1 && described.members[0].assignment.size() == 1);

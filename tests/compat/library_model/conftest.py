@@ -12,6 +12,7 @@ from .driver import Driver
 SETTINGS = {
     'auto.create.topics.enable': False,
     'group.initial.rebalance.delay.ms': 0,
+    'offsets.adjustment.enable': False,  # as with Kafka's coordinator, the client has to handle added partitions
     'group.consumer.heartbeat.interval.ms': 50,
     'group.consumer.min.heartbeat.interval.ms': 50,
     'group.share.heartbeat.interval.ms': 50,

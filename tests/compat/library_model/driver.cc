@@ -108,16 +108,19 @@ struct Call {
   }
 };
 
-// TOPIC PARTITION KEY BYTES, where -1 bytes are null.
+// TOPIC PARTITION KEY BYTES, where the key `null` and -1 bytes are null.
 std::string send_record(dohle::Producer& producer, const Call& call) {
   const std::vector<unsigned char> value(call.number(3) < 0 ? 0 : call.number(3), 'v');
   dohle::ProducerRecord record{.topic = call.arguments[0], .key = call.arguments[2], .value = nullptr};
+  if (call.arguments[2] == "null") record.key = nullptr;
   if (call.arguments[1] != "any") record.partition = call.number(1);
   if (call.number(3) >= 0) record.value = value;
   const auto report = [key = call.arguments[2]](const dohle::Result<dohle::RecordMetadata>& result) {
     print("* sent " + key + " " + text_of(result));
   };
   if (call.name == "check_size") return text_of(producer.check_size(record));
+  if (call.name == "send_and_wait") return call.finish(producer.send(record));
+  if (call.name == "send_without_callback") return text_of(producer.send(record, {}));
   if (call.name == "send") {
     producer.send(record).then(report);
   } else if (const auto taken = producer.send(record, report); !taken) {
@@ -164,11 +167,13 @@ std::string poll_and_throw(dohle::Consumer& consumer, const Call& call) {
   }
 }
 
-// Accesses the records up to `last` in the named way. Exceptions are caught while the records still exist.
-void process_until(const dohle::Records& records, const std::string& way, std::size_t last) try {
+// Accesses the records up to `last` in the named way, and adds those before it to `finished`. Exceptions are caught
+// while the records still exist.
+void process_until(const dohle::Records& records, const std::string& way, std::size_t last, std::string& finished) try {
   static_assert(std::ranges::contiguous_range<dohle::Records>);
   std::size_t next = 0;
-  const auto is_last = [&](const dohle::ConsumerRecord& /*record*/) {
+  const auto is_last = [&](const dohle::ConsumerRecord& record) {
+    if (next != last) finished += text_of(record);
     if (next == last && way.ends_with("throw")) throw std::runtime_error("a record has failed");
     return next++ == last;
   };
@@ -180,13 +185,41 @@ void process_until(const dohle::Records& records, const std::string& way, std::s
   print(std::string("* log ") + thrown.what());
 }
 
-// TIMEOUT WAY LAST. The way `ignore` returns only the number of records.
+// TIMEOUT WAY LAST. Returns all records, which it accesses first.
 std::string poll_and_stop(dohle::Consumer& consumer, const Call& call) {
   const auto records = consumer.poll(milliseconds(call.number(0))).get();
-  if (records && call.arguments.at(1) == "ignore") return "ok" + text_of(std::ssize(*records));
   std::string text = text_of(records);
-  if (records) process_until(*records, call.arguments.at(1), call.number(2));
+  std::string finished;
+  if (records) process_until(*records, call.arguments.at(1), call.number(2), finished);
   return text;
+}
+
+// The polls that wait for the call `resume_work`, as in the queue of another thread.
+std::vector<dohle::Records>& held_polls() {
+  static std::vector<dohle::Records> polls;
+  return polls;
+}
+
+// TIMEOUT WAY LAST. Returns the number of polled records, and those that it has finished. It stops at the last record
+// of a poll only in the way `loop_throw`, because the consumer cannot notice the others there.
+std::string work(auto& consumer, const Call& call) {
+  const auto records = consumer.poll(milliseconds(call.number(0))).get();
+  if (!records) return text_of(records);
+  const std::string& way = call.arguments.at(1);
+  if (way == "hold") held_polls().push_back(*records);
+  const std::size_t last = call.number(2);
+  std::string finished = "ok" + text_of(std::ssize(*records));
+  process_until(*records, way, last + 1 == records->size() && way != "loop_throw" ? SIZE_MAX : last, finished);
+  return finished;
+}
+
+// WAY. Destroys the held polls, and returns the records that it has finished.
+std::string resume_work(const Call& call) {
+  std::string finished = "ok";
+  for (const auto& records : std::exchange(held_polls(), {})) {
+    process_until(records, call.arguments.at(0), SIZE_MAX, finished);
+  }
+  return finished;
 }
 
 std::string close_in_handler(dohle::Consumer& consumer) {
@@ -204,13 +237,14 @@ std::string run(dohle::Consumer& consumer, const Call& call) {
   if (name == "subscribe_if") return text_of(consumer.subscribe(matches, listener_of(call.client)));
   if (name == "subscribe_pattern")
     return text_of(consumer.subscribe_pattern(call.arguments.at(0), listener_of(call.client)));
-  if (name == "assign") return call.finish(consumer.try_assign(call.partitions()));
+  if (name == "assign") return call.finish(consumer.assign(call.partitions()));
   if (name == "unsubscribe") return call.finish(consumer.unsubscribe());
   if (name == "assignment") return "ok" + text_of(consumer.assignment());
-  if (name == "enforce_rebalance") return call.finish(consumer.try_enforce_rebalance("a test"));
+  if (name == "enforce_rebalance") return call.finish(consumer.enforce_rebalance("a test"));
   if (name == "poll") return call.finish(consumer.poll(milliseconds(call.number(0))));
   if (name == "poll_and_throw") return poll_and_throw(consumer, call);
   if (name == "poll_and_stop") return poll_and_stop(consumer, call);
+  if (name == "work") return work(consumer, call);
   if (name == "close_in_handler") return close_in_handler(consumer);
   if (name == "subscribe_and_throw") {
     return text_of(
@@ -221,13 +255,13 @@ std::string run(dohle::Consumer& consumer, const Call& call) {
                                       {.revoked = [&](const auto&) { return consumer.commit(), dohle::Offsets(); }}));
   }
   if (name == "wakeup") return consumer.wakeup(), "ok";
-  if (name == "seek") return call.finish(consumer.try_seek(call.partition(), call.number(2)));
-  if (name == "seek_to_beginning") return call.finish(consumer.try_seek_to_beginning(call.partitions()));
-  if (name == "seek_to_end") return call.finish(consumer.try_seek_to_end(call.partitions()));
-  if (name == "rewind") return call.finish(consumer.try_rewind());
+  if (name == "seek") return call.finish(consumer.seek(call.partition(), call.number(2)));
+  if (name == "seek_to_beginning") return call.finish(consumer.seek_to_beginning(call.partitions()));
+  if (name == "seek_to_end") return call.finish(consumer.seek_to_end(call.partitions()));
+  if (name == "rewind") return call.finish(consumer.rewind());
   if (name == "position") return call.finish(consumer.position(call.partition()));
-  if (name == "pause") return call.finish(consumer.try_pause(call.partitions()));
-  if (name == "resume") return call.finish(consumer.try_resume(call.partitions()));
+  if (name == "pause") return call.finish(consumer.pause(call.partitions()));
+  if (name == "resume") return call.finish(consumer.resume(call.partitions()));
   if (name == "paused") return "ok" + text_of(consumer.paused());
   if (name == "lag") return "ok" + text_of(consumer.lag(call.partition()).value_or(-1));
   if (name == "store_offsets") return text_of(consumer.store_offsets(call.offsets()));
@@ -251,6 +285,7 @@ std::string run(dohle::ShareConsumer& consumer, const Call& call) {
   if (name == "unsubscribe") return call.finish(consumer.unsubscribe());
   if (name == "poll") return call.finish(consumer.poll(milliseconds(call.number(0))));
   if (name == "wakeup") return consumer.wakeup(), "ok";
+  if (name == "work") return work(consumer, call);
   if (name == "commit_async") return consumer.commit_async(), "ok";
   if (name == "close") return call.finish(consumer.close(milliseconds(call.number(0))));
   if (name == "acknowledge") {  // TOPIC PARTITION OFFSET TYPE
@@ -371,6 +406,7 @@ void serve(bool uses_loop) {
   std::map<std::string, Client> clients;
   const auto dispatch = [&](const Call& call) -> std::string {
     if (call.name == "idle") return call.finish(loop.sleep(milliseconds(10)));
+    if (call.name == "resume_work") return resume_work(call);
     if (call.name == "destroy") return clients.erase(call.client), "ok";
     if (!clients.contains(call.client)) return open_client(clients, call, uses_loop ? &loop : nullptr);
     return std::visit([&](auto& client) { return run(client, call); }, clients.at(call.client));

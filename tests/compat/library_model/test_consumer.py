@@ -127,9 +127,10 @@ class Model(random.Random):
     def poll(self, name='poll', way='', last=0):
         if self.has_peer:
             assert self.driver('peer', 'poll', 0)
+        self.positions |= self.unprocessed
+        self.unprocessed, self.unread = {}, {}
         reply = self.call(name, 30, way, last)
         assert bool(reply) != self.is_closed
-        self.unprocessed, self.unread = {}, {}
         numbers = reply.numbers if reply else []
         count = len(numbers) // 2
         for index, (partition, offset) in enumerate(zip(numbers[::2], numbers[1::2], strict=True)):
@@ -157,7 +158,7 @@ class Model(random.Random):
         way = self.choice(['', 'loop', 'loop_throw', 'index', 'index_throw'])
         self.read('poll_and_stop' if way else 'poll_and_throw', way, self.randrange(5))
         self.choice([self.seek, self.commit_offset, self.commit, self.query])()
-        self.leave()
+        self.choice([self.leave, self.read])()
 
     def wakeup(self):
         self.call('wakeup')
@@ -180,7 +181,10 @@ class Model(random.Random):
             self.toggle_peer()
         for one in (0, 1):
             reply = self.call('position', self.topic, one)
-            assert reply.numbers == [self.position_of(one)] if one in self.positions else not reply
+            if one in self.positions:
+                assert reply.numbers == [self.unprocessed.get(one, self.position_of(one))]
+            else:
+                assert not reply
 
     def query(self):
         self.resolve_positions()
@@ -311,7 +315,6 @@ def test_interrupted_poll_is_not_committed(site, topic, member, calls):
         ('loop', 3, 4),
         ('index', 3, 4),
         ('span', 3, 4),
-        ('ignore', 0, 4),
     ],
 )
 def test_destructor_does_not_commit_unread_records(site, topic, start_driver, way, last, committed):
@@ -322,7 +325,6 @@ def test_destructor_does_not_commit_unread_records(site, topic, start_driver, wa
     driver.finish()
     assert sum(site.offsets(topic).values()) == committed
     assert any('read again' in line for line in driver.log) == (committed < 4)
-    assert any('has read none' in line for line in driver.log) == (way == 'ignore')
 
 
 def test_close_reports_a_failed_commit(site, member):

@@ -41,8 +41,8 @@ int main(int, char** argv) {
     std::cout << '[' << json;
     for (const std::string& out : {
              checked(in_streams.serialize(argv[2], checked(dohle::Serializer<Root>::read(json)))),
-             checked(in_client.serialize(argv[2], checked(in_client.deserialize(in)))),
-             checked(registry.serialize(argv[2], schema, checked(registry.deserialize(in, schema, dohle::JsonForm::kExact))))}) {
+             checked(in_client.serialize(argv[2], checked(in_client.deserialize({.value = in})))),
+             checked(registry.serialize(argv[2], schema, checked(registry.deserialize({.value = in}, false, schema, dohle::JsonForm::kExact))))}) {
       std::cout << ',' << checked(bytes.serialize("", {out.begin(), out.end()}));
     }
     std::cout << "]\n";

@@ -46,6 +46,7 @@ class YoungMemberClient final : public ClientProgram {
 
   Task<void> body(client::Cluster& cluster) override {
     client::ConsumerConfig config;
+    config.auto_offset_reset = client::OffsetReset::kLatest;
     config.enable_auto_commit = false;
     config.fetch_max_wait_ms = 200;
     client::Consumer reader(cluster, std::move(config));

@@ -192,6 +192,8 @@ class Consumer {
   [[nodiscard]] Answer<> final_commit() const;
   // Whether those commit the positions.
   [[nodiscard]] bool auto_commits_positions() const;
+  // Automatic commits use the positions that `unprocessed` returns instead of the consumer's own, which are further.
+  void limit_auto_commits(std::function<ConsumerPositions()> unprocessed);
 
  private:
   class Impl;

@@ -14,8 +14,9 @@
 
 namespace dohle::client {
 
-// Where to begin without a committed offset, or when it is out of range.
-enum class OffsetReset : std::uint8_t { kLatest, kEarliest, kNone, kByDuration };
+// Where to begin without a committed offset, or when it is out of range. kDefault, without
+// auto.offset.reset, starts at the end like kLatest, but never skips a later record (consumer/group_starts.h).
+enum class OffsetReset : std::uint8_t { kDefault, kLatest, kEarliest, kNone, kByDuration };
 
 struct ConsumerConfig {
   std::optional<std::string> group_id;
@@ -24,7 +25,7 @@ struct ConsumerConfig {
   std::optional<std::string> group_remote_assignor;  // with it; none: the coordinator's first
   std::optional<std::string> group_instance_id;
   std::vector<Assignor> partition_assignment_strategy = {Assignor::kRange, Assignor::kCooperativeSticky};
-  OffsetReset auto_offset_reset = OffsetReset::kLatest;
+  OffsetReset auto_offset_reset = OffsetReset::kDefault;
   std::int64_t auto_offset_reset_duration_ms = 0;  // kByDuration: at the first record that is at most so old (KIP-1106)
   bool enable_auto_commit = true;
   std::int64_t auto_commit_interval_ms = 5'000;
@@ -43,8 +44,6 @@ struct ConsumerConfig {
   std::optional<std::size_t> max_poll_bytes = {};
   // False: automatic commits use the offsets of Consumer::store_offsets() instead of the positions.
   bool enable_auto_offset_store = true;
-  // Whether enable_auto_commit also applies to the partitions of Consumer::assign().
-  bool auto_commits_with_assign = false;
 
   // With group_id.
   [[nodiscard]] GroupConfig group() const {

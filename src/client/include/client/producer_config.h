@@ -39,9 +39,15 @@ struct ProducerConfig {
   KeyHash key_hash = KeyHash::kMurmur2;
   bool hashes_null_keys = false;
   bool partitioner_rack_aware = false;  // KIP-1123
+  // message.timeout.ms without max.block.ms: delivery_timeout_ms alone limits the wait for an unreachable cluster.
+  bool has_message_timeout = false;
+  // Not a Kafka setting. Unless it is empty, a record whose partition depends on the hash of its key fails with it.
+  std::string key_hash_error = {};
 
   // Takes the keys it knows. kInvalidConfig names what is wrong, contradictions between keys too.
   [[nodiscard]] static Result<ProducerConfig> from(const Properties& properties);
+  // The same for an application. One that was written for librdkafka has to name its partitioner, or keys would move.
+  [[nodiscard]] static Result<ProducerConfig> for_application(const Properties& properties);
 };
 
 }  // namespace dohle::client

@@ -84,6 +84,8 @@ class ShareConsumer {
   // record, or its acknowledgement was sent.
   [[nodiscard]] Answer<> acknowledge(std::string_view topic, std::int32_t partition, std::int64_t offset,
                                      AcknowledgeType type);
+  // Implicit mode accepts only the first `count` records of the last poll. The next poll() releases the others.
+  void limit_implicit_accept(std::size_t count);
   // Both send the acknowledgements made so far; in implicit mode they accept the records of the last poll.
   [[nodiscard]] runtime::Task<PerPartition<void>> commit_sync(std::int64_t timeout_ms);
   void commit_async();
