@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <map>
 #include <set>
 #include <tuple>
@@ -81,6 +82,7 @@ class FlowBuilder {
   FlowEdge& edge(const FlowRole& role, const std::string& topic, UsageKind kind) {
     const auto [entry, is_new] = edges_.try_emplace(Key(role, topic, kind));
     if (is_new) {
+      roles_by_use_[{topic, kind}].push_back(&entry->second.role);
       const bool is_connector = role.kind == "source" || role.kind == "sink";
       entry->second = {.role = role,
                        .topic = topic,
@@ -88,6 +90,23 @@ class FlowBuilder {
                        .has_failed_connector = is_connector && snapshot_->connectors.at(role.name).has_failed};
     }
     return entry->second;
+  }
+
+  // Those of a client's `groups` that have an edge for `use`. Either a client or a topic may have thousands of groups.
+  [[nodiscard]] std::vector<FlowRole> groups_with_edge(const std::set<FlowRole>& groups,
+                                                       const protocol::ResourceUsage& use) const {
+    std::vector<FlowRole> out;
+    const auto* roles = find_or_null(roles_by_use_, {use.name, use.kind});
+    if (roles == nullptr) return out;
+    if (groups.size() < roles->size()) {
+      std::ranges::copy_if(groups, std::back_inserter(out),
+                           [&](const FlowRole& group) { return edges_.contains(Key(group, use.name, use.kind)); });
+      return out;
+    }
+    for (const FlowRole* role : *roles) {
+      if (groups.contains(*role)) out.push_back(*role);
+    }
+    return out;
   }
 
   [[nodiscard]] FlowRole group_role(const std::string& id) const {
@@ -101,7 +120,7 @@ class FlowBuilder {
     return {.kind = is_streams ? "streams" : "group", .name = id};
   }
 
-  [[nodiscard]] FlowRole client_role(const protocol::ClientIdentity& identity, const std::vector<FlowRole>& groups,
+  [[nodiscard]] FlowRole client_role(const protocol::ClientIdentity& identity, const std::vector<FlowRole>& readers,
                                      const protocol::ResourceUsage& use) const {
     const std::string& id = identity.client_id;
     const std::string name = connector_of_client(id);
@@ -118,9 +137,7 @@ class FlowBuilder {
     if (use.kind == UsageKind::kWrite) return by_client_id("producer");
     if (use.kind == UsageKind::kLookup) return by_client_id("client");
     // A Fetch names no group. If several groups of this client read the topic, its bytes cannot be divided among them.
-    const auto reads_topic = [&](const FlowRole& one) { return edges_.contains(Key(one, use.name, use.kind)); };
-    if (std::ranges::count_if(groups, reads_topic) == 1) return *std::ranges::find_if(groups, reads_topic);
-    return by_client_id("consumer");
+    return readers.size() == 1 ? readers.front() : by_client_id("consumer");
   }
 
   void add_group(const std::string& id, const GroupState& group) {
@@ -150,19 +167,18 @@ class FlowBuilder {
 
   void add_client(const client::ListedClient& listed) {
     const protocol::ClientUsage& usage = listed.usage;
-    std::vector<FlowRole> groups;
+    std::set<FlowRole> groups;
     for (const protocol::ResourceUsage& use : usage.resources) {
-      if (use.kind == UsageKind::kGroup) groups.push_back(group_role(use.name));
+      if (use.kind == UsageKind::kGroup) groups.insert(group_role(use.name));
     }
     for (const protocol::ResourceUsage& use : usage.resources) {
       if (!protocol::is_topic_usage(use.kind)) continue;
       const std::int16_t error_code = failure_of(listed, use);
       if (error_code == 0 && (use.kind == UsageKind::kLookup || !snapshot_->topics.contains(use.name))) continue;
-      FlowEdge& sum = edge(client_role(usage.identity, groups, use), use.name, use.kind);
+      const std::vector<FlowRole> readers = groups_with_edge(groups, use);
+      FlowEdge& sum = edge(client_role(usage.identity, readers, use), use.name, use.kind);
       clients_[sum.role].insert(usage.identity);
-      for (const FlowRole& group : groups) {
-        if (edges_.contains(Key(group, use.name, use.kind))) clients_[group].insert(usage.identity);
-      }
+      for (const FlowRole& group : readers) clients_[group].insert(usage.identity);
       if (error_code != 0) sum.error_code = error_code;
       if (use.kind == UsageKind::kLookup) continue;
       sum.bytes = saturating_sum(std::max<std::int64_t>(sum.bytes, 0), use.bytes);
@@ -174,6 +190,7 @@ class FlowBuilder {
   std::map<std::string, std::string> instances_;
   std::set<std::string> streams_ids_;
   std::map<Key, FlowEdge> edges_;
+  std::map<std::pair<std::string, UsageKind>, std::vector<const FlowRole*>> roles_by_use_;  // into edges_
   ClientsOfRoles clients_;
 };
 
