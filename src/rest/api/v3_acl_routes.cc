@@ -57,7 +57,7 @@ Items list_acls(const Call& call) {
 
 const Resource& acl_resource() {
   static const Resource acl{
-      "KafkaAcl", list_acls,
+      "KafkaAcl", each_item<list_acls>,
       "/acls?resource_type={resource_type}&resource_name={resource_name}&pattern_type={pattern_type}"
       "&principal={principal}&host={host}&operation={operation}&permission={permission}",
       "",

@@ -82,7 +82,7 @@ Items list_reassignments(const Call& call) {
 
 RouteTable cluster_and_broker_routes() {
   static const Resource cluster{"KafkaCluster",
-                                list_clusters,
+                                each_item<list_clusters>,
                                 "",
                                 "",
                                 "",
@@ -95,7 +95,7 @@ RouteTable cluster_and_broker_routes() {
                                  {"partition_reassignments", "/topics/-/partitions/-/reassignment"}}};
   static const Resource broker{
       "KafkaBroker",
-      list_brokers,
+      each_item<list_brokers>,
       "/brokers/{broker_id}",
       "/broker={broker_id}",
       R"("broker_id": "int32", "host": "string", "port": "int32", "rack?": "string")",
@@ -112,25 +112,25 @@ RouteTable cluster_and_broker_routes() {
 RouteTable v3_cluster_routes() {
   const std::string ids = R"("topic_name": "string", "partition_id": "int32")";
   static const Resource partition{"KafkaPartition",
-                                  list_partitions,
+                                  each_item<list_partitions>,
                                   "/topics/{topic_name}/partitions/{partition_id}",
                                   "/topic={topic_name}/partition={partition_id}",
                                   ids,
                                   {{"leader", "/topics/{topic_name}/partitions/{partition_id}/replicas/{_leader}"},
                                    {"replicas", "/topics/{topic_name}/partitions/{partition_id}/replicas"},
                                    {"reassignment", "/topics/{topic_name}/partitions/{partition_id}/reassignment"}}};
-  static const Resource offsets{"KafkaPartitionWithOffsets", list_partition_offsets,
+  static const Resource offsets{"KafkaPartitionWithOffsets", each_item<list_partition_offsets>,
                                 "/topics/{topic_name}/partitions/{partition_id}/offset",
                                 "/topic={topic_name}/partition={partition_id}/offset",
                                 ids + R"(, "earliest_offset": "int64", "latest_offset": "int64")"};
   static const Resource replica{"KafkaReplica",
-                                list_replicas,
+                                each_item<list_replicas>,
                                 "/topics/{topic_name}/partitions/{partition_id}/replicas/{broker_id}",
                                 "/topic={topic_name}/partition={partition_id}/replica={broker_id}",
                                 ids + R"(, "broker_id": "int32", "is_leader": "boolean", "is_in_sync": "boolean")",
                                 {{"broker", "/brokers/{broker_id}"}}};
   static const Resource reassignment{"KafkaReassignment",
-                                     list_reassignments,
+                                     each_item<list_reassignments>,
                                      "/topics/{topic_name}/partitions/{partition_id}/reassignment",
                                      "/topic={topic_name}/partition={partition_id}/reassignment",
                                      ids + R"(, "adding_replicas": ["int32"], "removing_replicas": ["int32"])",

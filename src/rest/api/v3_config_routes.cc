@@ -1,10 +1,13 @@
 // v3: the configs of topics, of brokers, and of all brokers.
+#include <algorithm>
 #include <array>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/collections.h>
 #include <fmt/format.h>
 
 #include "api/cluster_queries.h"
@@ -60,19 +63,24 @@ Json config_item(const DescribedConfig& config) {
                        {"synonyms", std::move(synonyms)}});
 }
 
-Items list_configs(const Call& call) {
-  DOHLE_CO_ASSIGN(std::vector<std::string> names, co_await config_resources(call));
-  std::vector<Json> items;
+runtime::Task<Outcome<>> list_configs(const Call& call, ItemVisitor visit) {
+  constexpr std::size_t kNamesPerRequest = 200;  // so that other requests are served in between
+  DOHLE_CO_ASSIGN(const std::vector<std::string> names, co_await config_resources(call));
   const auto add = [&](std::string_view resource, const DescribedConfig& config) {
     Json::Member owner{"topic_name", resource};
     if (config_scope(call) == ConfigScope::kBroker) {
       const auto broker = parse_number<std::int32_t>(resource);
       owner = broker ? Json::Member{"broker_id", *broker} : Json::Member{"config_type", "BROKER"};
     }
-    items.emplace_back(config_item(config)).add(std::move(owner.name), std::move(owner.value));
+    Json item = config_item(config);
+    item.add(std::move(owner.name), std::move(owner.value));
+    visit(item);
   };
-  DOHLE_CO_TRY(co_await visit_configs(call, std::move(names), add));
-  co_return items;
+  for (std::size_t first = 0; first < names.size(); first += kNamesPerRequest) {
+    const auto some = std::span(names).subspan(first, std::min(kNamesPerRequest, names.size() - first));
+    DOHLE_CO_TRY(co_await visit_configs(call, to_vector(some), add));
+  }
+  co_return Outcome<>();
 }
 
 // One config with PUT or DELETE, or several with POST.

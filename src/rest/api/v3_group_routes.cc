@@ -194,14 +194,15 @@ Items list_lag_summary(const Call& call) {
 
 RouteTable lag_routes() {
   static const Resource lag{
-      "KafkaConsumerLag", list_lags, "/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions/{partition_id}",
+      "KafkaConsumerLag", each_item<list_lags>,
+      "/consumer-groups/{consumer_group_id}/lags/{topic_name}/partitions/{partition_id}",
       "/consumer-group={consumer_group_id}/lag={topic_name}/partition={partition_id}",
       R"("consumer_group_id": "string", "consumer_id": "string", "instance_id?": "string", "client_id": "string",
       "topic_name": "string", "partition_id": "int32", "current_offset": "int64", "log_end_offset": "int64",
       "lag": "int64")"};
   static const Resource summary{
       "KafkaConsumerGroupLagSummary",
-      list_lag_summary,
+      each_item<list_lag_summary>,
       "/consumer-groups/{consumer_group_id}/lag-summary",
       "/consumer-group={consumer_group_id}/lag-summary",
       R"("consumer_group_id": "string", "max_lag": "int64", "total_lag": "int64", "max_lag_consumer_id": "string",
@@ -221,7 +222,7 @@ RouteTable lag_routes() {
 RouteTable v3_group_routes() {
   static const Resource group{
       "KafkaConsumerGroup",
-      list_groups,
+      each_item<list_groups>,
       "/consumer-groups/{consumer_group_id}",
       "/consumer-group={consumer_group_id}",
       R"("consumer_group_id": "string", "partition_assignor": "string", "state": "string", "type": "string",
@@ -231,14 +232,14 @@ RouteTable v3_group_routes() {
        {"lag_summary", "/consumer-groups/{consumer_group_id}/lag-summary"}}};
   static const Resource consumer{
       "KafkaConsumer",
-      list_consumers,
+      each_item<list_consumers>,
       "/consumer-groups/{consumer_group_id}/consumers/{consumer_id}",
       "/consumer-group={consumer_group_id}/consumer={consumer_id}",
       R"("consumer_group_id": "string", "consumer_id": "string", "instance_id?": "string", "client_id": "string")",
       {{"assignments", "/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments"}}};
   static const Resource assignment{
       "KafkaConsumerAssignment",
-      list_assignments,
+      each_item<list_assignments>,
       "/consumer-groups/{consumer_group_id}/consumers/{consumer_id}/assignments/{topic_name}/partitions/{partition_id}",
       "/consumer-group={consumer_group_id}/consumer={consumer_id}/assignment={topic_name}/partition={partition_id}",
       R"("consumer_group_id": "string", "consumer_id": "string", "topic_name": "string", "partition_id": "int32")",

@@ -34,21 +34,28 @@ bool matches_path(const Call& call, const Json& item) {
          (call.broker < 0 || item.integer_of("broker_id", -1) == call.broker);
 }
 
-Handled read_resource(const Call& call, const Resource& resource, bool is_list) {
-  DOHLE_CO_ASSIGN(const std::vector<Json> items, co_await resource.list(call));
-  // An item is turned into text at once, since a tree of 100,000 configs would be large.
-  std::string data;
-  for (const Json& item : items) {
-    if (!matches_path(call, item)) continue;
-    Payload one(resource_json(call, resource, item));
-    if (!is_list) co_return one;
-    data.append(data.empty() ? "" : ",").append(one.text);
-  }
-  if (!is_list) co_return reject(kNotFound, fmt::format("There is no such {}", resource.kind));
+Handled read_item(const Call& call, const Resource& resource) {
+  std::optional<Payload> found;
+  const auto keep_first = [&](const Json& item) {
+    if (!found && matches_path(call, item)) found = Payload(resource_json(call, resource, item));
+  };
+  DOHLE_CO_TRY(co_await resource.list(call, keep_first));
+  if (!found) co_return reject(kNotFound, fmt::format("There is no such {}", resource.kind));
+  co_return std::move(*found);
+}
+
+Handled read_list(const Call& call, const Resource& resource) {
   const std::string self =
       call.base_url + call.request.path + (call.request.query.empty() ? "" : "?") + call.request.query;
-  co_return Payload(200, fmt::format(R"({{"kind":"{}List","metadata":{{"self":{},"next":null}},"data":[{}]}})",
-                                     resource.kind, Payload(Json(self)).text, data));
+  std::string text = fmt::format(R"({{"kind":"{}List","metadata":{{"self":{},"next":null}},"data":[)", resource.kind,
+                                 Payload(Json(self)).text);
+  const auto append = [&](const Json& item) {
+    if (!matches_path(call, item)) return;
+    text.append(text.ends_with('[') ? "" : ",").append(Payload(resource_json(call, resource, item)).text);
+  };
+  DOHLE_CO_TRY(co_await resource.list(call, append));
+  text += "]}";
+  co_return Payload(200, std::move(text));
 }
 
 Route read_route(std::string_view path, std::string_view name, std::string_view summary, const Resource& resource,
@@ -56,7 +63,9 @@ Route read_route(std::string_view path, std::string_view name, std::string_view 
   std::string shape = resource_shape(resource);
   if (is_list)
     shape = R"({"kind": "string", "metadata": {"self": "string", "next?": "string"}, "data": [)" + shape + "]}";
-  const auto handler = [&resource, is_list](const Call& call) { return read_resource(call, resource, is_list); };
+  const auto handler = [&resource, is_list](const Call& call) {
+    return is_list ? read_list(call, resource) : read_item(call, resource);
+  };
   return {"GET", kClusterPath + std::string(path), std::string(name), summary, handler, 200, shape, "", query};
 }
 

@@ -2,6 +2,7 @@
 // it, its links and its shape follow from those.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,11 +17,22 @@ inline constexpr const char* kClusterPath = "/v3/clusters/{cluster}";
 // Objects with a resource's own members. Those whose names begin with an underscore appear only in links.
 using Items = runtime::Task<Outcome<std::vector<Json>>>;
 
+using ItemVisitor = std::function<void(const Json& item)>;
+// Passes each item to the visitor, so that a long list is never one tree. It may pass more than the path selects.
+using ItemSource = runtime::Task<Outcome<>> (*)(const Call& call, ItemVisitor visit);
+
+// The source of a short list.
+template <Items (*kList)(const Call&)>
+runtime::Task<Outcome<>> each_item(const Call& call, ItemVisitor visit) {
+  DOHLE_CO_ASSIGN(const std::vector<Json> items, co_await kList(call));
+  for (const Json& item : items) visit(item);
+  co_return Outcome<>();
+}
+
 // In a pattern, {member} stands for that member of an item. Paths are below the cluster's.
 struct Resource {
   std::string_view kind;
-  // May return more than the call's path selects.
-  Items (*list)(const Call& call);
+  ItemSource list;
   std::string_view path;           // a pattern
   std::string_view resource_name;  // a pattern for the end of its CRN
   std::string members;             // of its shape

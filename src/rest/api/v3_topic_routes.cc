@@ -45,7 +45,7 @@ Items list_topics(const Call& call) {
 const Resource& topic_resource() {
   static const Resource topic{
       "KafkaTopic",
-      list_topics,
+      each_item<list_topics>,
       "/topics/{topic_name}",
       "/topic={topic_name}",
       R"("topic_name": "string", "is_internal": "boolean", "replication_factor": "int32", "partitions_count": "int32",
