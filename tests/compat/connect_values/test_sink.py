@@ -17,6 +17,14 @@ def test_two_rows_swap_a_unique_value_in_topic_order(server, mode, jdbc, topics)
     server.wait_for('select v from t order by id', ['b', 'a'])
 
 
+def test_interleaved_schemas_keep_their_order_and_only_the_rejected_row_is_skipped(postgres, jdbc, topics):
+    postgres.run('create table t (id int primary key, v bigint unique)')
+    pairs = [(1, 10), (2, 20), (1, 30), (2, 10), (3, 30), (1, 20)]
+    topics['t'].write([rows('int64' if index % 2 else 'int32', pair)[0] for index, pair in enumerate(pairs)])
+    jdbc.sink(postgres.jdbc(), 't', UPSERT_BY_ID | DEAD_LETTERS)
+    postgres.wait_for('select v from t order by id', [20, 10])
+
+
 def test_last_record_wins_among_keys_that_only_the_database_sees_as_equal(postgres, jdbc, topics):
     postgres.run('create table t (v numeric primary key, id int)')
     topics['t'].write(rows('string', (1, '1.0'), (2, '1.00')))

@@ -221,7 +221,7 @@ class JdbcSinkTask final : public SinkTask {
       if (rows.size() < max_rows && bytes < kMaxStatementBytes && &record != &records.back()) continue;
       bytes = 0;
       if (grouping == Grouping::kMultiRow) {
-        DOHLE_TRY(session_.database().run_batch(table.write(options_.insert, std::exchange(rows, {}))));
+        DOHLE_TRY(session_.database().queue_batch(table.write(options_.insert, std::exchange(rows, {}))));
       } else if (const auto done = session_.database().run_batch(table.write_each(options_.insert, rows)); !done) {
         return fail(explained(table, rows, done.error()));
       }

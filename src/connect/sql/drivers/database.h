@@ -45,6 +45,8 @@ class Database {
   [[nodiscard]] virtual Result<> roll_back() { return execute("ROLLBACK"); }
   // The runs in their order, up to the first error. Only inside a transaction.
   [[nodiscard]] virtual Result<> run_batch(const SqlBatch& batch);
+  // The same, but a driver may send it together with later statements, which then return its error.
+  [[nodiscard]] virtual Result<> queue_batch(SqlBatch&& batch) { return run_batch(batch); }
   // A query whose rows are fetched in parts, so that a table of any size can be read. One at a time, and nothing else
   // in between.
   [[nodiscard]] virtual Result<> open(const std::string& query, const SqlParameters& parameters) = 0;

@@ -173,6 +173,7 @@ Result<> Postgres::configure(const std::string& sql) {
 }
 
 Result<> Postgres::run_script(const std::string& sql) {
+  DOHLE_TRY(run_queued());
   if (libpq()->send_script(connection_.get(), sql.c_str()) == 0) return fail(error_of(nullptr));
   DOHLE_TRY(finish_command());
   return {};
@@ -189,6 +190,7 @@ Result<SqlRows> Postgres::run(const std::string& sql, const SqlParameters& param
 }
 
 Result<SqlRows> Postgres::run_statement(const std::string& sql, const SqlParameters& parameters) {
+  DOHLE_TRY(run_queued());
   const PostgresParameters bound(parameters);
   if (libpq()->send(connection_.get(), sql.c_str(), bound.count(), nullptr, bound.values(), nullptr, nullptr, 0) == 0) {
     return fail(error_of(nullptr));
@@ -199,17 +201,48 @@ Result<SqlRows> Postgres::run_statement(const std::string& sql, const SqlParamet
   return rows;
 }
 
-// A pipeline: one parse and one round trip for all runs.
 Result<> Postgres::run_batch(const SqlBatch& batch) {
+  DOHLE_TRY(run_queued());
+  return run_pipeline({&batch, 1});
+}
+
+Result<> Postgres::queue_batch(SqlBatch&& batch) {
+  constexpr std::size_t kMaxQueuedBytes = std::size_t{256} << 10U;
+  if (batch.runs.empty()) return {};
+  queued_bytes_ += batch.sql.size();
+  for (const SqlParameters& parameters : batch.runs) {
+    for (const Value& value : parameters) queued_bytes_ += 8 + variable_size(value);
+  }
+  queued_.push_back(std::move(batch));
+  return queued_bytes_ < kMaxQueuedBytes ? Result<>() : run_queued();
+}
+
+Result<> Postgres::run_queued() {
+  queued_bytes_ = 0;
+  return queued_.empty() ? Result<>() : run_pipeline(std::exchange(queued_, {}));
+}
+
+Result<> Postgres::roll_back() {
+  queued_.clear();
+  return Database::roll_back();
+}
+
+// One parse for each batch, and one round trip for all.
+Result<> Postgres::run_pipeline(std::span<const SqlBatch> batches) {
   const Libpq& pq = *libpq();
   static const LibpqPipeline kPipeline;
-  if (batch.runs.size() < 2 || !kPipeline.is_complete()) return Database::run_batch(batch);
+  if ((batches.size() == 1 && batches.front().runs.size() < 2) || !kPipeline.is_complete()) {
+    for (const SqlBatch& batch : batches) DOHLE_TRY(Database::run_batch(batch));
+    return {};
+  }
   PGconn* connection = connection_.get();
-  bool is_sent =
-      kPipeline.enter(connection) != 0 && pq.send_prepare(connection, "", batch.sql.c_str(), 0, nullptr) != 0;
-  for (const SqlParameters& parameters : batch.runs) {
-    const PostgresParameters bound(parameters);
-    is_sent = is_sent && pq.send_prepared(connection, "", bound.count(), bound.values(), nullptr, nullptr, 0) != 0;
+  bool is_sent = kPipeline.enter(connection) != 0;
+  for (const SqlBatch& batch : batches) {
+    is_sent = is_sent && pq.send_prepare(connection, "", batch.sql.c_str(), 0, nullptr) != 0;
+    for (const SqlParameters& parameters : batch.runs) {
+      const PostgresParameters bound(parameters);
+      is_sent = is_sent && pq.send_prepared(connection, "", bound.count(), bound.values(), nullptr, nullptr, 0) != 0;
+    }
   }
   if (!is_sent || kPipeline.sync(connection) == 0) return fail(error_of(nullptr));
   Result<> out;

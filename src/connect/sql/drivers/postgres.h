@@ -3,7 +3,9 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include <base/result.h>
 
@@ -28,6 +30,8 @@ class Postgres final : public Database {
   [[nodiscard]] Result<> configure(const std::string& sql) override;
   [[nodiscard]] Result<> begin() override { return run_script("BEGIN" + local_settings_); }
   [[nodiscard]] Result<> run_batch(const SqlBatch& batch) override;
+  [[nodiscard]] Result<> queue_batch(SqlBatch&& batch) override;
+  [[nodiscard]] Result<> roll_back() override;
   [[nodiscard]] Result<> open(const std::string& query, const SqlParameters& parameters) override;
   [[nodiscard]] Result<SqlPart> fetch_part(std::size_t max_rows, std::size_t max_bytes) override;
   [[nodiscard]] const Dialect& dialect() const override { return postgres_dialect(); }
@@ -40,6 +44,8 @@ class Postgres final : public Database {
   [[nodiscard]] Result<std::shared_ptr<pg_result>> finish_command(std::shared_ptr<pg_result> first = nullptr);
   [[nodiscard]] Result<SqlRows> run_statement(const std::string& sql, const SqlParameters& parameters);
   [[nodiscard]] Result<> run_script(const std::string& sql);
+  [[nodiscard]] Result<> run_queued();
+  [[nodiscard]] Result<> run_pipeline(std::span<const SqlBatch> batches);
   [[nodiscard]] Result<> start_fetch(std::size_t rows);
   [[nodiscard]] Error error_of(const pg_result* result) const;
 
@@ -50,6 +56,8 @@ class Postgres final : public Database {
   std::string local_settings_;          // the statements that then follow BEGIN
   bool is_reading_ = false;             // in the read-only transaction of open()
   std::optional<std::size_t> fetched_;  // rows received of the FETCH in progress
+  std::vector<SqlBatch> queued_;
+  std::size_t queued_bytes_ = 0;
 };
 
 }  // namespace dohle::connect
