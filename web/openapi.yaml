@@ -1173,6 +1173,7 @@ components:
         columns: { type: array, items: { type: string }, description: The paths of up to 20 fields. }
         plain: { type: boolean, description: 'The form that the page shows: Avro unions without wrappers, JSON escapes as characters, and text with a few invalid bytes as text.' }
         export: { type: boolean, description: Marks the search as an export in the audit log. }
+        csv: { type: boolean, description: Returns the matches as csvRows instead of records. }
         searchIn: { type: array, items: { type: string, enum: [key, value, headers] } }
         uncommitted: { type: boolean }
         keyFormat: { $ref: '#/components/schemas/FieldFormat' }
@@ -1228,6 +1229,8 @@ components:
       type: object
       properties:
         records: { type: array, items: { $ref: '#/components/schemas/KafkaRecord' } }
+        csvRows: { type: array, items: { type: string }, description: Each ends with a line break. }
+        csvHeader: { type: [string, 'null'] }
         cursor: { type: [string, 'null'] }
         offsetsBefore: { oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }] }
         offsetsAfter: { oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }] }

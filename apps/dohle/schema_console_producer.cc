@@ -123,9 +123,8 @@ Task<Result<RegisteredSchema>> choose_schema(RegistryClient* client, SchemaChoic
     auto request = choice.registers ? client->register_schema(question) : client->look_up(question);
     const auto id = co_await std::move(request);
     if (!id) co_return fail(id.error().code, fmt::format("subject {}: {}", question.subject, id.error().message));
-    // Message indexes refer to the registered text.
-    if (question.type == "PROTOBUF") co_return co_await client->schema(*id, question.subject);
-    co_return RegisteredSchema{*id, given};
+    // The registered schema has the rules, and the text that message indexes refer to.
+    co_return co_await client->schema(*id, question.subject);
   }
   if (chosen && given && choice.is_strict) DOHLE_CO_TRY(check_stands_for(*chosen, *given));
   co_return chosen;
@@ -210,6 +209,7 @@ class SchemaSerializer final : public RecordSerializer {
   };
 
   [[nodiscard]] Result<std::string> with_schema(const Part& part, const std::string& text) const {
+    DOHLE_TRY(registry::check_no_write_rule(part.schema.id, part.schema.write_rule));
     DOHLE_ASSIGN(const Json value, parse_json(text));
     const registry::ParsedSchema& schema = *part.schema.parsed;
     const std::string prefix = serde::id_prefix(part.schema.id);

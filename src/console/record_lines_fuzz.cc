@@ -16,7 +16,7 @@ namespace {
 // Without a registry, it never suspends.
 runtime::Task<void> check_record_lines(Bytes bytes, bool& is_done) {
   const std::string_view text = as_text(bytes);
-  RecordParser parser(nullptr, "t", "");
+  RecordParser parser = RecordParser::make(nullptr, {.topic = "t"}).value();
   static_cast<void>(co_await parser.parse_json_line(text));
 
   const RecordView view({}, {}, {});

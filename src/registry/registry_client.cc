@@ -121,7 +121,7 @@ Task<Result<RegisteredSchema>> RegistryClient::schema(std::int32_t id, std::stri
 Task<Result<RegisteredSchema>> RegistryClient::schema(serde::SchemaTag tag, std::string subject) {
   const Request request{{Kind::kSchema, std::string(tag.id), std::move(subject)}, std::nullopt};
   DOHLE_CO_ASSIGN(FoundSchema found, co_await resolve(request));
-  co_return RegisteredSchema{found.number, std::move(found.parsed)};
+  co_return RegisteredSchema{found.number, std::move(found.parsed), found.text->write_rule};
 }
 
 Task<Result<RegisteredText>> RegistryClient::text_of(serde::SchemaTag tag, std::string subject) {
@@ -133,7 +133,7 @@ Task<Result<RegisteredText>> RegistryClient::text_of(serde::SchemaTag tag, std::
 Task<Result<RegisteredSchema>> RegistryClient::latest(std::string subject) {
   const Request request{{Kind::kSchemaOfVersion, "latest", std::move(subject)}, runtime::Duration::zero()};
   DOHLE_CO_ASSIGN(FoundSchema found, co_await resolve(request));
-  co_return RegisteredSchema{found.number, std::move(found.parsed)};
+  co_return RegisteredSchema{found.number, std::move(found.parsed), found.text->write_rule};
 }
 
 Task<Result<std::int32_t>> RegistryClient::id_of_version(std::string subject, std::string version) {

@@ -215,7 +215,23 @@ Task<Result<RegisteredText>> RegistryConnection::with_references(std::int32_t id
   const auto references = qualified_references(answer);
   if (!references) co_return fail(Errc::kInvalidRequest, "the Schema Registry returned invalid references");
   DOHLE_CO_ASSIGN(std::vector<NamedText> texts, co_await referenced_texts(*references));
-  co_return RegisteredText{id, answer.text_of("schemaType", "AVRO"), answer.text_of("schema"), std::move(texts)};
+  RegisteredText text{id, answer.text_of("schemaType", "AVRO"), answer.text_of("schema"), std::move(texts)};
+  for (const Json::Member& list : answer.member("ruleSet").members()) {
+    for (const Json& rule : list.value.items()) {
+      if (rule.text_of("kind") != "CONDITION" && rule.text_of("mode").starts_with("WRITE") &&
+          !rule.member("disabled").as_bool()) {
+        text.write_rule = fmt::format("'{}' ({})", rule.text_of("name"), rule.text_of("type"));
+      }
+    }
+  }
+  co_return text;
+}
+
+Result<> check_no_write_rule(std::int32_t id, const std::string& write_rule) {
+  if (write_rule.empty()) return {};
+  return fail(Errc::kInvalidRequest,
+              fmt::format("schema {} has the rule {}, which Dohle cannot execute; write with a serializer that can, "
+                          "or disable the rule", id, write_rule));
 }
 
 Task<Result<std::int32_t>> RegistryConnection::ask_id(std::string target, Question question) {

@@ -100,7 +100,7 @@ await test('records: produced integers are read as chosen, and sent again unchan
   await click('Close');
   await click('Export');
   await choose('Format', 'CSV');
-  assert.equal((await downloadBy('Download')).match(/"-5","integer"/g).length, 2);
+  assert.equal((await downloadBy('Download')).match(/,-5,integer/g).length, 2);
 });
 
 await test('records: filter, columns and end time', async () => {

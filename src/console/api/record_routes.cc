@@ -19,6 +19,8 @@
 #include "records/partition_fetch.h"
 #include "records/record_scan.h"
 #include "records/schema_values.h"
+#include "records/topic_sample.h"
+#include "tables/search_csv.h"
 
 namespace dohle::console {
 namespace {
@@ -264,6 +266,9 @@ Reply search_records(Call& call) {
   }
   const Json before = remaining_offsets(scan.cursor);
   const bool is_newest_first = scan.is_newest_first;
+  const bool is_csv = flag(call.body, "csv");
+  if (is_csv)
+    scan.describe = [&view](const auto& record) { return Json(search_csv_row(view.describe(record))).dump(); };
   ScanResult result = co_await scan_records(call.monitor.cluster(), view, std::move(scan));
   survey.errors.merge(result.errors);
   survey.uncommitted.merge(result.uncommitted);
@@ -279,8 +284,10 @@ Reply search_records(Call& call) {
   Rows records;
   for (const Match& match : result.matches) records.add_text(match.json);
   co_return Body(records.finish(
-      "records",
-      object({{"cursor", result.cursor.empty() ? Json() : Json(to_text(SavedCursor{topic_id, count, result.cursor}))},
+      is_csv ? "csvRows" : "records",
+      object({{is_csv ? "records" : "csvRows", Json::array()},
+              {"csvHeader", is_csv ? Json(search_csv_header()) : Json()},
+              {"cursor", result.cursor.empty() ? Json() : Json(to_text(SavedCursor{topic_id, count, result.cursor}))},
               {"offsetsBefore", before},
               {"offsetsAfter", remaining_offsets(result.cursor)},
               {"scannedRecords", result.scanned_records},
@@ -432,6 +439,13 @@ Reply send_record(Call& call, std::string topic, const client::ConsumerRecord* s
                   read_integer(call.body, "partition", 0, count - 1, stays ? source->partition : -1));
   if (partition >= 0) record.partition = static_cast<std::int32_t>(partition);
   client::ProducerConfig config;
+  if (record.key && !record.partition && count > 1) {
+    const auto sample = co_await sample_topic(call.monitor.cluster(), topic, count);
+    const bool is_known = sample && !sample->key_hashes.empty();
+    if (is_known) config.key_hash = sample->key_hashes.front();
+    if (!is_known && !record.value)
+      co_return bad_request("The partition of this key is unknown, so the tombstone may miss it. Choose a partition.");
+  }
   config.linger_ms = 0;
   config.max_request_size = kMaxFieldBytes;
   config.max_block_ms = config.delivery_timeout_ms = call.monitor.cluster().config().default_api_timeout_ms;
@@ -495,7 +509,7 @@ void add_record_routes(Api& api) {
   api.add("POST", "/topics/{topic}/records/search", Effect::kReads, search_records,
           R"({"from":"","offset":0,"time":0,"partitions":[0],"search":"","regex":true,"matchCase":true,"searchIn":[""],
               "uncommitted":true,"keyFormat":"","valueFormat":"","limit":0,"maxFieldBytes":0,"cursor":"",
-              "filter":"","endTime":0,"columns":[""],"plain":true,"export":true})");
+              "filter":"","endTime":0,"columns":[""],"plain":true,"export":true,"csv":true})");
   api.add("POST", "/record-template", Effect::kReads, record_template, R"({"subject":"","schemaId":0,"message":""})");
   api.add("POST", "/topics/{topic}/records", Effect::kChanges, produce_record,
           fmt::format(R"({{"partition":0,"key":{0},"value":{0},"headers":[{{"key":"","value":{0}}}]}})", kField));

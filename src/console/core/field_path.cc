@@ -7,6 +7,7 @@
 
 #include <base/ascii.h>
 #include <base/json.h>
+#include <base/trim.h>
 
 namespace dohle::console {
 namespace {
@@ -84,6 +85,21 @@ Result<FieldPath> parse_field_path(std::string_view text, PathUse use) {
   DOHLE_ASSIGN(FieldPath path, take_field_path(text, use));
   if (!text.empty()) return fail(Errc::kMalformed, "unexpected text after the path");
   return path;
+}
+
+Result<std::vector<NamedPath>> parse_path_list(std::string_view text, PathUse use) {
+  std::vector<NamedPath> paths;
+  for (bool has_more = true; has_more; text.remove_prefix(has_more ? 1 : 0)) {
+    const std::string_view start = text = trimmed(text);
+    auto path = take_field_path(text, use);
+    const std::string own(start.substr(0, start.size() - text.size()));
+    text = trimmed(text);
+    has_more = text.starts_with(',');
+    if (path && !has_more && !text.empty()) path = fail(Errc::kMalformed, "expected a comma after " + own);
+    if (!path) return fail(Errc::kMalformed, "Invalid field '" + std::string(start) + "': " + path.error().message);
+    paths.push_back({own, std::move(*path)});
+  }
+  return paths;
 }
 
 }  // namespace dohle::console

@@ -27,6 +27,10 @@ struct FieldPath {
   enum class Root : std::uint8_t { kKey, kValue, kHeaders, kPartition, kOffset, kTimestamp };
   Root root = Root::kValue;
   std::vector<PathStep> steps;  // for kHeaders, the first is a kMember or kAnyMember that selects the header
+
+  [[nodiscard]] bool is_all_value_members() const {
+    return root == Root::kValue && steps.size() == 1 && steps.front().kind == PathStep::Kind::kAnyMember;
+  }
 };
 
 // Only masks may use `**`, and they cannot name the partition, offset or timestamp.
@@ -38,5 +42,12 @@ enum class PathUse : std::uint8_t { kRead, kMask };
 [[nodiscard]] Result<std::string> take_quoted(std::string_view& text);
 
 [[nodiscard]] Result<FieldPath> parse_field_path(std::string_view text, PathUse use);
+
+struct NamedPath {
+  std::string text;
+  FieldPath path;
+};
+// Paths with commas between them.
+[[nodiscard]] Result<std::vector<NamedPath>> parse_path_list(std::string_view text, PathUse use);
 
 }  // namespace dohle::console

@@ -64,6 +64,7 @@ Result<std::vector<std::uint8_t>> encode_field(const Json& field, const SchemaTa
   if (const auto json = format == "text" ? Json() : parse_json(text); !json)
     return reject("The text is not valid JSON: " + json.error().message);
   if (format != "schema") return std::vector<std::uint8_t>(text.begin(), text.end());
+  DOHLE_TRY(registry::check_no_write_rule(target->schema.id, target->schema.write_rule));
   auto bytes = encode_with_schema(field, *target);
   if (bytes) return bytes;
   return fail(Errc::kInvalidRecord, "The value does not match its schema: " + valid_utf8(bytes.error().message));

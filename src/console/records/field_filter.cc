@@ -9,10 +9,12 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/base64.h>
 #include <base/exact_number.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
 #include <fmt/format.h>
+#include <formats/avro/logical_types.h>
 #include <re2/re2.h>
 
 namespace dohle::console {
@@ -38,6 +40,7 @@ struct FieldFilter::Node {
   std::string literal;  // a string's contents, or the text of another value
   bool is_string = false;
   std::optional<ExactNumber> number;
+  std::optional<registry::avro::IsoTime> time;
   std::shared_ptr<const re2::RE2> pattern;
 };
 
@@ -116,8 +119,12 @@ class FilterParser {
     if (node.op >= kContains && !node.is_string) return fail(Errc::kMalformed, "contains and matches need a string");
     if (node.op >= kLess && !node.is_string && !node.number)
       return fail(Errc::kMalformed, "true, false and null have no order");
-    if (node.path.root > FieldPath::Root::kHeaders && (node.is_string || !node.number))
+    const bool is_instant = node.path.root == FieldPath::Root::kTimestamp && node.time && node.time->days;
+    if (is_instant && node.op < kContains) {
+      node.number = ExactNumber::parse(fmt::format("{}e-6", node.time->epoch_nanos()));
+    } else if (node.path.root > FieldPath::Root::kHeaders && (node.is_string || !node.number)) {
       return fail(Errc::kMalformed, "partition, offset and timestamp (Unix milliseconds) are numbers");
+    }
     if (node.op != kMatches) return node;
     re2::RE2::Options options(re2::RE2::Quiet);
     options.set_max_mem(1 << 20);
@@ -132,6 +139,7 @@ class FilterParser {
     if (node.is_string) {
       DOHLE_ASSIGN(node.literal, take_quoted(rest_));
       node.number = ExactNumber::parse(node.literal);
+      node.time = registry::avro::parse_iso_time(node.literal);
       return {};
     }
     node.literal = ascii_lower(rest_.substr(0, rest_.find_first_of(" \t\r\n)")));
@@ -146,12 +154,35 @@ class FilterParser {
   std::size_t factors_ = 0;
 };
 
+// Nothing unless `text` is a time, and the literal is one of the same kind or a number of Unix milliseconds.
+std::optional<std::strong_ordering> order_of_time(const FilterNode& node, std::string_view text) {
+  if (!node.time && (node.is_string || !node.number)) return std::nullopt;
+  const auto time = registry::avro::parse_iso_time(text);
+  if (!time || time->days.has_value() != (!node.time || node.time->days)) return std::nullopt;
+  if (node.time) return time->epoch_nanos() <=> node.time->epoch_nanos();
+  return ExactNumber::parse(fmt::format("{}e-6", time->epoch_nanos()))->compare(*node.number);
+}
+
+// The digits of Protobuf's confluent.type.Decimal; empty for any other value.
+std::string protobuf_decimal_text(std::string_view token) {
+  constexpr std::size_t kMaxTokenBytes = 200;
+  std::string text;
+  if (!token.starts_with(R"({"value":")") || token.size() > kMaxTokenBytes) return text;
+  const Json json = parse_json(token).value_or(Json());
+  const auto bytes = base64_decode(json.text_of("value"));
+  if (!bytes || !json.member("precision").is_integer() || !json.member("scale").is_integer()) return text;
+  if (!registry::avro::append_decimal(text, as_text(*bytes), 0)) return text;
+  return fmt::format("{}e{}", text, -static_cast<__int128>(json.integer_of("scale", 0)));
+}
+
 // Strings may hold numbers and booleans: headers do, and Protobuf's JSON quotes 64-bit integers.
 std::partial_ordering order_to_literal(const FilterNode& node, std::string_view token, std::string_view text) {
   const bool are_strings = node.is_string && token.starts_with('"');
+  if (const auto order = token.starts_with('"') ? order_of_time(node, text) : std::nullopt) return *order;
   // Two strings are equal only as text: "007" is another id than "7".
   if (node.number && (!are_strings || node.op >= FilterOperator::kLess)) {
-    if (const auto number = ExactNumber::parse(text)) return number->compare(*node.number);
+    const auto number = ExactNumber::parse(token.starts_with('{') ? protobuf_decimal_text(token) : text);
+    if (number) return number->compare(*node.number);
     if (!are_strings) return std::partial_ordering::unordered;
   }
   if (are_strings) return text <=> node.literal;

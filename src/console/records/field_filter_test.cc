@@ -61,6 +61,19 @@ TEST(FieldFilterTest, ComparesFields) {
   }
 }
 
+TEST(FieldFilterTest, ComparesTimesAndDecimalsByValue) {
+  JsonFields record(R"({"at": "2026-03-02T03:00:00.000Z", "day": "2026-03-02", "time": "09:30:00.000",
+                        "total": {"value":"BNI=","precision":4,"scale":2}})");
+  for (const char* text : {"value.at = '2026-03-02T12:00:00+09:00'", "value.at > '2026-03-02T11:59:59.999999+09:00'",
+                           "value.at < '2026-03-01 23:00-05'", "value.at = 1772420400000", "value.at > '2026-03-02'",
+                           "value.day = '2026-03-02'", "value.time = '9:30'", "value.total = 12.34",
+                           "value.total < 12.340000000000000001"}) {
+    EXPECT_TRUE(FieldFilter::parse(text).value().accepts(record)) << text;
+    EXPECT_FALSE(FieldFilter::parse(std::string("not ") + text).value().accepts(record)) << text;
+  }
+  EXPECT_TRUE(FieldFilter::parse("timestamp > '2026-03-02T12:00:00+09:00'"));
+}
+
 TEST(FieldFilterTest, ErrorsHaveAPosition) {
   for (const std::string& text : std::initializer_list<std::string>{
            "amount > 1", "value.a", "value.a = kr", "value.a = 'kr", "value.a > true", "(value.a = 1", "value.a = 1 x",

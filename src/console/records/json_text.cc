@@ -45,6 +45,16 @@ class JsonScanner {
     return false;
   }
 
+  bool walk_members(const std::function<void(std::string_view, std::string_view)>& visit) {
+    if (!has_more() || *at_++ != '{') return false;
+    for (std::string buffer; has_element();) {
+      const std::string_view name = json_string_contents(take_token(), buffer);
+      if (!has_more() || *at_++ != ':') break;
+      visit(name, take_value());
+    }
+    return true;
+  }
+
  private:
   // After the opening quote.
   void skip_string() {
@@ -134,6 +144,10 @@ bool looks_like_json(std::string_view text) {
 
 bool visit_json_path(std::string_view json, PathSteps steps, const JsonVisitor& visit) {
   return JsonScanner(json).walk(steps, visit, 0);
+}
+
+bool visit_json_members(std::string_view json, const std::function<void(std::string_view, std::string_view)>& visit) {
+  return JsonScanner(json).walk_members(visit);
 }
 
 std::string_view json_string_contents(std::string_view token, std::string& buffer) {

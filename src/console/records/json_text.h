@@ -18,6 +18,10 @@ using JsonVisitor = std::function<bool(std::string_view)>;
 // Visits the values at a path in order. Returns whether the visitor stopped.
 bool visit_json_path(std::string_view json, PathSteps steps, const JsonVisitor& visit);
 
+// Visits the members of an object. Returns false if `json` does not begin like one.
+bool visit_json_members(std::string_view json,
+                        const std::function<void(std::string_view name, std::string_view value)>& visit);
+
 // The contents of a string value, in `token` or in `buffer`. Any other value is returned unchanged.
 [[nodiscard]] std::string_view json_string_contents(std::string_view token, std::string& buffer);
 // Replaces the escapes of visible characters, such as \uae40, with the characters.

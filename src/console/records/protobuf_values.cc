@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <formats/item_pairs.h>
 #include <formats/protobuf/convertible.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/dynamic_message.h>
@@ -14,7 +15,6 @@
 #include <google/protobuf/util/json_util.h>
 
 #include "records/field_text.h"
-#include "records/item_pairs.h"
 
 namespace dohle::console {
 namespace {
@@ -164,7 +164,7 @@ Result<> restore_items(pb::Message& original, pb::Message& shown, pb::Message& e
   const std::vector<std::string> after = item_identities(edited, field);
   const int count = reflection.FieldSize(original, field);
   if (count != std::ssize(before)) return {};
-  const ItemPairs pairs = pair_items(before, after);
+  const registry::ItemPairs pairs = registry::pair_items(before, after);
   for (int at = 0; pairs.is_ambiguous && !field->is_map() && at < count; ++at) {
     if (!contains_unknown_fields(reflection.GetRepeatedMessage(original, field, at))) continue;
     return fail(Errc::kMalformed, fmt::format("the items of {} have unknown fields, and it is unclear which item was "

@@ -147,11 +147,13 @@ struct RecordView::Content {
 // Decodes the key and the value when they are first needed.
 class RecordView::Fields final : public FieldSource {
  public:
-  Fields(const RecordView& view, const client::ConsumerRecord& record) : view_(view), record_(record) {}
+  Fields(const RecordView& view, const client::ConsumerRecord& record, bool is_masked = true)
+      : view_(view), record_(record), is_masked_(is_masked) {}
 
   const std::optional<Content>& get(RecordPart part) {
     const std::size_t index = std::to_underlying(part);
-    if (!std::exchange(is_read_.at(index), true)) contents_.at(index) = view_.read(record_, part);
+    if (!std::exchange(is_read_.at(index), true) && bytes_of(record_, part))
+      contents_.at(index) = is_masked_ ? view_.read(record_, part) : view_.decode(record_, part);
     return contents_.at(index);
   }
 
@@ -181,7 +183,8 @@ class RecordView::Fields final : public FieldSource {
     const PathStep& name = path.steps.front();
     return std::ranges::any_of(record_.headers, [&](const records::Header& header) {
       return (name.kind == PathStep::Kind::kAnyMember || header.key == name.name) &&
-             visit_in(view_.read(header, record_.topic), PathSteps(path.steps).subspan(1));
+             visit_in(is_masked_ || !header.value ? view_.read(header, record_.topic) : Content{*header.value},
+                      PathSteps(path.steps).subspan(1));
     });
   }
 
@@ -207,6 +210,7 @@ class RecordView::Fields final : public FieldSource {
  private:
   const RecordView& view_;
   const client::ConsumerRecord& record_;
+  bool is_masked_;
   std::array<std::optional<Content>, 2> contents_;
   std::array<bool, 2> is_read_{};
   std::string decode_error_;
@@ -285,8 +289,49 @@ RecordView::Content RecordView::decode(const client::ConsumerRecord& record, Rec
 }
 
 DecodedPart RecordView::decode_part(const client::ConsumerRecord& record, RecordPart part) const {
-  Content content = decode(record, part);
-  return {content.format, std::move(content.decoded), content.schema, content.tag};
+  Content content = *read(record, part);
+  return {content.format, std::move(content.decoded), content.schema, content.tag, content.has_masks};
+}
+
+std::optional<std::string> RecordView::masked_header(const records::Header& header, std::string_view topic) const {
+  const auto content = read(header, topic);
+  return content && content->is_masked ? std::optional(content->decoded.text) : std::nullopt;
+}
+
+Result<> RecordView::visit_columns(const client::ConsumerRecord& record, std::span<const FieldPath> paths,
+                                   const ColumnVisitor& visitor) const {
+  Fields fields(*this, record);
+  for (std::size_t at = 0; at < paths.size(); ++at) {
+    const FieldPath& path = paths[at];
+    const JsonVisitor visit = [&visitor, at](std::string_view json) {
+      visitor(at, {}, json);
+      return false;
+    };
+    const RecordPart part = path.root == FieldPath::Root::kKey ? RecordPart::kKey : RecordPart::kValue;
+    const Content* content = path.root == root_of(part) && fields.get(part) ? &*fields.get(part) : nullptr;
+    if (content != nullptr && !content->decoded.error.empty() && !content->is_masked) {
+      return fail(Errc::kMalformed,
+                  fmt::format("Cannot decode the {} at offset {} of partition {}. {}", part_name(part), record.offset,
+                              record.partition, content->decoded.error));
+    }
+    if (!path.is_all_value_members()) {
+      fields.visit(path, visit);
+    } else if (content != nullptr) {
+      const auto visit_member = [&visitor, at](std::string_view name, std::string_view json) {
+        visitor(at, name, json);
+      };
+      const bool is_json = content->schema != nullptr || (content->is_json() && parse_json(content->text()));
+      if (!is_json || !visit_json_members(content->text(), visit_member)) content->visit({}, visit);
+    }
+  }
+  return {};
+}
+
+const registry::RegisteredSchema* RecordView::schema_of(const client::ConsumerRecord& record, RecordPart part) const {
+  const auto tag = tag_of(record, part);
+  if (!tag) return nullptr;
+  const auto& schema = schemas_.find(*tag);
+  return schema ? &*schema : nullptr;
 }
 
 const DeclaredNames& RecordView::declared_names(const Content& content) const {
@@ -331,7 +376,7 @@ bool RecordView::contains_text(const std::optional<Content>& content) const {
 bool RecordView::matches(const client::ConsumerRecord& record, std::string* filter_error) const {
   if (search_.start_time_ms && record.timestamp_ms < *search_.start_time_ms) return false;
   if (search_.end_time_ms && record.timestamp_ms >= *search_.end_time_ms) return false;
-  Fields fields(*this, record);
+  Fields fields(*this, record, masking_.applies_to_search);
   if (!search_.filter.accepts(fields)) {
     if (filter_error != nullptr && filter_error->empty() && !fields.decode_error().empty())
       *filter_error = fields.decode_error();

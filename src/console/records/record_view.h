@@ -1,9 +1,10 @@
 // RecordView: decodes and masks the records of one topic, matches them against a search, and describes them for the
-// page. Searches, filters and columns see only the masked form.
+// page. Searches, filters and columns see the masked form.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -47,6 +48,7 @@ struct Masking {
   std::vector<FieldMask> fields;
   // Hides the secrets among a connector's settings. If null, records of Connect's config topic are not masked.
   Json (*hide_secrets)(const Json&) = nullptr;
+  bool applies_to_search = true;  // false if the masks protect only the output, and not against its author
 };
 
 // A key or value after decoding.
@@ -55,7 +57,11 @@ struct DecodedPart {
   SchemaValue value;
   const registry::RegisteredSchema* schema = nullptr;  // owned by the view
   SchemaTag tag;
+  bool has_masks = false;  // then the bytes must not be shown, unless `format` is empty
 };
+
+// `name` is that of a member if the path is value.*, and otherwise empty. `json` is the text of a value.
+using ColumnVisitor = std::function<void(std::size_t path, std::string_view name, std::string_view json)>;
 
 class RecordView {
  public:
@@ -69,8 +75,17 @@ class RecordView {
   [[nodiscard]] bool matches(const client::ConsumerRecord& record, std::string* filter_error = nullptr) const;
   // A key or value that cannot be produced again with the same bytes has an `editable` form that can, or is `masked`.
   [[nodiscard]] Json describe(const client::ConsumerRecord& record) const;
-  // Applies no masks. The part must not be null.
+  // The part must not be null.
   [[nodiscard]] DecodedPart decode_part(const client::ConsumerRecord& record, RecordPart part) const;
+  // The header's value after its masks; nothing if they leave it unchanged.
+  [[nodiscard]] std::optional<std::string> masked_header(const records::Header& header, std::string_view topic) const;
+  // Visits the values at each path. value.* also stands for a whole value that is not an object. Fails if a part that a
+  // path leads to cannot be decoded.
+  [[nodiscard]] Result<> visit_columns(const client::ConsumerRecord& record, std::span<const FieldPath> paths,
+                                       const ColumnVisitor& visitor) const;
+  // Null if the part has none, or it is not loaded.
+  [[nodiscard]] const registry::RegisteredSchema* schema_of(const client::ConsumerRecord& record,
+                                                            RecordPart part) const;
   // Whether describe() hides anything. Under a mask, that includes data that the schema does not declare.
   [[nodiscard]] bool is_masked(const client::ConsumerRecord& record) const;
   // Whether masks apply to the record, even if they find nothing.

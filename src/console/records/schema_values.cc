@@ -2,16 +2,15 @@
 
 #include <algorithm>
 #include <cmath>
-#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
 #include <formats/avro/avro_schema.h>
+#include <formats/avro/logical_types.h>
 #include <formats/json_schema/json_schema.h>
 
 #include "records/field_text.h"
 #include "records/json_text.h"
-#include "records/plain_avro.h"
 #include "records/protobuf_values.h"
 
 namespace dohle::console {
@@ -25,11 +24,8 @@ const registry::ProtobufSchema& as_protobuf(const registry::ParsedSchema& schema
 
 // What follows the value in a body that can be decoded: the fields of a writer with a newer schema, for example.
 Bytes avro_remainder(const registry::ParsedSchema& schema, Bytes body) {
-  // A value of type bytes has no length, and is the whole body.
-  if (avro_root(schema).type == registry::avro::Type::kBytes) return {};
-  const auto is_too_short = [&](std::size_t size) { return !schema.decode(body.first(size)); };
-  if (body.empty() || is_too_short(body.size() - 1)) return {};
-  return body.subspan(*std::ranges::partition_point(std::views::iota(std::size_t{0}, body.size()), is_too_short));
+  std::string text;
+  return as_avro(schema).append_plain_json(text, body).value_or(Bytes());
 }
 
 BodyBytes encode_avro(const registry::ParsedSchema& schema, const Json& value, const SchemaInput& input) {
@@ -37,8 +33,9 @@ BodyBytes encode_avro(const registry::ParsedSchema& schema, const Json& value, c
     if (auto body = schema.encode(value)) return body;
   }
   const Result<Json> original = input.original ? schema.decode(*input.original) : fail(Errc::kNotFound);
-  DOHLE_ASSIGN(const Json encoded, from_plain_json(avro_root(schema), value, original ? &*original : nullptr));
-  DOHLE_ASSIGN(auto body, schema.encode(encoded));
+  const registry::avro::EncodeOptions options{
+      .form = registry::avro::JsonForm::kPlain, .uses_defaults = true, .original = original ? &*original : nullptr};
+  DOHLE_ASSIGN(auto body, as_avro(schema).encode(value, options));
   const Bytes remainder = original && input.original ? avro_remainder(schema, *input.original) : Bytes();
   body.insert(body.end(), remainder.begin(), remainder.end());
   return body;
@@ -47,7 +44,8 @@ BodyBytes encode_avro(const registry::ParsedSchema& schema, const Json& value, c
 // `original` is null unless the same message was edited.
 BodyBytes encode_protobuf(const registry::ProtobufSchema& schema, const Json& value, const std::string& message,
                           const Bytes* original) {
-  DOHLE_ASSIGN(auto edited, message.empty() ? schema.encode(value) : schema.encode_as(message, value));
+  DOHLE_ASSIGN(auto edited,
+               schema.encode_as(message.empty() ? schema.name() : message, value, registry::FloatRounding::kReject));
   if (original == nullptr) return edited;
   DOHLE_ASSIGN(const Json before, schema.decode(*original));
   DOHLE_ASSIGN(const auto shown, schema.encode_as(message, before));
@@ -60,20 +58,26 @@ class SchemaExample {
     using enum registry::avro::Type;
     if (schema.type == kUnion) {
       const auto branch = std::ranges::find_if(schema.branches, [this](const auto* one) { return is_shown(*one); });
-      return branch == schema.branches.end() ? Json() : with_type_name(schema, **branch, of_avro(**branch));
+      if (branch == schema.branches.end()) return {};
+      if (!needs_type_member(schema, **branch)) return of_avro(**branch);
+      return of_record(**branch, Json::object({{std::string(registry::avro::kTypeMember), (*branch)->full_name()}}));
     }
     if (!is_shown(schema)) return {};
-    if (schema.type == kRecord) return of_record(schema);
+    if (schema.type == kRecord) return of_record(schema, Json::object());
     if (schema.type == kArray) return is_shown(*schema.items) ? Json::array({of_avro(*schema.items)}) : Json::array();
     if (schema.type == kMap) return Json::object();
     if (schema.type == kBoolean) return false;
     if (schema.type == kEnum) return schema.symbols.empty() ? "" : schema.symbols.front();
     const std::string_view logical = registry::avro::logical_type(schema);
     if (logical == "uuid") return "00000000-0000-0000-0000-000000000000";
-    if (logical == "decimal") return to_plain_json(schema, std::string(1, '\0'));
+    if (logical == "decimal") {
+      std::string zero;
+      return registry::avro::append_decimal(zero, {"\0", 1}, schema.integer_property("scale", 0)) ? Json::number(zero)
+                                                                                                  : 0;
+    }
     if (schema.type == kString || schema.type == kBytes || schema.type == kFixed)
       return std::string(static_cast<std::size_t>(std::clamp<std::int64_t>(schema.size, 0, 1024)), '0');
-    return to_plain_json(schema, Json(0));
+    return of_encoded(schema, std::string(sizeof(double), '\0'));
   }
 
   Json of_json_schema(const registry::json_schema::Node& reference) {
@@ -107,13 +111,17 @@ class SchemaExample {
     return schema.type != kNull && (schema.type != kRecord || can_open(&schema));
   }
 
-  Json of_record(const registry::avro::Schema& schema) {
+  static Json of_encoded(const registry::avro::Schema& schema, const std::string& bytes) {
+    std::string text;
+    return append_plain_json(text, schema, as_bytes(bytes)) ? parse_json(text).value_or(Json()) : Json();
+  }
+
+  Json of_record(const registry::avro::Schema& schema, Json out) {
     open(&schema);
-    Json out = Json::object();
     for (const registry::avro::Field& field : schema.fields) {
-      const bool has_default = field.default_value && !field.default_value->is_null();
-      const auto value = has_default ? from_plain_json(*field.type, *field.default_value) : fail(Errc::kNotFound);
-      out.add(field.name, value ? to_plain_json(*field.type, *value) : of_avro(*field.type));
+      std::string bytes;
+      const bool has_default = field.default_value && !field.default_value->is_null() && append_default(bytes, field);
+      out.add(field.name, has_default ? of_encoded(*field.type, bytes) : of_avro(*field.type));
     }
     open_.pop_back();
     return out;
@@ -152,27 +160,45 @@ class SchemaExample {
   std::size_t opened_ = 0;
 };
 
+Result<SchemaValue> decode_protobuf(const registry::ProtobufSchema& schema, Bytes body) {
+  SchemaValue value;
+  Bytes rest = body;
+  DOHLE_ASSIGN(value.message, take_message_name(schema, rest));
+  const auto printed = schema.print(body);
+  value.is_complete = printed && printed->is_complete;
+  if (printed) {
+    value.text = printed->json.dump();
+    return value;
+  }
+  const Result<Json> parts = decode_in_parts(schema, body);
+  if (!parts) return fail(printed.error());
+  value.text = parts->dump();
+  value.error = "A part of the message has no JSON form: " + valid_utf8(printed.error().message);
+  return value;
+}
+
+std::string wrapped_text(const registry::ParsedSchema& schema, Bytes body) {
+  std::string text;
+  return as_avro(schema).append_plain_json(text, body, registry::avro::Unions::kWrapped) ? text : "";
+}
+
 }  // namespace
 
 Result<SchemaValue> decode_body(const registry::ParsedSchema& schema, Bytes body) {
-  Result<Json> json = schema.decode(body);
   SchemaValue value;
-  if (schema.type() == "PROTOBUF") {
-    Bytes rest = body;
-    DOHLE_ASSIGN(value.message, take_message_name(as_protobuf(schema), rest));
-    if (!json) {
-      value.error = "A part of the message has no JSON form: " + valid_utf8(json.error().message);
-      if (Result<Json> parts = decode_in_parts(as_protobuf(schema), body)) json = std::move(parts);
-    }
-  }
-  if (!json) return std::unexpected(json.error());
   if (schema.type() == "JSON") {
+    DOHLE_TRY(schema.decode(body));
     value.text = valid_utf8(unescaped_json(as_text(body)));
-  } else {
-    value.text = schema.type() == "AVRO" ? to_plain_json(avro_root(schema), *json).dump() : json->dump();
+    return value;
   }
-  if (value.error.empty() && schema.type() != "JSON" && value.text.contains("\uFFFD") &&
-      !as_text(body).contains("\uFFFD"))
+  if (schema.type() == "PROTOBUF") {
+    DOHLE_ASSIGN(value, decode_protobuf(as_protobuf(schema), body));
+  } else {
+    value.text.reserve(4 * body.size());
+    DOHLE_ASSIGN(const Bytes remainder, as_avro(schema).append_plain_json(value.text, body));
+    value.is_complete = remainder.empty();
+  }
+  if (value.error.empty() && value.text.contains("\uFFFD") && !as_text(body).contains("\uFFFD"))
     value.error = "Bytes of a string that are not valid UTF-8 are shown as \uFFFD.";
   return value;
 }
@@ -186,7 +212,7 @@ std::optional<WrappedAvro> wrapped_avro(const registry::ParsedSchema& schema, By
   if (schema.type() != "AVRO") return std::nullopt;
   const Result<Json> json = schema.decode(body);
   if (!json) return std::nullopt;
-  return WrappedAvro{to_plain_json(avro_root(schema), *json, Unions::kWrapped).dump(), valid_utf8(json->dump())};
+  return WrappedAvro{wrapped_text(schema, body), valid_utf8(json->dump())};
 }
 
 BodyBytes encode_body(const registry::ParsedSchema& schema, const SchemaInput& input) {
@@ -218,6 +244,26 @@ std::optional<std::string> exact_text(const registry::ParsedSchema& schema, Byte
   std::string text = valid_utf8(schema.type() == "AVRO" ? schema.decode(body).value().dump() : as_text(body));
   if (is_exact(text)) return text;
   return std::nullopt;
+}
+
+std::optional<std::string> lossless_text(const registry::ParsedSchema& schema, Bytes body, const SchemaValue& value,
+                                         bool needs_same_bytes) {
+  const bool is_avro = schema.type() == "AVRO";
+  const bool may_differ = !needs_same_bytes && value.is_complete && value.error.empty();
+  const auto is_lossless = [&](const std::string& text) {
+    const auto encoded = encode_body(schema, {text, value.message, true});
+    return encoded && (std::ranges::equal(*encoded, body) ||
+                       (is_avro && may_differ && wrapped_text(schema, *encoded) == wrapped_text(schema, body)));
+  };
+  std::string other(schema.type() == "JSON" ? as_text(body) : "");
+  if (other.empty() && ((!is_avro && may_differ) || is_lossless(value.text))) return value.text;
+  if (is_avro) other = wrapped_text(schema, body);
+  if (schema.type() == "PROTOBUF") {
+    const auto printed = as_protobuf(schema).print(body, {.prints_proto2_defaults = false});
+    if (printed) other = printed->json.dump();
+    if (printed && printed->is_complete && !needs_same_bytes) return other;
+  }
+  return is_lossless(other) ? std::optional(other) : std::nullopt;
 }
 
 Result<SchemaTemplate> make_template(const registry::ParsedSchema& schema, const std::string& message) {

@@ -15,8 +15,9 @@ namespace dohle::console {
 
 struct SchemaValue {
   std::string text;
-  std::string message;  // the full name of a Protobuf message
-  std::string error;    // why a part of the text is not the value itself
+  std::string message;      // the full name of a Protobuf message
+  std::string error;        // why a part of the text is not the value itself
+  bool is_complete = true;  // false if the body may have data that the text does not show
 };
 [[nodiscard]] Result<SchemaValue> decode_body(const registry::ParsedSchema& schema, Bytes body);
 // Whether a body that decode_body() accepts has unknown Protobuf fields, or bytes after its Avro value.
@@ -42,6 +43,11 @@ struct SchemaInput {
 // A text that encode_body() turns into exactly `body` without an original: that of `value`, if possible.
 [[nodiscard]] std::optional<std::string> exact_text(const registry::ParsedSchema& schema, Bytes body,
                                                     const SchemaValue& value);
+
+// A plain text that encode_body() turns into a body with the same content, or with `needs_same_bytes` into `body`
+// itself. It is that of `value` if possible, except that a JSON Schema's text is always the body.
+[[nodiscard]] std::optional<std::string> lossless_text(const registry::ParsedSchema& schema, Bytes body,
+                                                       const SchemaValue& value, bool needs_same_bytes);
 
 struct SchemaTemplate {
   std::string text;                   // plain JSON

@@ -28,8 +28,9 @@ class RecordPrinter {
  private:
   [[nodiscard]] DecodedPart decode(const client::ConsumerRecord& record, RecordPart part);
   void append_text(const client::ConsumerRecord& record, RecordPart part, std::string& out);
-  void add_json(const client::ConsumerRecord& record, RecordPart part, Json& line);
-  [[nodiscard]] Json to_json(const client::ConsumerRecord& record);
+  void append_member(const client::ConsumerRecord& record, RecordPart part, std::string& out);
+  void append_with_schema(const DecodedPart& decoded, Bytes bytes, std::string& out);
+  void append_json(const client::ConsumerRecord& record, std::string& out);
 
   const RecordView* view_;
   LineLayout layout_;

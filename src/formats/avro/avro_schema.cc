@@ -36,11 +36,21 @@ Result<std::vector<Conflict>> AvroSchema::find_conflicts(const ParsedSchema& wri
   return avro::find_incompatibilities(document_->root(), static_cast<const AvroSchema&>(writer).document_->root());
 }
 
-Result<std::vector<std::uint8_t>> AvroSchema::encode(const Json& value) const {
-  if (!is_plain_bytes()) return avro::encode(document_->root(), value);
-  const auto bytes = value.is_string() ? avro::bytes_of_text(value.as_string()) : std::nullopt;
-  if (!bytes) return fail(Errc::kMalformed, fmt::format("{} is not a bytes value", value.dump().substr(0, 100)));
-  return std::vector<std::uint8_t>(bytes->begin(), bytes->end());
+Result<std::vector<std::uint8_t>> AvroSchema::encode(const Json& value) const { return encode(value, {}); }
+
+Result<std::vector<std::uint8_t>> AvroSchema::encode(const Json& value, avro::EncodeOptions options) const {
+  DOHLE_ASSIGN(auto bytes, avro::encode(document_->root(), value, options));
+  if (!is_plain_bytes()) return bytes;
+  DOHLE_ASSIGN(const Bytes content, avro::BinaryReader(bytes).take_counted());
+  return std::vector<std::uint8_t>(content.begin(), content.end());
+}
+
+Result<Bytes> AvroSchema::append_plain_json(std::string& out, Bytes body, avro::Unions unions) const {
+  if (!is_plain_bytes()) return avro::append_plain_json(out, document_->root(), body, unions);
+  std::string counted;
+  avro::append_counted(counted, as_text(body));
+  DOHLE_TRY(avro::append_plain_json(out, document_->root(), as_bytes(counted)));
+  return Bytes();
 }
 
 Result<Json> AvroSchema::decode(Bytes bytes) const {

@@ -53,11 +53,11 @@ TEST(AvroCodec, RejectsAFloatThatWouldBecomeInfinite) {
   EXPECT_EQ(encoded(R"("float")", "-3.5e38"), "refused: -3.5e38 is not a valid float");
 }
 
-TEST(AvroCodec, RejectsUnknownMembersOnlyOnRequest) {
+TEST(AvroCodec, DropsUnknownMembersOnlyOnRequest) {
   const auto schema = *parse(R"({"type":"record","name":"R","fields":[{"name":"next","type":["null","R"]}]})");
   const Json value = *parse_json(R"({"next":{"R":{"next":null,"note":1}}})");
-  EXPECT_TRUE(encode(schema->root(), value));
-  EXPECT_EQ(encode(schema->root(), value, UnknownMembers::kReject).error().message, "field next: R has no field note");
+  EXPECT_TRUE(encode(schema->root(), value, {.drops_unknown = true}));
+  EXPECT_EQ(encode(schema->root(), value).error().message, "field next: R has no field note");
 }
 
 TEST(AvroCodec, SaysWhatDoesNotFit) {

@@ -5,6 +5,7 @@
 
 #include <base/exact_number.h>
 #include <fmt/format.h>
+#include <formats/exact_float.h>
 #include <formats/protobuf/convertible.h>
 #include <google/protobuf/descriptor.h>
 
@@ -30,7 +31,7 @@ Result<Json> exact_integer(const pb::FieldDescriptor& field, const Json& value) 
                                             field.type_name()));
 }
 
-Result<Json> exact_field(const pb::FieldDescriptor& field, const Json& value) {
+Result<Json> exact_field(const pb::FieldDescriptor& field, const Json& value, FloatRounding rounding) {
   if (value.is_null()) return value;
   if (field.type() == pb::FieldDescriptor::TYPE_GROUP) return unsupported_group(field);
   if (has_undefined_type(field)) {
@@ -40,7 +41,7 @@ Result<Json> exact_field(const pb::FieldDescriptor& field, const Json& value) {
   if (value.is_array()) {
     Json out = Json::array();
     for (const Json& item : value.items()) {
-      DOHLE_ASSIGN(Json exact, exact_field(field, item));
+      DOHLE_ASSIGN(Json exact, exact_field(field, item, rounding));
       out.add(std::move(exact));
     }
     return out;
@@ -48,19 +49,25 @@ Result<Json> exact_field(const pb::FieldDescriptor& field, const Json& value) {
   if (field.is_map() && value.is_object()) {
     Json out = Json::object();
     for (const Json::Member& entry : value.members()) {
-      DOHLE_ASSIGN(Json exact, exact_field(*field.message_type()->map_value(), entry.value));
+      DOHLE_ASSIGN(Json exact, exact_field(*field.message_type()->map_value(), entry.value, rounding));
       out.add(entry.name, std::move(exact));
     }
     return out;
   }
   switch (field.cpp_type()) {
     case pb::FieldDescriptor::CPPTYPE_MESSAGE:
-      return with_exact_integers(*field.message_type(), value);
+      return with_exact_integers(*field.message_type(), value, rounding);
     case pb::FieldDescriptor::CPPTYPE_INT32:
     case pb::FieldDescriptor::CPPTYPE_INT64:
     case pb::FieldDescriptor::CPPTYPE_UINT32:
     case pb::FieldDescriptor::CPPTYPE_UINT64:
       return exact_integer(field, value);
+    case pb::FieldDescriptor::CPPTYPE_FLOAT:
+      if (rounding == FloatRounding::kAllow ||
+          fits_float(parse_number<double>(value.as_string()).value_or(static_cast<double>(value.as_integer()))))
+        return value;
+      return fail(Errc::kMalformed,
+                  fmt::format("{}: {:.100} would be rounded as a float", field.full_name(), value.dump()));
     default:
       return value;
   }
@@ -68,23 +75,24 @@ Result<Json> exact_field(const pb::FieldDescriptor& field, const Json& value) {
 
 }  // namespace
 
-Result<Json> with_exact_integers(const pb::Descriptor& type, const Json& value) {
+Result<Json> with_exact_integers(const pb::Descriptor& type, const Json& value, FloatRounding rounding) {
   if (type.file()->name() == "google/protobuf/struct.proto") return value;  // its numbers are doubles
   if (!value.is_object()) {
     const bool is_wrapper = type.file()->name() == "google/protobuf/wrappers.proto" && type.field_count() == 1;
-    return is_wrapper ? exact_field(*type.field(0), value) : Result<Json>(value);
+    return is_wrapper ? exact_field(*type.field(0), value, rounding) : Result<Json>(value);
   }
   const pb::Descriptor* actual = is_any(type) ? packed_type(type, value.text_of("@type")) : &type;
   if (actual == nullptr) return value;
   Json out = Json::object();
   for (const Json::Member& member : value.members()) {
     if (is_any(*actual) && member.name == "value") {  // an Any in an Any
-      DOHLE_ASSIGN(Json inner, with_exact_integers(*actual, member.value));
+      DOHLE_ASSIGN(Json inner, with_exact_integers(*actual, member.value, rounding));
       out.add(member.name, std::move(inner));
       continue;
     }
     const pb::FieldDescriptor* field = field_for_member(*actual, member.name);
-    DOHLE_ASSIGN(Json exact, field == nullptr ? Result<Json>(member.value) : exact_field(*field, member.value));
+    DOHLE_ASSIGN(Json exact,
+                 field == nullptr ? Result<Json>(member.value) : exact_field(*field, member.value, rounding));
     out.add(member.name, std::move(exact));
   }
   return out;

@@ -3,6 +3,7 @@
 
 #include <base/json.h>
 #include <base/result.h>
+#include <formats/protobuf/protobuf_schema.h>
 
 namespace google::protobuf {
 class Descriptor;
@@ -12,7 +13,8 @@ namespace dohle::registry::protobuf {
 
 // Returns `value` with the integers of `type` in a form that libprotobuf reads exactly.
 // kMalformed: an integer field has a fraction or too many digits, or a group or a field of an undefined type
-// has a value.
-[[nodiscard]] Result<Json> with_exact_integers(const google::protobuf::Descriptor& type, const Json& value);
+// has a value. With kReject, also if a float would be rounded.
+[[nodiscard]] Result<Json> with_exact_integers(const google::protobuf::Descriptor& type, const Json& value,
+                                               FloatRounding rounding);
 
 }  // namespace dohle::registry::protobuf

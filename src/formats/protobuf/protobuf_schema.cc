@@ -14,6 +14,7 @@
 
 #include "protobuf/files.h"
 #include "protobuf/json_mapping.h"
+#include "protobuf/json_printer.h"
 #include "protobuf/message_indexes.h"
 #include "protobuf/tags.h"
 #include "protobuf/text.h"
@@ -226,16 +227,20 @@ Result<std::vector<std::uint8_t>> ProtobufSchema::encode(const Json& value) cons
   return encode_as(name(), value);
 }
 
-Result<std::vector<std::uint8_t>> ProtobufSchema::encode_as(const std::string& message_name, const Json& value) const {
+const pb::Descriptor* ProtobufSchema::find_message(const std::string& name) const {
   const pb::DescriptorPool& pool = *impl_->file->pool();
-  const pb::Descriptor* found = pool.FindMessageTypeByName(message_name);
-  if (found == nullptr) found = pool.FindMessageTypeByName(impl_->file->package() + "." + message_name);
-  if (found == nullptr || found->file() != impl_->file || found->options().map_entry()) {
-    return fail(Errc::kMalformed, fmt::format("the schema has no message {}", message_name));
-  }
+  const pb::Descriptor* found = pool.FindMessageTypeByName(name);
+  if (found == nullptr) found = pool.FindMessageTypeByName(impl_->file->package() + "." + name);
+  return found == nullptr || found->file() != impl_->file || found->options().map_entry() ? nullptr : found;
+}
+
+Result<std::vector<std::uint8_t>> ProtobufSchema::encode_as(const std::string& message_name, const Json& value,
+                                                            FloatRounding rounding) const {
+  const pb::Descriptor* found = find_message(message_name);
+  if (found == nullptr) return fail(Errc::kMalformed, fmt::format("the schema has no message {}", message_name));
   const pb::Descriptor& type = *found;
   const std::unique_ptr<pb::Message> message(impl_->factory.GetPrototype(&type)->New());
-  DOHLE_ASSIGN(const Json exact, protobuf::with_exact_integers(type, value));
+  DOHLE_ASSIGN(const Json exact, protobuf::with_exact_integers(type, value, rounding));
   const auto done = pb::util::JsonStringToMessage(exact.dump(), message.get());
   if (!done.ok())
     return fail(Errc::kMalformed, fmt::format("it is not a valid {}: {}", type.full_name(), done.message().ToString()));
@@ -253,16 +258,14 @@ Result<std::unique_ptr<pb::Message>> ProtobufSchema::parse_message(const pb::Des
 Result<Json> ProtobufSchema::decode(Bytes bytes) const { return decode(bytes, false); }
 
 Result<Json> ProtobufSchema::decode(Bytes bytes, bool preserve_field_names) const {
+  DOHLE_ASSIGN(PrintedMessage printed, print(bytes, {.preserves_field_names = preserve_field_names}));
+  return std::move(printed.json);
+}
+
+Result<PrintedMessage> ProtobufSchema::print(Bytes bytes, MessagePrintOptions options) const {
   DOHLE_ASSIGN(const pb::Descriptor* type, take_message_type(bytes));
-  DOHLE_ASSIGN(const std::unique_ptr<pb::Message> message, parse_message(*type, bytes));
-  DOHLE_TRY(protobuf::check_printable(*message));
-  pb::util::JsonPrintOptions options;
-  options.always_print_primitive_fields = true;
-  options.preserve_proto_field_names = preserve_field_names;
-  std::string text;
-  const auto done = pb::util::MessageToJsonString(*message, &text, options);
-  if (!done.ok()) return fail(Errc::kMalformed, done.message().ToString());
-  return parse_json(text);
+  if (impl_->file->pool() == &impl_->lenient_pool) DOHLE_TRY(protobuf::check_defined_types(*type, bytes));
+  return protobuf::print_json(*this, *type, bytes, options);
 }
 
 Result<const pb::Descriptor*> ProtobufSchema::take_message_type(Bytes& body) const {

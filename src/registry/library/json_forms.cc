@@ -41,17 +41,6 @@ const avro::Schema* named_branch(const avro::Schema& schema, const Json& value) 
   return first_branch(schema, [&](const avro::Schema& branch) { return avro::union_tag(branch) == tag; });
 }
 
-// Does not look into the items of a container.
-bool fits_plain(const avro::Schema& schema, const Json& value) {
-  if (schema.type == Type::kNull) return value.is_null();
-  if (schema.type == Type::kArray) return value.is_array();
-  if (schema.type == Type::kMap) return value.is_object();
-  if (schema.type != Type::kRecord) return avro::encode(schema, value).has_value();
-  return value.is_object() && std::ranges::all_of(schema.fields, [&](const avro::Field& field) {
-           return field.default_value || value.find(field.name) != nullptr;
-         });
-}
-
 // An array or object with `convert` applied to each of its values.
 template <typename Convert>
 Result<Json> map_items(const Json& value, const Convert& convert) {
@@ -70,34 +59,9 @@ Result<Json> map_items(const Json& value, const Convert& convert) {
 
 class AvroJsonConverter {
  public:
-  Result<Json> complete(const avro::Schema& schema, const Json& value, bool is_plain, std::size_t depth) {
-    if (depth > kMaxJsonDepth || added_bytes_ > kMaxAddedBytes) return too_large();
-    if (schema.type == Type::kArray || schema.type == Type::kMap) {
-      return map_items(value, [&](const Json& item) { return complete(*schema.items, item, is_plain, depth + 1); });
-    }
-    if (schema.type == Type::kUnion) {
-      const avro::Schema* branch =
-          is_plain ? first_branch(schema, [&](const avro::Schema& one) { return fits_plain(one, value); })
-                   : named_branch(schema, value);
-      if (branch == nullptr || value.is_null()) return value;
-      DOHLE_ASSIGN(Json inner, complete(*branch, is_plain ? value : value.members().front().value, is_plain, depth));
-      return tagged(*branch, std::move(inner));
-    }
-    if (schema.type != Type::kRecord || !value.is_object()) return value;
-    Json out = Json::object();
-    for (const avro::Field& field : schema.fields) {
-      const Json* given = value.find(field.name);
-      if (given == nullptr && !field.default_value) continue;
-      DOHLE_ASSIGN(Json member,
-                   given != nullptr ? complete(*field.type, *given, is_plain, depth + 1) : default_of(field, depth));
-      out.add(field.name, std::move(member));
-    }
-    return out;
-  }
-
   Result<Json> resolve(const avro::Schema& writer, const avro::Schema& reader, const Json& value, bool is_plain,
                        std::size_t depth) {
-    if (depth > kMaxResolvedDepth) return too_large();
+    if (depth > kMaxResolvedDepth || added_bytes_ > kMaxAddedBytes) return too_large();
     const auto mismatch = [&] { return fail(Errc::kMalformed, avro::describe_mismatch(reader, writer)); };
     if (writer.type == Type::kUnion) {
       const avro::Schema* branch = named_branch(writer, value);
@@ -157,10 +121,14 @@ class AvroJsonConverter {
     return out;
   }
 
-  Result<Json> default_of(const avro::Field& field, std::size_t depth) {
-    const Json& value = *field.default_value;
+  // Older registries stored defaults that do not fit their type.
+  Result<Json> default_of(const avro::Field& field) {
+    std::string bytes;
+    const bool fits = avro::append_default(bytes, field).has_value();
+    DOHLE_ASSIGN(Json value, fits ? avro::decode(*field.type, as_bytes(bytes)) : *field.default_value);
     added_bytes_ += field.name.size() + bytes_in_memory(value);
-    return complete(*field.type, value, true, depth + 1);
+    if (added_bytes_ > kMaxAddedBytes) return too_large();
+    return value;
   }
 
   Result<Json> resolve_record(const avro::Schema& writer, const avro::Schema& reader, const Json& value, bool is_plain,
@@ -172,7 +140,7 @@ class AvroJsonConverter {
       const Json* given = written == nullptr ? nullptr : value.find(written->name);
       if (given == nullptr && !field.default_value) continue;
       Result<Json> member =
-          given != nullptr ? resolve(*written->type, *field.type, *given, is_plain, depth) : default_of(field, 0);
+          given != nullptr ? resolve(*written->type, *field.type, *given, is_plain, depth) : default_of(field);
       if (member && given == nullptr && is_plain) member = resolve(*field.type, *field.type, *member, true, depth);
       if (!member) return fail(Errc::kMalformed, fmt::format("field {}: {}", field.name, member.error().message));
       out.add(field.name, std::move(*member));
@@ -259,10 +227,6 @@ class Subschemas {
 };
 
 }  // namespace
-
-Result<Json> to_avro_json(const avro::Schema& schema, const Json& value, bool is_plain) {
-  return AvroJsonConverter().complete(schema, value, is_plain, 0);
-}
 
 Result<Json> resolve_avro_json(const avro::Schema& writer, const avro::Schema& reader, const Json& value,
                                bool is_plain) {

@@ -9,10 +9,6 @@
 
 namespace dohle::registry {
 
-// `value` in Avro's JSON encoding, with the defaults of missing fields. With `is_plain`, the unions of `value` do not
-// name their type, and the first branch that fits is taken. What does not fit is left for the encoder to report.
-[[nodiscard]] Result<Json> to_avro_json(const avro::Schema& schema, const Json& value, bool is_plain);
-
 // Avro's schema resolution of `value`, which was decoded with `writer`. If the two are unrelated types, the result
 // follows `writer`. With `is_plain`, its unions do not name their type.
 [[nodiscard]] Result<Json> resolve_avro_json(const avro::Schema& writer, const avro::Schema& reader, const Json& value,

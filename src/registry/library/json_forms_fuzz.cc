@@ -20,13 +20,12 @@ std::string_view take_line(std::string_view& text) {
   return line;
 }
 
-// A value that was decoded with `schema` is complete, and resolves to itself.
+// A value that was decoded with `schema` resolves to itself.
 void check_decoded_value(const avro::Schema& schema, const Json& value) {
   const auto bytes = avro::encode(schema, value);
   if (!bytes) return;
   const auto decoded = avro::decode(schema, *bytes);
   if (!decoded) return;
-  DOHLE_CHECK(to_avro_json(schema, *decoded, false) == *decoded);
   DOHLE_CHECK(resolve_avro_json(schema, schema, *decoded, false) == *decoded);
 }
 
@@ -38,7 +37,9 @@ void convert_avro(std::string_view writer_text, std::string_view reader_text, co
   const avro::Schema& schema = (*writer)->root();
   const bool is_valid = avro::parse(writer_text).has_value();
   for (const bool is_plain : {false, true}) {
-    const Json written = to_avro_json(schema, value, is_plain).value_or(value);
+    const auto form = is_plain ? avro::JsonForm::kUnwrapped : avro::JsonForm::kEncoding;
+    const auto bytes = avro::encode(schema, value, {form, true});
+    const Json written = bytes ? avro::decode(schema, *bytes).value_or(value) : value;
     if (is_valid) check_decoded_value(schema, written);
     static_cast<void>(resolve_avro_json(schema, reader->root(), written, false));
     static_cast<void>(resolve_avro_json(schema, reader->root(), written, true));

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include <formats/avro/codec.h>
 #include <gtest/gtest.h>
 
 namespace dohle::registry {
@@ -14,7 +15,8 @@ std::shared_ptr<const avro::Document> lenient_schema(const std::string& text) {
   return avro::parse(text, {}, false, false).value();
 }
 
-bool is_too_large(const Result<Json>& result) {
+template <typename T>
+bool is_too_large(const Result<T>& result) {
   return !result && result.error().message.ends_with("the value is too large");
 }
 
@@ -33,8 +35,8 @@ TEST(JsonForms, LimitsTheSizeOfExpandedDefaults) {
   const auto reader =
       array_of_records(R"({"name":"f","type":"string","default":")" + std::string(1U << 20U, 'x') + R"("})");
   const auto empty_records = [](std::size_t count) { return Json::array(std::vector<Json>(count, Json::object())); };
-  EXPECT_TRUE(to_avro_json(reader->root(), empty_records(3), true));
-  EXPECT_TRUE(is_too_large(to_avro_json(reader->root(), empty_records(300), true)));
+  EXPECT_TRUE(avro::encode(reader->root(), empty_records(3), {.uses_defaults = true}));
+  EXPECT_TRUE(is_too_large(avro::encode(reader->root(), empty_records(300), {.uses_defaults = true})));
   EXPECT_TRUE(is_too_large(resolve_avro_json(writer->root(), reader->root(), empty_records(300), false)));
 }
 

@@ -161,6 +161,7 @@ class SchemaRegistryCore {
     Schema schema;
     std::shared_ptr<const registry::ParsedSchema> avro;  // null: it is another type
     std::vector<Json::Member> json_documents = {};       // a JSON Schema, and those that it refers to
+    std::string write_rule = {};
   };
 
   static dohle::Result<std::unique_ptr<SchemaRegistryCore>> open(const Settings& settings) {
@@ -211,7 +212,7 @@ class SchemaRegistryCore {
     const std::int32_t id = text.id;
     const auto type = type_named(text.type);
     if (!type) return fail(Errc::kUnsupported, fmt::format("schema {} is of type {}, unknown here", id, text.type));
-    Known out{.id = id, .schema = {.type = *type, .text = text.text}, .avro = nullptr};
+    Known out{.id = id, .schema = {.type = *type, .text = text.text}, .avro = nullptr, .write_rule = text.write_rule};
     if (*type == SchemaType::kAvro) {
       DOHLE_ASSIGN(out.avro, registry::AvroSchema::parse(text.text, text.references, false));
     }
@@ -233,16 +234,19 @@ class SchemaRegistryCore {
   dohle::Result<std::string> serialize(std::string_view topic, const Schema& schema, std::string_view value,
                                        bool is_key, JsonForm form) {
     DOHLE_ASSIGN(const Known* known, blaming_schema(to_write(topic, schema, is_key)));
+    DOHLE_TRY(registry::check_no_write_rule(known->id, known->write_rule));
     std::string out = prefix(*known, schema);
     if (schema.type == SchemaType::kProtobuf) return out.append(value);
-    DOHLE_ASSIGN(Json json, dohle::parse_json(value));
+    DOHLE_ASSIGN(const Json json, dohle::parse_json(value));
     const bool is_plain = form == JsonForm::kPlain;
     if (known->avro == nullptr) {
       if (!is_plain || !value.contains("null")) return out.append(value);
       return out.append(registry::without_forbidden_nulls(known->json_documents, json).dump());
     }
-    DOHLE_ASSIGN(json, registry::to_avro_json(avro_root(*known->avro), json, is_plain));
-    DOHLE_ASSIGN(const auto encoded, known->avro->encode(json));
+    const auto avro_form = is_plain ? registry::avro::JsonForm::kUnwrapped : registry::avro::JsonForm::kEncoding;
+    // A struct may have more members than the schema.
+    const registry::avro::EncodeOptions options{avro_form, true, is_plain};
+    DOHLE_ASSIGN(const auto encoded, as_avro(*known->avro).encode(json, options));
     return out.append(as_text(encoded));
   }
 

@@ -60,6 +60,7 @@ Task<Result<Encoding>> Schemas::load(std::string subject, std::int32_t id) {
   if (version == 0)
     co_return fail(Errc::kNotFound, fmt::format("The subject {} has no schema with id {}", subject, id));
   DOHLE_CO_ASSIGN(const registry::RegisteredSchema found, co_await registry_->schema(id, subject));
+  DOHLE_CO_TRY(registry::check_no_write_rule(id, found.write_rule));
   const Format format =
       found.parsed->type() == "JSON" ? Format::kJsonSchema : parse_format(found.parsed->type()).value_or(Format::kAvro);
   co_return Encoding{format, found.parsed, std::move(subject), id, version};

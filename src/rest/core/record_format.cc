@@ -10,8 +10,6 @@
 #include <base/exact_number.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
-#include <formats/avro/avro_schema.h>
-#include <formats/avro/codec.h>
 #include <serde/json_decoder.h>
 
 #include "core/json_cursor.h"
@@ -36,16 +34,9 @@ Result<std::string> encode_text(Format format, std::string_view json) {
   return std::move(*bytes);
 }
 
-// Only Avro's encoder would drop an unknown member: Protobuf's rejects it, and JSON is stored as a whole.
-Result<std::vector<std::uint8_t>> encode_all_members(const registry::ParsedSchema& schema, const Json& value) {
-  if (schema.type() != "AVRO" || (!value.is_object() && !value.is_array())) return schema.encode(value);
-  const auto& root = avro_root(schema);
-  return registry::avro::encode(root, value, registry::avro::UnknownMembers::kReject);
-}
-
 Result<std::string> encode_with_schema(const Encoding& encoding, std::string_view json) {
   DOHLE_ASSIGN(const Json value, parse_json(json));
-  DOHLE_ASSIGN(const auto bytes, encode_all_members(*encoding.schema, value));
+  DOHLE_ASSIGN(const auto bytes, encoding.schema->encode(value));
   return serde::id_prefix(encoding.schema_id).append(as_text(bytes));
 }
 

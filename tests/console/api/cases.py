@@ -17,6 +17,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from console_process import quoted
 from record_cases import (
     a_resent_record_keeps_what_was_not_edited,
+    exports_and_tombstones_follow_the_command_line,
     newest_filters_and_end_times_span_all_partitions,
     newest_reports_records_behind_a_backfill,
     records_are_produced_tailed_and_resent_unchanged,
@@ -639,6 +640,7 @@ def main():
             records_are_produced_tailed_and_resent_unchanged,
             a_resent_record_keeps_what_was_not_edited,
             newest_filters_and_end_times_span_all_partitions,
+            exports_and_tombstones_follow_the_command_line,
             newest_reports_records_behind_a_backfill,
             masks_and_connector_secrets_are_hidden_and_never_written,
             coordinator_records_are_decoded,

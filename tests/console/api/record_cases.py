@@ -211,3 +211,16 @@ def newest_reports_records_behind_a_backfill(api):
     assert not any(
         page['unorderedPartitions'] for page in api.pages('backfilled', limit=3, partitions=[1], endTime=now - 490_000)
     )
+
+
+def exports_and_tombstones_follow_the_command_line(api):
+    api.call('POST', '/topics', name='exported', partitions=6, replicationFactor=1)
+    produce('exported', [f'k{n}|=1,"{n}"' for n in range(12)], '-X', 'partitioner=consistent_random')
+    search = {'csv': True, 'filter': 'key = "k1"', 'from': 'oldest'}
+    page = eventually(
+        lambda: (found := api.call('POST', '/topics/exported/records/search', **search))['csvRows'] and found
+    )
+    assert page['csvHeader'].startswith('partition,offset,timestamp,key,')
+    assert page['csvRows'][0].endswith(',k1,text,"\'=1,""1""",text,[],false\r\n'), page
+    for partition, _, key, _ in consumed('exported'):
+        assert api.call('POST', '/topics/exported/records', key={'text': key}, value=None)['partition'] == partition

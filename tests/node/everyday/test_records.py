@@ -3,6 +3,7 @@
 import json
 import random
 import re
+import signal
 
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -102,7 +103,7 @@ def test_edited_records_are_recognized_and_mistakes_are_named(terminal, new_topi
     for options in ('', '--raw', '--values'):
         terminal.run(f'dohle produce {plain} {options}', line)
     assert terminal.run(f'dohle consume {plain}').split() == ['{"total":1}', '{"total":1}', line]
-    assert terminal.run(f'dohle consume {plain} --json | dohle produce {typed} 2>&1').count('Warning') == 1
+    assert '--raw' in terminal.failure(f'dohle consume {plain} --json | dohle produce {typed}')
     assert '--json' in terminal.run(f'dohle produce {plain} 2>&1', '{"key":"k","value":1}')
     assert '--values' in terminal.failure(f'dohle produce {plain}', '{"key":"k","value":1,"headers":[],"user":2}')
     warnings = terminal.run(f"dohle consume {plain} --filter 'value.total > 1 or value.totl > 1' 2>&1")
@@ -154,6 +155,30 @@ def test_generated_selections(platform, terminal, new_topic):
     assert terminal.run(f'dohle consume {topic} --json | head -1').count('\n') == 1
     assert 'No space' in terminal.failure(f'dohle consume {topic} >/dev/full')
     assert terminal.json('dohle consumer-groups --list') == []
+
+
+def test_late_records_do_not_hide_their_partition_from_the_tail(platform, terminal, new_topic):
+    topic = new_topic('--partitions 2')
+    records = [{'value': str(n), 'partition': n % 2, 'timestamp': START_MS + n} for n in range(100)]
+    write(platform, topic, records + [{'value': 'late', 'partition': 0, 'timestamp': START_MS - 1}] * 200)
+    assert terminal.run(f'dohle consume {topic} --tail 10').split() == [str(n) for n in range(90, 100)]
+
+
+def test_a_tail_of_several_pages_is_in_order(platform, terminal, new_topic):
+    topic = new_topic('--partitions 3')
+    records = [{'value': f'{n} '.ljust(500_000, 'x'), 'partition': n % 3, 'timestamp': START_MS + n} for n in range(80)]
+    write(platform, topic, records)
+    assert terminal.run(f'dohle consume {topic} --tail 75 | cut -d " " -f 1').split() == [str(n) for n in range(5, 80)]
+
+
+def test_a_closed_pipe_ends_commands_quietly(terminal, new_topic):
+    topic = new_topic('--partitions 200')
+    terminal.run(f'seq 3 | dohle produce {topic}')
+    for command in ('topics --describe', 'get-offsets', f'consume {topic} --csv', 'schemas list', 'status', '--help'):
+        with terminal.spawn(f'dohle {command}') as process:
+            process.stdout.close()
+            assert process.stderr.read() == '', command
+        assert process.returncode != -signal.SIGABRT, command
 
 
 def test_transactions(platform, terminal, new_topic):

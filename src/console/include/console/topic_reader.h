@@ -1,4 +1,5 @@
-// Reads a topic as lines of text for `dohle consume`, with the console's decoder and filter. It joins no group.
+// Reads a topic as lines of text, CSV or Parquet for `dohle consume`, with the console's decoder and filter. It joins
+// no group.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <client/cluster.h>
 #include <client/consumer_config.h>
@@ -14,7 +16,7 @@
 
 namespace dohle::console {
 
-enum class LineLayout : std::uint8_t { kValue, kKeyAndValue, kVerbose, kJson };
+enum class LineLayout : std::uint8_t { kValue, kKeyAndValue, kVerbose, kJson, kCsv, kParquet };
 
 struct ReadRequest {
   std::string topic;
@@ -22,7 +24,7 @@ struct ReadRequest {
   std::optional<std::int64_t> offset;
   std::optional<std::int64_t> since_ms;
   std::optional<std::int64_t> until_ms;  // exclusive
-  std::optional<std::int64_t> tail;      // starts with this many of the newest matches, ordered by time
+  std::optional<std::int64_t> tail;      // starts with this many matches that have the newest timestamps
   std::int64_t max_records = INT64_MAX;
   bool follows = false;
   bool warns_of_decoding = true;
@@ -30,10 +32,15 @@ struct ReadRequest {
   std::string key_format = "auto";  // or text, hex, integer, float
   std::string value_format = "auto";
   LineLayout layout = LineLayout::kValue;
+  std::string columns = "value.*";  // of CSV and Parquet: paths with commas between them
+  std::vector<std::string> masks;   // paths
   client::ConsumerConfig consumer;  // its settings for groups and offsets are ignored
 
-  // Receives whole, printable lines. Returning false ends the read without an error.
-  std::function<bool(std::string_view lines)> write;
+  // Receives whole records, which are printable except in CSV and Parquet. Returning false ends the read without an
+  // error.
+  std::function<bool(std::string_view bytes)> write;
+  // Reports a pass over the topic, which may not be the last.
+  std::function<void(std::int64_t offsets_read, std::int64_t offsets)> show_progress;
   std::function<void(const std::string& sentence)> warn;
 };
 
@@ -42,7 +49,8 @@ struct ReadRequest {
 [[nodiscard]] runtime::Task<client::Answer<std::int32_t>> look_up_topic(client::Cluster& cluster, std::string topic);
 
 // Also fails, after writing all other matches, if records were deleted before they were read or could not be
-// filtered. `registry` may be null. Memory use does not depend on the number of records.
+// filtered. Fails before any output if a mask hides nothing. `registry` may be null. Memory use does not depend on the
+// number of records, except for 32 bytes for each of a tail.
 [[nodiscard]] runtime::Task<client::Answer<>> read_topic(client::Cluster& cluster, registry::RegistryClient* registry,
                                                          const ReadRequest& request);
 

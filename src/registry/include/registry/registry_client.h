@@ -25,6 +25,7 @@ namespace dohle::registry {
 struct RegisteredSchema {
   std::int32_t id = -1;
   std::shared_ptr<const ParsedSchema> parsed;
+  std::string write_rule = {};  // see check_no_write_rule()
 };
 
 // The client of every component. A cached result is used until the registry contradicts it, so it outlasts an outage or

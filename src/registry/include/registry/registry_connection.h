@@ -27,7 +27,11 @@ struct RegisteredText {
   std::string type;  // "AVRO"
   std::string text;
   std::vector<NamedText> references;
+  std::string write_rule = {};  // an enabled rule that transforms what is written, such as encryption; empty: none
 };
+
+// Fails with kInvalidRequest if schema `id` has a `write_rule`. Dohle executes no rules.
+[[nodiscard]] Result<> check_no_write_rule(std::int32_t id, const std::string& write_rule);
 
 // Those of `settings` that begin with schema.registry.ssl., as ssl.*.
 [[nodiscard]] PropertyMap registry_ssl_settings(const PropertyMap& settings);

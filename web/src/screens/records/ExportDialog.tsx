@@ -5,14 +5,14 @@ import { IntegerInput, Select } from '../../components/Inputs';
 import { t } from '../../i18n';
 import { download } from '../../lib/download';
 import { formatCount } from '../../lib/format';
-import { EXPORT_FORMATS } from './exportFormats';
+import { jsonLine } from './exportFormats';
 import { MAX_FIELD_BYTES, searchStep } from './search';
 
 const STEP_RECORDS = 1000;
 const MAX_CHARACTERS = 256 << 20;
 
 export function ExportDialog({ topic, request }: { topic: string; request: RecordSearch }) {
-  const [format, setFormat] = useState<keyof typeof EXPORT_FORMATS>('jsonl');
+  const [format, setFormat] = useState<'jsonl' | 'csv'>('jsonl');
   const [max, setMax] = useState('10000');
   const [progress, setProgress] = useState<number>();
   const [closed] = useState(() => new AbortController());
@@ -20,19 +20,21 @@ export function ExportDialog({ topic, request }: { topic: string; request: Recor
 
   const run = async () => {
     const lines: string[] = [];
+    let header = '';
     let characters = 0;
     let hasSkipped = false;
     for (let cursor: string | null | undefined; cursor !== null && lines.length < Number(max);) {
       const limit = Math.min(STEP_RECORDS, Number(max) - lines.length);
       const page = await searchStep(
         topic,
-        { ...request, cursor, limit, maxFieldBytes: MAX_FIELD_BYTES, export: true },
+        { ...request, cursor, limit, maxFieldBytes: MAX_FIELD_BYTES, export: true, csv: format === 'csv' },
         closed.signal,
       );
       // A file that silently lacks records is worse than none.
       const failure = page.errors[0]?.message ?? page.registryError;
       if (failure) throw new Error(failure);
-      for (const line of page.records.map(EXPORT_FORMATS[format].line)) {
+      header = page.csvHeader ?? '';
+      for (const line of [...page.csvRows, ...page.records.map(jsonLine)]) {
         lines.push(line);
         characters += line.length;
       }
@@ -41,7 +43,7 @@ export function ExportDialog({ topic, request }: { topic: string; request: Recor
       cursor = page.cursor;
       setProgress(lines.length);
     }
-    download(`${topic}.${format}`, [EXPORT_FORMATS[format].head, ...lines]);
+    download(`${topic}.${format}`, [header, ...lines]);
     const exported = t('Records exported: {count}', { count: formatCount(lines.length) });
     return hasSkipped ? `${exported}. ${t('Records that cannot be decoded were skipped by the filter.')}` : exported;
   };

@@ -1,5 +1,4 @@
 import type { Field, KafkaRecord } from '../../api/types';
-import { csvLine } from '../../lib/download';
 
 const textOf = (field: Field | null) => field?.text ?? null;
 
@@ -33,25 +32,3 @@ function flatten(record: KafkaRecord) {
 }
 
 export const jsonLine = (record: KafkaRecord) => `${JSON.stringify(flatten(record))}\n`;
-
-const CSV_COLUMNS = [
-  'partition',
-  'offset',
-  'timestamp',
-  'key',
-  'keyFormat',
-  'value',
-  'valueFormat',
-  'headers',
-  'truncated',
-] as const;
-
-function csvRecord(record: KafkaRecord): string {
-  const flat = flatten(record);
-  return csvLine(CSV_COLUMNS.map((column) => (column === 'headers' ? JSON.stringify(flat.headers) : flat[column])));
-}
-
-export const EXPORT_FORMATS = {
-  jsonl: { head: '', line: jsonLine },
-  csv: { head: csvLine([...CSV_COLUMNS]), line: csvRecord },
-};

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include <formats/avro/encoder.h>
+#include <formats/avro/plain_json.h>
 #include <formats/avro/schema.h>
 #include <formats/parsed_schema.h>
 
@@ -29,12 +31,19 @@ class AvroSchema final : public ParsedSchema {
   [[nodiscard]] Result<std::vector<Conflict>> find_conflicts(const ParsedSchema& writer) const override;
   [[nodiscard]] Result<std::vector<std::uint8_t>> encode(const Json& value) const override;
   [[nodiscard]] Result<Json> decode(Bytes bytes) const override;
+  [[nodiscard]] Result<std::vector<std::uint8_t>> encode(const Json& value, avro::EncodeOptions options) const;
+  // See avro::append_plain_json().
+  [[nodiscard]] Result<Bytes> append_plain_json(std::string& out, Bytes body,
+                                                avro::Unions unions = avro::Unions::kPlain) const;
 
  private:
   std::shared_ptr<const avro::Document> document_;
 };
 
-// `schema` must be an AvroSchema.
+// For both, `schema` must be an AvroSchema.
+[[nodiscard]] inline const AvroSchema& as_avro(const ParsedSchema& schema) {
+  return static_cast<const AvroSchema&>(schema);
+}
 [[nodiscard]] inline const avro::Schema& avro_root(const ParsedSchema& schema) {
   return static_cast<const AvroSchema&>(schema).document().root();
 }

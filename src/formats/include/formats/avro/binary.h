@@ -44,7 +44,11 @@ void append_double(Out& out, double value) {
 template <typename Out>
 void append_counted(Out& out, std::string_view bytes) {
   append_long(out, static_cast<std::int64_t>(bytes.size()));
-  out.insert(out.end(), bytes.begin(), bytes.end());
+  if constexpr (requires { out.append(bytes); }) {
+    out.append(bytes);
+  } else {
+    out.insert(out.end(), bytes.begin(), bytes.end());
+  }
 }
 
 // Takes what the functions above append. Every error is kMalformed.

@@ -6,17 +6,15 @@
 
 #include <base/bytes.h>
 #include <base/result.h>
+#include <formats/avro/encoder.h>
 #include <formats/avro/schema.h>
 #include <base/json.h>
 
 namespace dohle::registry::avro {
 
-// The policy for a member of a JSON object that is not a field of its record.
-enum class UnknownMembers : std::uint8_t { kIgnore, kReject };
-
-// kMalformed names the field that does not fit its type, or is missing.
+// See append_encoded().
 [[nodiscard]] Result<std::vector<std::uint8_t>> encode(const Schema& schema, const Json& value,
-                                                       UnknownMembers unknown = UnknownMembers::kIgnore);
+                                                       EncodeOptions options = {});
 // kMalformed where the bytes end too early or cannot be such a value.
 [[nodiscard]] Result<Json> decode(const Schema& schema, Bytes bytes);
 // A stricter decode() that builds no value; see validate_payload(). Each value takes a step.

@@ -35,6 +35,19 @@ struct IndexLayout {
   friend bool operator==(const IndexLayout&, const IndexLayout&) = default;
 };
 
+struct MessagePrintOptions {
+  bool preserves_field_names = false;  // instead of lowerCamelCase
+  bool prints_proto2_defaults = true;  // for optional fields that are not set
+};
+
+struct PrintedMessage {
+  Json json;
+  // False if encoding the JSON may give a different message: with defaults as values, or without unknown fields.
+  bool is_complete = true;
+};
+
+enum class FloatRounding : std::uint8_t { kAllow, kReject };
+
 class ProtobufSchema final : public ParsedSchema {
  public:
   // `text` is a .proto file, or the descriptor that protoc makes of one, in base64: that is what Python's client sends.
@@ -62,9 +75,13 @@ class ProtobufSchema final : public ParsedSchema {
   [[nodiscard]] Result<std::vector<std::uint8_t>> encode(const Json& value) const override;
   [[nodiscard]] Result<Json> decode(Bytes bytes) const override;
   // As the message with this name, with or without its package. kMalformed: there is none, or the value does not fit.
-  [[nodiscard]] Result<std::vector<std::uint8_t>> encode_as(const std::string& message_name, const Json& value) const;
+  [[nodiscard]] Result<std::vector<std::uint8_t>> encode_as(const std::string& message_name, const Json& value,
+                                                            FloatRounding rounding = FloatRounding::kAllow) const;
+  // Null if this file has no such message. The package is optional.
+  [[nodiscard]] const google::protobuf::Descriptor* find_message(const std::string& name) const;
   // With the field names of the .proto file, or with their JSON names (lowerCamelCase).
   [[nodiscard]] Result<Json> decode(Bytes bytes, bool preserve_field_names) const;
+  [[nodiscard]] Result<PrintedMessage> print(Bytes bytes, MessagePrintOptions options = {}) const;
 
   // Takes the message indexes from the front of `body`, which must include the message. kMalformed: they name no
   // message, or several that it fits equally. Logs a warning if another type remains possible.

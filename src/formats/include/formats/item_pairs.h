@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace dohle::console {
+namespace dohle::registry {
 
 struct ItemPairs {
   std::vector<std::optional<std::size_t>> sources;  // for each edited item, its position in the original
@@ -18,4 +18,4 @@ struct ItemPairs {
 // Equal items are paired first, and then those that share the most fields. Fields end with a comma or a line break.
 [[nodiscard]] ItemPairs pair_items(std::span<const std::string> original, std::span<const std::string> edited);
 
-}  // namespace dohle::console
+}  // namespace dohle::registry

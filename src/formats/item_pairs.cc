@@ -1,4 +1,4 @@
-#include "records/item_pairs.h"
+#include <formats/item_pairs.h>
 
 #include <algorithm>
 #include <iterator>
@@ -6,7 +6,7 @@
 #include <string_view>
 #include <tuple>
 
-namespace dohle::console {
+namespace dohle::registry {
 namespace {
 
 using Positions = std::vector<std::size_t>;
@@ -104,4 +104,4 @@ ItemPairs pair_items(std::span<const std::string> original, std::span<const std:
   return pairs;
 }
 
-}  // namespace dohle::console
+}  // namespace dohle::registry

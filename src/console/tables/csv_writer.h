@@ -1,0 +1,31 @@
+// Writes CSV that a spreadsheet opens safely. No I/O.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace dohle::console {
+
+// Spreadsheets read UTF-8 only after it.
+inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+
+// Appends one row to a text.
+class CsvRowWriter {
+ public:
+  explicit CsvRowWriter(std::string& out) : out_(out), start_(out.size()) {}
+
+  // A text that a spreadsheet would run as a formula gets a leading apostrophe. An empty text is quoted.
+  void add_text(std::string_view text);
+  // The text of a JSON value. Null or nothing gives an empty cell without quotes.
+  void add_json(std::string_view json);
+  void finish();
+
+ private:
+  void begin_cell();
+
+  std::string& out_;
+  std::size_t start_;
+  bool is_first_ = true;
+};
+
+}  // namespace dohle::console
