@@ -141,10 +141,13 @@ Result<std::unique_ptr<Converter>> make_json_converter(const PropertyMap& settin
   JsonConverter::Config config;
   std::string decimals = "BASE64";
   auto cached = static_cast<std::int64_t>(config.cached_schemas);
+  bool replaces_nulls = false;
   const ConfigKeys keys{config_key("schemas.enable", config.schemas),
-                        config_key("replace.null.with.default", config.data.replace_null_with_default),
+                        config_key("replace.null.with.default", replaces_nulls),
                         decimal_format_key(decimals), converter_number_key("schemas.cache.size", cached)};
   DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
+  config.data.replace_null_with_default =
+      settings.contains("replace.null.with.default") ? std::optional(replaces_nulls) : std::nullopt;
   config.data.numeric_decimals = decimals == "NUMERIC";
   config.cached_schemas = static_cast<std::size_t>(std::max<std::int64_t>(cached, 0));
   if (const auto at = settings.find("schema.content"); at != settings.end() && !at->second.empty()) {

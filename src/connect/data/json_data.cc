@@ -37,7 +37,7 @@ bool is_in_range(Type type, std::int64_t number) {
 }
 
 bool takes_default(const Schema& schema, const JsonDataOptions& options) {
-  return !schema.default_value.is_null() && options.replace_null_with_default;
+  return !schema.default_value.is_null() && options.replace_null_with_default.value_or(!schema.optional);
 }
 
 Result<> append_decimal(std::string& to, const Schema& schema, const Value& value, const JsonDataOptions& options) {
@@ -283,11 +283,13 @@ Result<Value> read_struct(const Schema& schema, Value json, const JsonDataOption
     const bool is_next = next < map->size() && *(*map)[next].key.as<std::string>() == field.name;
     const auto is_named = [&](const Value::Entry& entry) { return *entry.key.as<std::string>() == field.name; };
     const auto held = is_next ? map->begin() + static_cast<std::ptrdiff_t>(next++) : std::ranges::find_if(*map, is_named);
-    if (held == map->end() && options.is_json_schema && !takes_default(*field.schema, options)) {
+    JsonDataOptions own = options;
+    if (held == map->end()) own.replace_null_with_default = options.replace_null_with_default.value_or(true);
+    if (held == map->end() && options.is_json_schema && !takes_default(*field.schema, own)) {
       out.fields.emplace_back();
       continue;
     }
-    auto value = read_data(field.schema.get(), held == map->end() ? Value() : std::move(held->value), options);
+    auto value = read_data(field.schema.get(), held == map->end() ? Value() : std::move(held->value), own);
     if (!value) return fail(value.error().code, fmt::format("{}: {}", field.name, value.error().message));
     out.fields.push_back(std::move(*value));
   }

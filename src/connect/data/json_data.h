@@ -1,6 +1,7 @@
 // Schemas and values in the JSON of Kafka's JsonConverter, and values in that of Confluent's JsonSchemaConverter.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include <base/result.h>
@@ -9,7 +10,8 @@
 namespace dohle::connect {
 
 struct JsonDataOptions {
-  bool replace_null_with_default = true;
+  // Nothing: the default stands in for an absent field and for null in a required one, and any other null stays.
+  std::optional<bool> replace_null_with_default = true;
   bool numeric_decimals = false;  // decimal.format=NUMERIC; else their bytes in base64
   // JsonSchemaConverter's dialect: it has unions, a required field may be absent, and an entry of a map without text
   // keys is {"key":...,"value":...} instead of an array of two.

@@ -153,7 +153,7 @@ ConfigKeys json_keys() {
       {.name = "schemas.cache.size", .type = kInt, .otherwise = "1000", .about = "How many schemas are cached."},
       {.name = "schema.content", .otherwise = "", .about = "The schema of records that have none with them."},
       decimal_format_key(),
-      flag("replace.null.with.default", "true", "Whether a field's default replaces null."),
+      flag("replace.null.with.default", "false", "Whether a field's default replaces null."),
   };
 }
 
@@ -173,7 +173,7 @@ ConfigKeys registry_keys(ConfigKeys own) {
       {.name = "basic.auth.credentials.source", .otherwise = "", .about = "USER_INFO for a registry with a login."},
       {.name = "basic.auth.user.info", .type = kPassword, .otherwise = "", .about = "user:password"},
       flag("flatten.singleton.unions", "true", "Whether a union of one type is that type."),
-      flag("ignore.default.for.nullables", "false", "Whether null stays null where there is a default."),
+      flag("ignore.default.for.nullables", "true", "Whether null stays null where there is a default."),
   };
   std::ranges::move(own, std::back_inserter(out));
   return out;

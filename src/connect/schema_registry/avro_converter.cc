@@ -43,7 +43,7 @@ class AvroFormat final : public SchemaFormat {
 
 Result<std::unique_ptr<Converter>> make_avro_converter(const PropertyMap& settings, bool is_key) {
   AvroOptions options;
-  bool ignores_defaults = false;
+  bool ignores_defaults = true;
   const ConfigKeys keys{config_key("enhanced.avro.schema.support", options.enhanced),
                         config_key("connect.meta.data", options.metadata),
                         config_key("scrub.invalid.names", options.scrubs_names),

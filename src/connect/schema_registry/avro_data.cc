@@ -335,7 +335,7 @@ class Writer {
     return {};
   }
   Result<> put_field(const avro::Schema& as, const Schema& schema, const Value& value) {
-    const bool takes_default = value.is_null() && !schema.default_value.is_null() && options_.replaces_nulls;
+    const bool takes_default = value.is_null() && (options_.replaces_nulls || !schema.optional);
     return put(as, schema, takes_default ? schema.default_value : value);
   }
   Result<> put_default(const avro::Field& field) {

@@ -37,7 +37,7 @@ class JsonSchemaFormat final : public SchemaFormat {
   Result<Value> read(const registry::ParsedSchema& as, const SchemaRef& schema, Bytes bytes) override {
     if (validates_) DOHLE_TRY(check(as, as_text(bytes)));
     DOHLE_ASSIGN(Value json, parse_json(as_text(bytes), Fractions::kExact));
-    return read_json_value(*schema, std::move(json));
+    return read_json_value(*schema, std::move(json), options_);
   }
 
  private:
@@ -54,7 +54,7 @@ class JsonSchemaFormat final : public SchemaFormat {
 
 Result<std::unique_ptr<Converter>> make_json_schema_converter(const PropertyMap& settings, bool is_key) {
   JsonSchemaOptions options;
-  bool ignores_defaults = false;
+  bool ignores_defaults = true;
   bool validates = false;
   std::string decimals = "BASE64";
   const ConfigKeys keys{config_key("object.additional.properties", options.allows_more),

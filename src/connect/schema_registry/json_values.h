@@ -10,13 +10,17 @@ namespace dohle::connect {
 
 inline constexpr JsonDataOptions kJsonSchemaDialect{.is_json_schema = true};
 
+[[nodiscard]] inline JsonDataOptions json_data_options(const JsonSchemaOptions& options) {
+  return {options.replaces_nulls ? std::optional(true) : std::nullopt, options.numeric_decimals, true};
+}
 [[nodiscard]] inline Result<> append_json_value(std::string& to, const Schema& schema, const Value& value,
                                                 const JsonSchemaOptions& options) {
-  return append_data(to, &schema, value, {options.replaces_nulls, options.numeric_decimals, true});
+  return append_data(to, &schema, value, json_data_options(options));
 }
 // `json` was parsed with exact fractions.
-[[nodiscard]] inline Result<Value> read_json_value(const Schema& schema, Value json) {
-  return read_data(&schema, std::move(json), kJsonSchemaDialect);
+[[nodiscard]] inline Result<Value> read_json_value(const Schema& schema, Value json,
+                                                   const JsonSchemaOptions& options = {}) {
+  return read_data(&schema, std::move(json), json_data_options(options));
 }
 
 }  // namespace dohle::connect

@@ -49,14 +49,11 @@ class ProtobufFormat final : public SchemaFormat {
 
   std::string_view type() const override { return "PROTOBUF"; }
 
-  Result<Parsed> to_format(const SchemaRef& schema) override {
-    if (!schema)
-      return fail(Errc::kMalformed, "ProtobufConverter requires values with a schema, and this one has none");
-    DOHLE_ASSIGN(const std::string text, to_proto_file(*schema, options_));
-    auto parsed = ProtobufSchema::parse(text, {}, true);
-    if (parsed) return parsed;
-    return fail(Errc::kMalformed,
-                parsed.error().message + "; scrub.invalid.names=true replaces what Protobuf's names cannot have");
+  Result<Parsed> to_format(const SchemaRef& schema) override { return to_file(schema, options_); }
+  Result<Parsed> to_older_format(const SchemaRef& schema) override {
+    ProtobufOptions older = options_;
+    older.keeps_nulls = older.keeps_type_names = false;
+    return to_file(schema, older);
   }
 
   // A file may have several messages: the record says which.
@@ -93,6 +90,16 @@ class ProtobufFormat final : public SchemaFormat {
   }
 
  private:
+  static Result<Parsed> to_file(const SchemaRef& schema, const ProtobufOptions& options) {
+    if (!schema)
+      return fail(Errc::kMalformed, "ProtobufConverter requires values with a schema, and this one has none");
+    DOHLE_ASSIGN(const std::string text, to_proto_file(*schema, options));
+    auto parsed = ProtobufSchema::parse(text, {}, true);
+    if (parsed) return parsed;
+    return fail(Errc::kMalformed,
+                parsed.error().message + "; scrub.invalid.names=true replaces what Protobuf's names cannot have");
+  }
+
   static const ProtobufSchema& as_protobuf(const registry::ParsedSchema& schema) {
     return static_cast<const ProtobufSchema&>(schema);
   }
@@ -114,7 +121,7 @@ class ProtobufFormat final : public SchemaFormat {
 
 Result<std::unique_ptr<Converter>> make_protobuf_converter(const PropertyMap& settings, bool is_key) {
   ProtobufOptions options;
-  bool ignores_defaults = false;
+  bool ignores_defaults = true;
   const ConfigKeys keys{config_key("enhanced.protobuf.schema.support", options.full_names),
                         config_key("scrub.invalid.names", options.scrubs_names),
                         config_key("int.for.enums", options.enums_are_numbers),
@@ -128,6 +135,8 @@ Result<std::unique_ptr<Converter>> make_protobuf_converter(const PropertyMap& se
                         config_key("ignore.default.for.nullables", ignores_defaults)};
   DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
   options.replaces_nulls = !ignores_defaults;
+  options.keeps_type_names = true;
+  options.keeps_nulls = !settings.contains("optional.for.nullables") && !options.wraps_nullables;
   DOHLE_ASSIGN(SchemaStore store, SchemaStore::from(settings, is_key, keys));
   return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<ProtobufFormat>(options));
 }

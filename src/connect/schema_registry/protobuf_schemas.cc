@@ -29,6 +29,7 @@ constexpr std::string_view kScalar = "io.confluent.connect.protobuf.Type";
 constexpr std::string_view kWrapped = "io.confluent.connect.protobuf.Wrapper";
 constexpr std::string_view kPrecision = "connect.decimal.precision";
 constexpr std::string_view kWrappers = "google/protobuf/wrappers.proto";
+constexpr std::string_view kNameHint = "connect.name";
 constexpr std::size_t kMaxDepth = 50;
 
 struct Logical {
@@ -162,11 +163,24 @@ class ToProto {
     Hints hints;
     DOHLE_ASSIGN(const std::string type, type_text(scope, single, in_oneof, hints));
     std::string_view label = repeats || schema.type == Type::kMap ? "repeated " : "";
-    if (label.empty() && !in_oneof && options_.labels_nullables && schema.optional) label = "optional ";
+    if (label.empty() && !in_oneof && (options_.labels_nullables || options_.keeps_nulls) && schema.optional) {
+      label = "optional ";
+    }
+    if (options_.keeps_type_names) add_semantic_type(single, hints);
     std::string number = parameter(schema, kNumber);
     if (number.empty()) number = std::to_string(next++);
     scope.fields += fmt::format("{}{} {} = {}{};\n", label, type, field, number, hints_text(hints));
     return {};
+  }
+
+  // Without its name, a MicroTimestamp would be read as a number. Hints are not escaped.
+  static void add_semantic_type(const Schema& schema, Hints& hints) {
+    const std::string name = schema.name.value_or("");
+    if (!name.starts_with("io.debezium.time.") && !name.starts_with("io.debezium.data.")) return;
+    if (!std::ranges::all_of(name, [](char c) { return is_alphanumeric_or(c, "."); })) return;
+    hints.emplace_back(kNameHint, name);
+    const std::string length = parameter(schema, "length");
+    if (parse_number<std::int32_t>(length)) hints.emplace_back("length", length);
   }
 
   std::string hints_text(const Hints& hints) {
@@ -325,6 +339,10 @@ class FromProto {
   Result<> add_field(Schema& to, const pb::FieldDescriptor& field, bool in_oneof) {
     auto type = read_field(field);
     if (!type) return fail(type.error().code, fmt::format("{}: {}", field.name(), type.error().message));
+    if (auto hints = hints_of(field); hints[std::string(kNameHint)].starts_with("io.debezium.")) {
+      type->name = hints[std::string(kNameHint)];
+      if (hints.contains("length")) type->parameters.emplace_back("length", hints["length"]);
+    }
     if (field.is_repeated() && type->type != Type::kMap) {
       type->optional = true;
       *type = Schema{.type = Type::kArray, .optional = true, .values = std::make_shared<const Schema>(*type)};

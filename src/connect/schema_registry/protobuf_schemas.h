@@ -24,6 +24,10 @@ struct ProtobufOptions {
   bool numbers_unions = true;       // generate.index.for.unions: a oneof's field ends with its place, as in "payment_0"
   bool flattens_unions = false;     // flatten.unions: its members are fields of the message
   bool replaces_nulls = true;       // a null in a field becomes its default, unless ignore.default.for.nullables
+  // Neither of the settings for nullables is given: optional fields get the label, and a null that a schema cannot hold
+  // fails its record.
+  bool keeps_nulls = false;
+  bool keeps_type_names = false;  // of Debezium's types, in options of their fields
 };
 
 // A struct that stands for a oneof: one of its fields has a value. The oneof's name comes behind.

@@ -131,7 +131,10 @@ class Filler {
       return fail(Errc::kMalformed, fmt::format("a value is not a valid {}", to.GetDescriptor()->full_name()));
     }
     for (std::size_t at = 0; at < schema.fields.size(); ++at) {
-      if (auto done = fill_field(to, schema.fields[at], fields->fields[at]); !done) {
+      const Field& field = schema.fields[at];
+      auto done = fill_field(to, field, fields->fields[at]);
+      if (done && options_.keeps_nulls && fields->fields[at].is_null()) done = check_null(to, schema, field);
+      if (!done) {
         return fail(done.error().code, fmt::format("{}: {}", schema.fields[at].name, done.error().message));
       }
     }
@@ -139,8 +142,25 @@ class Filler {
   }
 
  private:
+  [[nodiscard]] bool takes_default(const Schema& schema) const {
+    return !schema.default_value.is_null() && (options_.replaces_nulls || !schema.optional);
+  }
+
+  // Debezium's descriptions of its source and tables have no values of the database.
+  Result<> check_null(const pb::Message& in, const Schema& parent, const Field& field) const {
+    if (takes_default(*field.schema) || (parent.name && parent.name->starts_with("io.debezium.connector."))) return {};
+    const pb::FieldDescriptor* place = in.GetDescriptor()->FindFieldByName(proto_name(field.name, options_));
+    if (place == nullptr || place->has_presence()) return {};
+    return fail(Errc::kMalformed,
+                place->is_repeated()
+                    ? "Protobuf cannot tell null from an empty array or map; the converter's setting "
+                      "optional.for.nullables=true accepts that"
+                    : "the subject's schema cannot hold null; the converter's setting optional.for.nullables=true "
+                      "registers one that can, and false writes zero or an empty value");
+  }
+
   Result<> fill_field(pb::Message& to, const Field& field, const Value& given) const {
-    const Value& value = given.is_null() && options_.replaces_nulls ? field.schema->default_value : given;
+    const Value& value = given.is_null() && takes_default(*field.schema) ? field.schema->default_value : given;
     if (value.is_null()) {
       if (field.schema->optional) return {};
       return fail(Errc::kMalformed, "there is no value, and the schema does not allow that");

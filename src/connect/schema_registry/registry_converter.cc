@@ -62,10 +62,18 @@ Result<RegisteredSchema> RegistryConverter::schema_to_write(std::string_view top
   const auto known =
       std::ranges::find_if(written_, [&](const Written& one) { return one.schema == schema && one.topic == topic; });
   if (known != written_.end()) return known->as;
-  DOHLE_ASSIGN(const SchemaFormat::Parsed parsed, format_->to_format(schema));
-  const SchemaRef older = without_precisions(schema);
-  DOHLE_ASSIGN(const SchemaFormat::Parsed parsed_older, older == schema ? nullptr : format_->to_format(older));
-  DOHLE_ASSIGN(RegisteredSchema as, store_.to_write(topic, parsed, parsed_older));
+  std::vector<SchemaRef> variants{schema};
+  if (SchemaRef older = without_precisions(schema); older != schema) variants.push_back(std::move(older));
+  std::vector<SchemaFormat::Parsed> forms;
+  for (const auto to_format : {&SchemaFormat::to_format, &SchemaFormat::to_older_format}) {
+    for (const SchemaRef& variant : variants) {
+      DOHLE_ASSIGN(SchemaFormat::Parsed form, ((*format_).*to_format)(variant));
+      if (!form) break;
+      const auto is_same = [text = form->text(false)](const auto& other) { return other->text(false) == text; };
+      if (std::ranges::none_of(forms, is_same)) forms.push_back(std::move(form));
+    }
+  }
+  DOHLE_ASSIGN(RegisteredSchema as, store_.to_write(topic, forms));
   if (written_.size() == kMaxKnown) written_.pop_back();
   written_.push_front({schema, std::string(topic), as});
   return as;

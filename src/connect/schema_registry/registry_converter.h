@@ -26,6 +26,8 @@ class SchemaFormat {
   [[nodiscard]] virtual std::string_view type() const = 0;  // "AVRO"
   // Schemas of Connect in this language, and back. `version` is the one in the registry, 0 for none.
   [[nodiscard]] virtual Result<Parsed> to_format(const SchemaRef& schema) = 0;
+  // As Confluent's converter and release 1.3 register it by default. Null if that never differs.
+  [[nodiscard]] virtual Result<Parsed> to_older_format(const SchemaRef& /*schema*/) { return nullptr; }
   [[nodiscard]] virtual Result<SchemaRef> from_format(const registry::ParsedSchema& schema, Bytes bytes,
                                                       std::int32_t version) = 0;
   // Which of a schema's types a record has, if it has several. The name lives as long as the schema.

@@ -121,16 +121,20 @@ Result<std::int32_t> SchemaStore::version(std::string_view topic, const Register
   return found;
 }
 
-Result<RegisteredSchema> SchemaStore::to_write(std::string_view topic, const Parsed& schema, const Parsed& older) {
+Result<RegisteredSchema> SchemaStore::to_write(std::string_view topic, const std::vector<Parsed>& forms) {
+  const Parsed& schema = forms.front();
   auto subject = serde::subject_name(config_.subjects, topic, config_.is_key, schema->name());
   if (!subject) return fail(Errc::kMalformed, subject.error().message);
   std::pair place(std::move(*subject), schema->text(false));
   if (const auto known = chosen_.find(place); known != chosen_.end()) return known->second;
-  DOHLE_ASSIGN(const bool has_older, older ? is_registered(place.first, older) : false);
-  DOHLE_ASSIGN(const bool takes_newer, has_older ? is_registered(place.first, schema) : true);
-  auto chosen = choose(place.first, takes_newer ? schema : older);
-  if (!chosen && older && !is_worth_another_try(chosen.error())) {
-    if (auto other = choose(place.first, older); other || is_worth_another_try(other.error())) chosen = std::move(other);
+  const Parsed* registered = nullptr;
+  for (std::size_t i = 0; forms.size() > 1 && i < forms.size() && registered == nullptr; ++i) {
+    DOHLE_ASSIGN(const bool is_known, is_registered(place.first, forms[i]));
+    if (is_known) registered = &forms[i];
+  }
+  auto chosen = choose(place.first, registered != nullptr ? *registered : schema);
+  for (std::size_t i = 1; i < forms.size() && !chosen && !is_worth_another_try(chosen.error()); ++i) {
+    if (auto other = choose(place.first, forms[i]); other || is_worth_another_try(other.error())) chosen = std::move(other);
   }
   if (!chosen) return fail(explained(chosen.error(), "subject " + place.first));
   if (chosen_.size() == kMaxChosen) chosen_.clear();

@@ -32,10 +32,9 @@ class SchemaStore {
   //
   // The schema under which a record of this schema is written: registered, looked up, or another one, as
   // auto.register.schemas, use.schema.id and use.latest.version say.
-  // `older` is null, or another schema for the same values. It is used if the subject has only that one, or rejects
-  // `schema`.
-  [[nodiscard]] Result<registry::RegisteredSchema> to_write(std::string_view topic, const Parsed& schema,
-                                                            const Parsed& older);
+  // `forms` are one or more schemas for the same values, the preferred one first. A later one is used if the subject
+  // has it but no earlier one, or rejects those.
+  [[nodiscard]] Result<registry::RegisteredSchema> to_write(std::string_view topic, const std::vector<Parsed>& forms);
   [[nodiscard]] Result<registry::RegisteredSchema> by_id(std::string_view topic, const serde::SchemaTag& tag);
   // Which version of its subject a schema is; 0: none.
   [[nodiscard]] Result<std::int32_t> version(std::string_view topic, const registry::RegisteredSchema& schema);

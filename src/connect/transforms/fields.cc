@@ -32,7 +32,8 @@ Result<Value::Struct*> struct_of(SchemaAndValue& data) {
 const Value& field_of(const Schema& schema, const Value::Struct& fields, std::size_t at, bool with_default) {
   static const Value kNull;
   if (at < fields.fields.size() && !fields.fields[at].is_null()) return fields.fields[at];
-  return with_default ? schema.fields[at].schema->default_value : kNull;
+  const Schema& field = *schema.fields[at].schema;
+  return with_default || !field.optional ? field.default_value : kNull;
 }
 
 Result<> put_field(Value::Struct& to, const Field& field, Value value) {

@@ -16,7 +16,8 @@ namespace dohle::connect {
 [[nodiscard]] Result<Value::Map*> map_of(SchemaAndValue& data);
 [[nodiscard]] Result<Value::Struct*> struct_of(SchemaAndValue& data);
 
-// The value of the field at that place; where that is null, its default if that is wanted.
+// The value of the field at that place; where that is null, its default if that is wanted or the field is
+// required.
 [[nodiscard]] const Value& field_of(const Schema& schema, const Value::Struct& fields, std::size_t at,
                                     bool with_default);
 // kMalformed where a field that has to have a value would get none.
@@ -48,7 +49,7 @@ class SchemaCache {
 inline constexpr std::string_view kWithDefaults = "replace.null.with.default";
 inline constexpr ConfigKey kWithDefaultsKey{.name = kWithDefaults,
                                             .type = KeyType::kBoolean,
-                                            .otherwise = "true",
+                                            .otherwise = "false",
                                             .about = "Whether a field that is null gets its default value."};
 
 }  // namespace dohle::connect

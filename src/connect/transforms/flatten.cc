@@ -84,14 +84,14 @@ class Flatten final : public PartTransform {
 
   // Null: the struct is, and so are its fields.
   // NOLINTNEXTLINE(misc-no-recursion)
-  static void add_values(const Schema& schema, const Value::Struct* from, Value::Struct& to) {
+  void add_values(const Schema& schema, const Value::Struct* from, Value::Struct& to) const {
     for (std::size_t i = 0; i < schema.fields.size(); ++i) {
       const Schema& field = *schema.fields[i].schema;
       if (field.type == Type::kStruct) {
         const bool is_there = from != nullptr && i < from->fields.size();
         add_values(field, is_there ? from->fields[i].as<Value::Struct>() : nullptr, to);
       } else {
-        to.fields.push_back(from == nullptr ? Value() : field_of(schema, *from, i, true));
+        to.fields.push_back(from == nullptr ? Value() : field_of(schema, *from, i, with_defaults_));
       }
     }
   }
@@ -102,8 +102,9 @@ class Flatten final : public PartTransform {
 }  // namespace
 
 TransformPlugin flatten(Part part) {
-  return part_plugin<Flatten>("Flatten", part,
-                              {{.name = "delimiter", .otherwise = ".", .about = "The delimiter between field names."}});
+  return part_plugin<Flatten>(
+      "Flatten", part,
+      {{.name = "delimiter", .otherwise = ".", .about = "The delimiter between field names."}, kWithDefaultsKey});
 }
 
 }  // namespace dohle::connect

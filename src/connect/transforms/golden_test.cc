@@ -25,7 +25,7 @@ std::vector<Value> lines(const std::string& name) {
 }
 
 Converter& converter() {
-  static const auto kConverter = *make_converter("JsonConverter", {});
+  static const auto kConverter = *make_converter("JsonConverter", {{"replace.null.with.default", "true"}});
   return *kConverter;
 }
 
@@ -102,6 +102,7 @@ std::string result_of(TransformChain& chain, const Value& record) {
 
 PropertyMap settings_of(const Value& line) {
   PropertyMap out{{"transforms", "t"}, {"transforms.t.type", std::string(line.text_at("type"))}};
+  out["transforms.t.replace.null.with.default"] = "true";  // Kafka's default
   for (const auto& [key, value] : *line.find("config")->as<Value::Map>()) {
     out["transforms.t." + *key.as<std::string>()] = *value.as<std::string>();
   }

@@ -98,9 +98,22 @@ final class Catalog {
 
   private void substitute(Map<String, String> config, String key, String prefix, Class<?> proxy) {
     String name = config.getOrDefault(key, "").trim();
-    if (!onlyBuiltIn.contains(name)) return;
-    config.put(key, proxy.getName());
-    config.put(prefix + BUILT_IN_CLASS, name);
+    if (onlyBuiltIn.contains(name)) {
+      config.put(key, proxy.getName());
+      config.put(prefix + BUILT_IN_CLASS, name);
+    } else {
+      keepNulls(name, prefix, config);
+    }
+  }
+
+  /** Keeps a converter or transform from replacing null by a field's default, unless its settings ask for that. */
+  static void keepNulls(String className, String prefix, Map<String, String> config) {
+    if (className.matches("(.*\\.)?(Avro|JsonSchema|Protobuf)Converter")) {
+      config.putIfAbsent(prefix + "ignore.default.for.nullables", "true");
+    } else if (className.matches(
+                   "(.*\\.)?JsonConverter|(org\\.apache\\.kafka\\.connect|io\\.debezium)\\.transforms\\..*")) {
+      config.putIfAbsent(prefix + "replace.null.with.default", "false");
+    }
   }
 
   private static List<String> aliases(Map<String, String> config, String key) {

@@ -36,6 +36,7 @@ final class Stages {
     Object plugin = plugins.newPlugin(args.get("class").asText(), null);
     Map<String, String> settings = Channel.strings(args.get("settings"));
     String type = args.get("type").asText();
+    Catalog.keepNulls(args.get("class").asText(), "", settings);
     boolean isForHeaders = type.equals("header_converter");
     if (isForHeaders) settings.put("converter.type", "header");
     LoaderSwap swap = plugins.withClassLoader(plugin.getClass().getClassLoader());
