@@ -29,7 +29,7 @@ dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validati
                         worker/mirror_maker.cc worker/work*.cc
                         sql/url/*_options.cc sql/url/*url*.cc sql/url/oracle_descriptor.cc sql/drivers/libpq.cc sql/drivers/*_library.cc
                         connectors/*/*settings.cc connectors/datagen/annotations.cc connectors/datagen/quickstarts.cc connectors/debezium/capture_filter.cc
-                        connectors/debezium/postgres/catalog.cc connectors/debezium/postgres/postgres_t*.cc connectors/debezium/postgres/replica_identity.cc
+                        connectors/debezium/postgres/catalog.cc connectors/debezium/postgres/postgres_t*.cc connectors/debezium/postgres/publication.cc connectors/debezium/postgres/replica_identity.cc
                         connectors/debezium/postgres/settings.cc connectors/jdbc/table_choice.cc
                         connectors/mirror/mirror_checkpoint.cc connectors/mirror/mirror_heartbeat.cc connectors/mirror/replication_policy.cc
                         connectors/mirror/topic_sync.cc connectors/mirror/copy_evidence.cc connectors/mirror/duplicate_check.cc

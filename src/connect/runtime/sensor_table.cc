@@ -133,7 +133,7 @@ std::vector<SensorRow> task_sensor_rows() {
        "checkpoint-latency-ms,checkpoint-latency-ms-avg,checkpoint-latency-ms-min,checkpoint-latency-ms-max",
        "Time from the creation of a checkpoint until the target acknowledges it."},
       {kMissedRows, {"", "connector, task, table"}, "dohle_connect_task_missed_rows",
-       "Rows that a JDBC source has skipped, until its offsets are changed."},
+       "1 if a JDBC source may have skipped rows that are too old for its recount, until its offsets are changed."},
   };
   // clang-format on
 }

@@ -53,7 +53,12 @@ Result<> SinkRun::open() {
   // Leaving the group hands the partitions to the task's successor at once.
   run_.gate_.on_abandon([this] { close_clients(std::chrono::seconds(1)); });
   DOHLE_TRY(subscribe());
-  DOHLE_ASSIGN(task_, run_.gate_.call([&] { return run_.plugin_->make_sink(run_.context()); }));
+  TaskContext context = run_.context();
+  context.partition_count = [this](const std::string& topic) -> Result<std::size_t> {
+    DOHLE_ASSIGN(const TopicIdentity found, consumer_->identify(topic, run_.interruption_));
+    return found.partitions;
+  };
+  DOHLE_ASSIGN(task_, run_.gate_.call([&] { return run_.plugin_->make_sink(context); }));
   resuming_ = dynamic_cast<ResumingSink*>(task_.get());
   run_.gate_.on_cancel([this] { task_->cancel(); });
   return {};

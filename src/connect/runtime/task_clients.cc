@@ -176,7 +176,8 @@ class KafkaTaskConsumer final : public TaskConsumer {
     if (!described && described.error().code != kafka::ErrorCode::kUnknownTopicOrPartition) {
       return fail(error_of(described.error()));
     }
-    return TopicIdentity{cluster.cluster_id, described ? described->id : ""};
+    return TopicIdentity{cluster.cluster_id, described ? described->id : "",
+                         described ? described->partitions.size() : 0};
   }
   void update_retentions(const std::vector<kafka::TopicPartition>& partitions, Retentions& known) override {
     constexpr std::chrono::seconds kTimeout(1);

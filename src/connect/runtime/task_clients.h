@@ -27,6 +27,7 @@ struct ConsumerLag {
 struct TopicIdentity {
   std::string cluster_id;
   std::string id;  // empty if the topic does not exist
+  std::size_t partitions = 0;
 };
 
 // A negative limit is none. The defaults apply while the topic's settings cannot be read.

@@ -1,7 +1,7 @@
 """A task that would lose a change fails, and names the setting with which it can continue."""
 
 import pytest
-from fixtures import eventually
+from fixtures import eventually, eventually_equal
 
 from .releases import releases
 
@@ -76,3 +76,34 @@ def test_statements_that_write_indirectly_fail_the_task_until_ignored(server, ca
         ignored.append(name)
         cdc.restart({'statement.ignore.list': ','.join(ignored)})
     cdc.topic('t').wait_for('{"id":4}')
+
+
+def test_cascading_foreign_key_makes_the_health_unknown(server, cdc):
+    server.run('create table child (id int primary key, t int, foreign key (t) references t (id) on delete cascade)')
+    if server.run("show variables like 'innodb_native_foreign_keys'") == [('innodb_native_foreign_keys', 'OFF')]:
+        server.run('insert into child values (1, 1); delete from t')
+        eventually_equal(lambda: cdc.operations('child'), ['c', 'd'])
+    else:
+        cdc.wait_for('A foreign key of shop.child cascades', health='UNKNOWN')
+        cdc.configure({'unlogged.changes.handling.mode': 'ignore'})
+    cdc.wait_for(health='HEALTHY')
+
+
+def test_dropped_partition_is_reported_until_accepted(server, cdc):
+    server.run("""
+        alter table t partition by range (id) (partition old values less than (5), partition new values less than maxvalue);
+        alter table t drop partition old""")
+    eventually(lambda: cdc.offset().get('unlogged_table'))
+    cdc.restart()
+    cdc.wait_for('A partition of shop.t was dropped', health='FAILING')
+    cdc.configure({'unlogged.changes.handling.mode': 'ignore'})
+    cdc.wait_for(health='HEALTHY')
+
+
+def test_zero_date_does_not_become_the_epoch(server, cdc):
+    server.run(
+        "set sql_mode = ''; create table days (id int primary key, day date not null); insert into days values (1, 0)"
+    )
+    cdc.wait_for('shop.days.day: 0000-00-00 is not a date', state='FAILED')
+    cdc.configure({'zero.date.handling.mode': 'null'})
+    cdc.topic('days').wait_for('"after":{"id":1,"day":null}')

@@ -13,6 +13,13 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, p
 
 GOLDEN = ROOT / 'tests/golden'
 INPUTS = GOLDEN / 'generate_binlog'
+DEBEZIUMS_DEFAULTS = {
+    'skipped.operations': 't',
+    'zero.date.handling.mode': 'epoch',
+    'unmaskable.column.handling.mode': 'warn',
+    **{f'{part}.converter': 'JsonConverter' for part in ('key', 'value')},
+    **{f'{part}.converter.replace.null.with.default': True for part in ('key', 'value')},
+}
 
 
 @pytest.mark.parametrize(
@@ -25,7 +32,7 @@ def test_records_equal_debeziums(server, name, capture, topics, sandbox):
         line.replace('\\\\', '\\').split('=', 1) for line in (INPUTS / f'{name}.properties').read_text().splitlines()
     )
     server.run((INPUTS / 'before.sql').read_text())
-    cdc = capture(server, settings, name=name, plain=False)
+    cdc = capture(server, DEBEZIUMS_DEFAULTS | settings, name=name, plain=False)
     cdc.wait_for_snapshot()
     server.run((INPUTS / 'after.sql').read_text())
     topics[re.search(r'(?m)^== (.*\.done)$', expected)[1]].wait_for('Done')

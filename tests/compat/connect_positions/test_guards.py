@@ -51,7 +51,7 @@ def test_timestamp_offset_of_release_1_0_gets_an_identity(request, worker):
     connector = pipeline.connector
     connector.stop()
     connector.request('PATCH', 'offsets', connector.request('GET', 'offsets').json())
-    assert connector.offset() == {'timestamp': 1577836802500, 'timestamp_nanos': 500_000_000}
+    assert connector.offset() == {'timestamp': 1577836802500, 'timestamp_nanos': 500_000_000, 'lossless': True}
     connector.resume()
     identity = eventually(lambda: connector.offset().get('source_identity'))
 

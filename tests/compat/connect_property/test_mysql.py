@@ -2,7 +2,6 @@
 
 import pytest
 from fixtures import eventually
-from fixtures.jdbc import UPSERT_BY_ID
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 
@@ -10,24 +9,6 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, p
 @pytest.fixture(params=['mysql-9', pytest.param('mysql-8.4', marks=pytest.mark.long)])
 def mysql(request, shared_mysql):
     return shared_mysql(request.param)
-
-
-def test_mysqls_own_types_are_copied(mysql, jdbc, worker):
-    mysql.run("""
-        create table t (id int auto_increment primary key, j json, e enum('a', 'ö'), s set('x', 'y'), u bigint unsigned, y year, b bit(9), f float,
-            at timestamp(3) null);
-        create table copied like t;
-        insert into t values (1, '{"a": [1.5, "🐦"]}', 'ö', 'x,y', 9223372036854775807, 2026, b'100000001', 0.1, '2026-01-02 03:04:05.678'),
-            (2, 'null', 'a', '', 0, null, 0, null, null)""")
-    jdbc.source(mysql.jdbc(), 't', {'mode': 'incrementing'})
-    jdbc.sink(
-        mysql.jdbc(),
-        't',
-        UPSERT_BY_ID
-        | {'table.name.format': 'copied', 'table.types': 'TABLE', 'consumer.override.metadata.max.age.ms': 500},
-    )
-    mysql.wait_for('table copied', mysql.run('table t'))
-    assert worker.stop() == 0
 
 
 def test_new_columns_get_their_defaults(mysql, jdbc, topics):

@@ -1,6 +1,7 @@
 """Whatever keeps rows, columns or changes from Debezium's PostgreSQL connector is reported."""
 
 import pytest
+from fixtures import eventually_equal
 from fixtures.debezium import required_settings
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
@@ -79,7 +80,7 @@ def test_uncaptured_child_table_is_logged(postgres, capture, worker):
 
 
 def test_null_from_before_a_not_null_constraint_arrives(postgres, capture):
-    cdc = capture(postgres, {'table.include.list': 'public.t', 'value.converter.replace.null.with.default': None})
+    cdc = capture(postgres, {'table.include.list': 'public.t'})
     cdc.topic('t').wait_for('{"id":1}')
     postgres.run(
         "begin; insert into t values (2, 'bolt', null); update t set cost = 1; alter table t alter cost set not null; commit"
@@ -87,15 +88,64 @@ def test_null_from_before_a_not_null_constraint_arrives(postgres, capture):
     cdc.topic('t').wait_for('"after":{"id":2,"label":"bolt","cost":null}')
 
 
-def test_new_and_re_created_tables_outside_a_filtered_publication_are_reported(postgres, capture):
-    cdc = capture(
-        postgres,
-        {**PUBLISHED, 'table.include.list': 'public.t,public.t[0-9]', 'publication.autocreate.mode': 'filtered'},
-    )
+def test_new_and_re_created_tables_are_published_and_read(postgres, capture):
+    cdc = capture(postgres, {'table.include.list': 'public.t,public.t[0-9]'})
     cdc.wait_for_snapshot()
-    postgres.run('create table t2 (id int primary key)')
-    cdc.wait_for('do not arrive, such as public.t2')
-    postgres.run('drop table t; create table t (id int primary key)')
-    cdc.wait_for('changes of public.t would never arrive', health='WAITING')
-    cdc.request('POST', 'tasks/0/restart')
-    cdc.wait_for('were not in the publication')
+    postgres.run('create table t2 (id int primary key); insert into t2 values (1)')
+    cdc.wait_until_in_sync('t2')
+    postgres.run('insert into t2 values (2)')
+    cdc.wait_until_in_sync('t2')
+    postgres.run('drop table t; create table t (id int primary key); insert into t values (5)')
+    eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r'])
+    cdc.wait_for(health='HEALTHY')
+
+
+def test_table_without_a_replica_identity_stays_writable_and_is_reported(postgres, capture):
+    postgres.run('create table keyless (n int); insert into keyless values (1)')
+    cdc = capture(postgres)
+    cdc.wait_for('such as public.keyless, because it has no replica identity', health='FAILING')
+    postgres.run('update keyless set n = 2; alter table keyless replica identity full')
+    cdc.topic('keyless').wait_for('"after":{"n":2}')
+    cdc.wait_for(health='HEALTHY')
+
+
+def test_publication_of_another_owner_is_not_extended(postgres, capture):
+    postgres.run('create table private (id int primary key); create publication dbz_publication for table t')
+    capture(postgres).wait_for('such as public.private, because the publication lacks it')
+    assert postgres.column('select tablename from pg_publication_tables') == ['t']
+
+
+def test_connectors_that_share_a_publication_keep_their_tables(postgres, capture):
+    postgres.run('create table u (id int primary key); insert into u values (1)')
+    shared = PUBLISHED | {'publication.autocreate.mode': 'filtered'}
+    first = capture(postgres, shared | {'table.include.list': 'public.t'}, name='first')
+    first.wait_for_snapshot()
+    capture(postgres, shared | {'table.include.list': 'public.u'}, name='second').wait_until_in_sync('u')
+    postgres.run('insert into t values (2)')
+    first.wait_until_in_sync('t')
+
+
+@pytest.mark.parametrize(('column', 'cause'), [('cost', 'not a text column'), ('label', 'in the key')])
+def test_column_that_cannot_be_masked_fails_the_task(postgres, capture, column, cause):
+    postgres.run('alter table t replica identity full')
+    cdc = capture(postgres, {'column.mask.with.3.chars': f'public.t.{column}', 'message.key.columns': 'public.t:label'})
+    cdc.wait_for(f'public.t.{column} cannot be masked, because it is {cause}', state='FAILED')
+    assert not cdc.topic('t').partitions()
+
+
+def test_stored_connector_keeps_its_schemas_and_fails_what_they_lack(postgres, capture):
+    postgres.run('alter table t add wait interval')
+    cdc = capture(postgres)
+    cdc.wait_for_snapshot()
+    cdc.stop()
+    as_debezium_stores_it = {name: value for name, value in cdc.offset().items() if name != 'lossless'}
+    cdc.request('PATCH', 'offsets', {'offsets': [{'partition': {'server': cdc.name}, 'offset': as_debezium_stores_it}]})
+    cdc.resume()
+    postgres.run("update t set wait = '1 second'")
+    cdc.topic('t').wait_for('"wait":1000000')
+    postgres.run("update t set wait = '1 mon'")
+    cdc.wait_for('interval.handling.mode=string', state='FAILED')
+    cdc.configure({'interval.handling.mode': 'string'})
+    cdc.topic('t').wait_for('"wait":"P0Y1M')
+    postgres.run("alter table t add area box; update t set area = '(1,1),(0,0)'")
+    cdc.wait_for('include.unknown.datatypes=text', state='FAILED')

@@ -90,7 +90,7 @@ def test_kafka_signals_start_read_only_and_blocking_snapshots(postgres, capture,
     postgres.run("""
         create table players (id int primary key, team int); insert into players select i, i % 3 from generate_series(1, 30) i;
         create table t (id int primary key); insert into t values (1), (2);
-        create table keyless (n int); insert into keyless values (1)""")
+        create table keyless (n int); alter table keyless replica identity full; insert into keyless values (1)""")
     cdc = capture(
         postgres,
         {

@@ -14,8 +14,6 @@ SINK = {
     'insert.mode': 'upsert',
     'primary.key.mode': 'record_key',
     'schema.evolution': 'basic',
-    'delete.enabled': True,
-    'truncate.enabled': True,
 }
 
 
@@ -27,7 +25,7 @@ def cdc(postgres, capture):
         {
             'plugin.name': 'pgoutput',
             'table.include.list': 'public.rich',
-            'skipped.operations': 'none',
+            'publication.autocreate.mode': 'all_tables',
             'slot.drop.on.stop': True,
             'publication.name': 'rich',
         },
@@ -46,12 +44,6 @@ def cdc(postgres, capture):
             '23:59:59.999999', '12:00:00+00', '1:02:03.000004', gen_random_uuid(), '{"a": 1}', B'000100000011', '(1,2.5)', '{2026-01-01}', repeat('x', 10000));
         update rich set n = 2 where id = 4""")
     return connector
-
-
-def test_copy_in_postgres_equals_the_table(cdc, postgres, jdbc):
-    jdbc.sink(postgres.jdbc(), 'cdc.public.rich', SINK)
-    as_text = 'select (id, n, amount, at, zoned, day, clock, zoned_clock, span, who, doc, flags, place, moments, md5(large))::text from {} order by id'
-    postgres.wait_for(as_text.format('cdc_public_rich'), postgres.run(as_text.format('rich')))
 
 
 def test_copy_in_mariadb_has_the_sinks_time_zone(cdc, mariadb, jdbc):

@@ -164,4 +164,4 @@ def test_changes_of_the_clock(start_postgres, jdbc, topics, sandbox, monkeypatch
     eventually_equal(lambda: ids(topics, 't'), [2, 1, 3])
     set_clock('2040-10-28T02:05Z')
     server.run('insert into t default values')
-    source.wait_for('Missed 1 row of public.t', health='FAILING')
+    eventually_equal(lambda: ids(topics, 't'), [2, 1, 3, 4])

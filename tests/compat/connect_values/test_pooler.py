@@ -16,7 +16,7 @@ def test_no_setting_stays_in_the_pool(postgres, jdbc, topics, sandbox):
 
     postgres.run("""
         alter database shop set bytea_output = 'escape'; alter database shop set timezone = 'Asia/Seoul';
-        create table t (id serial primary key, v bytea, at timestamptz); create table copy (like t)""")
+        create table t (id serial primary key, v bytea, at timestamptz(3)); create table copy (like t)""")
     port, config = sandbox.reserve_port(), postgres.sandbox.directory / 'pgbouncer.ini'
     config.write_text(
         f'[databases]\nshop = host={HOST} port={postgres.port} user=dohle password={PASSWORD}\n'

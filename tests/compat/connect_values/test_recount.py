@@ -1,4 +1,4 @@
-"""The source reports the rows that no wait can cover, and its remedy reads them."""
+"""The source reads the rows that no wait can cover, or reports that it may lack some."""
 
 import json
 import random
@@ -14,7 +14,7 @@ from .test_late_commits import MODES, copied, create_table, in_mode
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
 
 
-def test_rows_of_an_application_with_its_own_ids_and_clock(server, jdbc, worker, topics):
+def test_rows_of_an_application_with_its_own_ids_and_clock(server, jdbc, topics):
     """As with Hibernate's pooled ids, each instance of the application has a range, and stamps its rows itself."""
 
     def insert(*numbers):
@@ -29,26 +29,22 @@ def test_rows_of_an_application_with_its_own_ids_and_clock(server, jdbc, worker,
     server.run("delete from t where id = 1; update t set changed = '2020-01-02' where id = 2; update t set v = 'new'")
     insert(4, 5)
     for mode, source in sources.items():
-        source.wait_for('Missed 2 rows of', health='FAILING')
-        source.restart()
-        reason = source.wait_for('Missed 2 rows of', health='FAILING')['health_reason']
-        assert re.search(rf'(?m)^dohle_connect_task_missed_rows.connector="{source.name}".*t"}} 2$', worker.metrics())
-        source.stop()
-        source.request('PATCH', 'offsets', json.loads(re.search('{.*}', reason)[0]))
-        source.resume()
         eventually(lambda mode=mode: {'4', '5'} <= set(copied(topics, mode)))
         source.wait_for(health='HEALTHY')
+        assert [copied(topics, mode).count(value) for value in ('3', '4', '5', '51')] == [1] * 4
 
 
-def test_an_import_beyond_the_window_is_not_understated(postgres, jdbc, topics):
+def test_an_import_beyond_the_window_is_not_understated(postgres, jdbc, worker, topics):
     create_table(postgres)
     postgres.run("insert into t (v) values ('0')")
     source = jdbc.source(postgres.jdbc(), 't', in_mode('timestamp') | {'recount.max.rows': 10})
     source.wait_for(records=1)
     postgres.run("insert into t (v, changed) select i, now() - i * interval '1 hour' from generate_series(1, 99) i")
-    reason = source.wait_for('earlier ones may be missing too', health='FAILING')['health_reason']
+    source.wait_for('earlier ones may be missing', health='FAILING')
+    source.restart()
+    reason = source.wait_for('earlier ones may be missing', health='FAILING')['health_reason']
+    assert re.search(r'(?m)^dohle_connect_task_missed_rows.*t"} 1$', worker.metrics())
     remedy = json.loads(re.search('{.*}', reason)[0])
-    remedy['offsets'][0]['offset'] = None
     source.stop()
     source.request('PATCH', 'offsets', remedy)
     source.resume()
@@ -70,7 +66,7 @@ def change_rows(server, writer, seconds):
 
 
 @pytest.mark.long
-def test_concurrent_updates_deletes_and_restarts_raise_no_alarm(server, jdbc):
+def test_concurrent_updates_deletes_and_restarts_raise_no_alarm(server, jdbc, worker):
     create_table(server)
     server.run("insert into t (v) values ('first')")
     if server.flavor == 'mariadb':
@@ -94,7 +90,7 @@ def test_concurrent_updates_deletes_and_restarts_raise_no_alarm(server, jdbc):
         for source, count in zip(sources, counts, strict=True):
             eventually(source.summary, lambda summary, count=count: summary.get('records', 0) > count)
     server.run("insert into t values (-1, 'late', '2020-01-01')")
-    for source in sources[: len(MODES)]:
-        source.wait_for('Missed 1 row of')
-    for source in sources[len(MODES) :]:
+    eventually(lambda: worker.log.count('reading 1 rows of') == len(MODES))
+    assert worker.log.count('appeared after later rows') == len(MODES)
+    for source in sources:
         assert 'warning' not in source.wait_for(health='HEALTHY')

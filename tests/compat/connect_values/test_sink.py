@@ -100,3 +100,32 @@ def test_table_without_transactions_gets_each_row_once(mariadb, jdbc, topics):
     jdbc.sink(mariadb.jdbc(), 't', DEAD_LETTERS)
     mariadb.wait_for('select id from t order by id', [1, 3])
     topics['dead'].wait_for_count(1)
+
+
+@pytest.mark.parametrize('flavor', ['mariadb', 'mysql'])
+def test_upsert_does_not_overwrite_a_row_with_the_same_unique_value(flavor, request, jdbc, topics):
+    server = request.getfixturevalue(flavor)
+    server.run("create table t (id int primary key, v varchar(9) unique); insert into t values (1, 'A')")
+    topics['t'].write(rows('string', (2, 'a'), (3, 'b'), (3, 'c')))
+    jdbc.sink(server.jdbc(), 't', UPSERT_BY_ID | DEAD_LETTERS)
+    server.wait_for('select id, v from t order by id', [(1, 'A'), (3, 'c')])
+    topics['dead'].wait_for('"id": 2', 'the same value in a unique index')
+
+
+def test_placeholder_keeps_a_value_but_cannot_create_its_row(postgres, jdbc, topics):
+    postgres.run("create table t (id int primary key, v text not null); insert into t values (1, 'large')")
+    topics['t'].write(rows('string', (1, '__debezium_unavailable_value'), (2, '__debezium_unavailable_value')))
+    jdbc.sink(postgres.jdbc(), 't', UPSERT_BY_ID | DEAD_LETTERS)
+    topics['dead'].wait_for('"id": 2', 'lacks the row')
+    assert (topics['dead'].count(), postgres.run('table t')) == (1, [(1, 'large')])
+
+
+def test_repeated_placeholder_of_a_deleted_row_is_harmless(postgres, jdbc, topics):
+    postgres.run('create table t (id int primary key, v text not null)')
+    large, other = rows('string', (1, '__debezium_unavailable_value'), (2, 'b'))
+    topics['t'].write([large], key='1')
+    topics.producer.produce('t', None, key='1')
+    topics['t'].write([other], key='2')
+    settings = {'pk.mode': 'record_key', 'delete.enabled': True, 'key.converter': 'StringConverter'}
+    jdbc.sink(postgres.jdbc(), 't', UPSERT_BY_ID | settings)
+    postgres.wait_for('select id from t', [2])

@@ -118,3 +118,54 @@ def test_memory_is_bounded_by_bytes(postgres, mariadb, jdbc, topics, worker):
     topics['mariadb-wide'].wait_for_count(1500)
     if not os.environ.get('DOHLE_SANITIZER'):
         assert worker.peak_memory_mib() - before_mib < 150
+
+
+def test_rows_in_the_hour_that_summer_time_skips_arrive_unchanged(postgres, jdbc, topics):
+    def insert(*times):
+        postgres.run('insert into t (changed) values ' + ', '.join(f"('2025-03-30 {time}')" for time in times))
+
+    postgres.run('create table t (id serial, changed timestamp not null)')
+    insert('01:50', '02:05')
+    settings = BY_TIME | {'mode': 'timestamp+incrementing', 'db.timezone': 'Europe/Berlin', 'recount.max.rows': 0}
+    source = jdbc.source(postgres.jdbc(), 't', settings)
+    topics['t'].wait_for('"2025-03-30T00:50:00.000000Z"')
+    topics['t'].wait_for('"2025-03-30T02:05:00.000000"')
+    insert('02:15')
+    topics['t'].wait_for('T02:15')
+    assert topics['t'].count() == 3
+    source.restart()
+    insert('02:30')
+    topics['t'].wait_for('T02:30')
+
+
+def test_stored_source_keeps_milliseconds_and_fails_a_finer_value(postgres, jdbc, topics):
+    postgres.run("create table t (id int, v timestamp); insert into t values (1, '1970-01-01')")
+    source = jdbc.source(postgres.jdbc(), 't', BY_ID)
+    topics['t'].wait_for('IsoTimestamp')
+    source.restart()
+    postgres.run("insert into t values (2, '1970-01-01 00:00:00.000002')")
+    topics['t'].wait_for('00.000002Z')
+
+    source.stop()
+    as_confluent_stores_it = {'partition': {'protocol': '1', 'table': 'public.t'}, 'offset': {'incrementing': 2}}
+    source.request('PATCH', 'offsets', {'offsets': [as_confluent_stores_it]})
+    postgres.run("insert into t values (3, '1970-01-01 00:00:00.003'), (4, '1970-01-01 00:00:00.004004')")
+    source.resume()
+    source.wait_for('timestamp.granularity=lossless', state='FAILED')
+    topics['t'].wait_for('{"id":3,"v":3}')
+    source.configure({'timestamp.granularity': 'connect_logical'})
+    topics['t'].wait_for('{"id":4,"v":4}')
+
+
+def test_protobuf_subject_without_labels_keeps_its_schema_and_fails_a_null(postgres, jdbc, private_broker):
+    postgres.run('create table t (id int not null, v int); insert into t values (1, 1)')
+    converter = {
+        'value.converter': 'io.confluent.connect.protobuf.ProtobufConverter',
+        'value.converter.schema.registry.url': private_broker.start_registry().url,
+        'value.converter.optional.for.nullables': False,
+    }
+    source = jdbc.source(postgres.jdbc(), 't', BY_ID | converter)
+    source.wait_for(records=1)
+    source.restart({'value.converter.optional.for.nullables': None})
+    postgres.run('insert into t values (2, null)')
+    source.wait_for('optional.for.nullables=true registers', state='FAILED')

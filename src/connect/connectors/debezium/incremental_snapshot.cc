@@ -152,8 +152,6 @@ IncrementalSnapshot::IncrementalSnapshot(const Config& config, const Envelope& e
   if (const std::size_t dot = name.find('.'); dot != std::string::npos) {
     signal_table_ = {name.substr(0, dot), name.substr(dot + 1)};
     signal_topic_ = table_topic(envelope.style(), signal_table_.schema, signal_table_.table);
-  } else if (!has_signal_channel(config, "kafka")) {
-    return;
   }
   if (offset.find("incremental_snapshot_collections") != nullptr) {
     gap_warning_ = "An incremental snapshot that Debezium began cannot be resumed; send its signal again";
@@ -378,6 +376,10 @@ std::optional<LogPosition> IncrementalSnapshot::awaited_position() const {
 
 bool IncrementalSnapshot::is_blocking_snapshot_due(const ChangeLog& changes) const {
   return blocking_after_ && changes.converted_up_to() >= *blocking_after_;
+}
+
+void IncrementalSnapshot::request_blocking_snapshot(const TableName& table) {
+  if (std::ranges::find(blocking_, table, &ChunkQuery::table) == blocking_.end()) blocking_.push_back({.table = table});
 }
 
 void IncrementalSnapshot::end_blocking_snapshot() {

@@ -98,6 +98,7 @@ RecordStyle RecordStyle::of(const Config& config, std::string_view connector, co
           .with_transactions = config.flag("provide.transaction.metadata"),
           .with_context_headers = config.flag("extended.headers.enabled"),
           .skips_unchanged = config.flag("skip.messages.without.change"),
+          .tolerates_unmasked = config.is("unmaskable.column.handling.mode", "warn"),
           .skipped = std::move(skipped)};
 }
 
@@ -116,8 +117,15 @@ TableLayout::TableLayout(std::string schema_name, std::string table_name, const 
   Schema value{.type = Type::kStruct, .optional = true, .name = name + ".Value"};
   for (std::size_t i = 0; i < columns.size(); ++i) {
     const SourceColumn& column = columns[i];
-    if (!column.schema || !filter.takes_column(schema, table, column.name)) continue;
-    value.fields.push_back(add_value_column(i, column, *column.schema, filter, style));
+    if (!filter.takes_column(schema, table, column.name)) continue;
+    if (column.schema) {
+      value.fields.push_back(add_value_column(i, column, *column.schema, filter, style));
+    } else if (style.modes.unknown_types == ValueModes::UnknownTypes::kFail) {
+      problem = fmt::format(
+          "{}.{}.{} has a type that the topic's schema leaves out; include.unknown.datatypes=text "
+          "adds the column, and false omits it",
+          schema, table, column.name);
+    }
   }
   std::vector<std::string> key_names = filter.key_columns(schema, table, to_vector(columns, &SourceColumn::name));
   if (key_names.empty()) key_names = primary_key;
@@ -126,7 +134,15 @@ TableLayout::TableLayout(std::string schema_name, std::string table_name, const 
     const auto column = std::ranges::find(columns, key_name, &SourceColumn::name);
     if (column == columns.end()) continue;
     const std::optional<Schema>& field = column->schema;
-    if (!field) continue;
+    if (!field) {
+      problem = fmt::format(
+          "the key would lack {}.{}.{}, whose type is unknown; set include.unknown.datatypes=text, or "
+          "name other message.key.columns",
+          schema, table, key_name);
+      continue;
+    }
+    if (const ColumnMask* mask = filter.mask(schema, table, key_name); mask != nullptr && !mask->is_truncation())
+      note_unmasked(key_name, "it is in the key; name other message.key.columns", style);
     key_.push_back(static_cast<std::size_t>(column - columns.begin()));
     needed_[key_.back()] = true;
     key.fields.push_back({adjusted(key_name, style.field_names, false), std::make_shared<const Schema>(*field)});
@@ -135,6 +151,15 @@ TableLayout::TableLayout(std::string schema_name, std::string table_name, const 
   const auto is_in_record_key = [&](const std::string& column) { return std::ranges::count(key_names, column) > 0; };
   if (!std::ranges::all_of(primary_key, is_in_record_key)) find_identity_fields(columns, primary_key, value);
   envelope = envelope_schema(name + ".Envelope", std::make_shared<const Schema>(std::move(value)), style.source_schema);
+}
+
+void TableLayout::note_unmasked(const std::string& column, std::string_view why, const RecordStyle& style) {
+  const std::string text = fmt::format("{}.{}.{} cannot be masked, because {}", schema, table, column, why);
+  if (style.tolerates_unmasked) {
+    log::warn("connect", "{}", text);
+  } else {
+    problem = text + ". unmaskable.column.handling.mode=warn publishes it unmasked";
+  }
 }
 
 void TableLayout::find_identity_fields(const std::vector<SourceColumn>& columns,
@@ -153,9 +178,8 @@ Field TableLayout::add_value_column(std::size_t index, const SourceColumn& colum
     if (field.type == Type::kString || (field.type == Type::kBytes && !field.name && asked->is_truncation())) {
       mask = *asked;
       has_masks_ = true;
-    } else {
-      log::warn("connect", "{}.{}.{} is not a text column, so it is not masked; column.exclude.list leaves it out",
-                schema, table, column.name);
+    } else if (!asked->is_truncation()) {
+      note_unmasked(column.name, "it is not a text column; column.exclude.list leaves it out", style);
     }
     asked->mark(field, column.longest);
   } else if (filter.propagates_type(schema, table, column.name, column.type_name)) {

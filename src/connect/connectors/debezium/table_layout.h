@@ -30,8 +30,9 @@ struct RecordStyle {
   bool with_tombstones = true;
   bool with_transactions = false;
   bool with_context_headers = true;
-  bool skips_unchanged = false;  // skip.messages.without.change
-  std::string skipped = "t";     // one letter for each operation without records
+  bool skips_unchanged = false;     // skip.messages.without.change
+  bool tolerates_unmasked = false;  // unmaskable.column.handling.mode=warn
+  std::string skipped = "t";        // one letter for each operation without records
 
   // `source_fields` follow the fields that the "source" block of every connector has.
   [[nodiscard]] static RecordStyle of(const Config& config, std::string_view connector,
@@ -62,7 +63,7 @@ struct RowImage {
 
 class TableLayout {
  public:
-  // As in Debezium, column lists and masks apply to the value only, never to the key.
+  // As in Debezium, column lists and masks apply to the value only, never to the key. See `problem`.
   TableLayout(std::string schema_name, std::string table_name, const std::vector<SourceColumn>& columns,
               const std::vector<std::string>& primary_key, const CaptureFilter& filter, const RecordStyle& style);
 
@@ -73,6 +74,8 @@ class TableLayout {
   SchemaRef envelope;
   // The value's fields with the primary key, if message.key.columns gives several rows the same key. Otherwise empty.
   std::vector<std::string> identity_fields;
+  // Unless it is empty, the table must have no records: they would reveal a masked column, or lack a column.
+  std::string problem;
 
   // Whether the key or the value contains the column. Other columns need not be read.
   [[nodiscard]] bool needs(std::size_t column) const { return needed_[column]; }
@@ -94,6 +97,7 @@ class TableLayout {
   [[nodiscard]] Field add_value_column(std::size_t index, const SourceColumn& column, Schema field,
                                        const CaptureFilter& filter, const RecordStyle& style);
 
+  void note_unmasked(const std::string& column, std::string_view why, const RecordStyle& style);
   void find_identity_fields(const std::vector<SourceColumn>& columns, const std::vector<std::string>& primary_key,
                             const Schema& value);
 

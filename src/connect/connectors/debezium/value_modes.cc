@@ -28,13 +28,15 @@ ValueModes ValueModes::of(const Config& config) {
               {"adaptive", "adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"}),
           .binary = mode_of<Binary>(config, "binary.handling.mode", {"bytes", "base64", "base64-url-safe", "hex"}),
           .intervals_as_text = word(config, "interval.handling.mode") == "string",
+          .approximates_months = word(config, "interval.handling.mode") == "numeric",
           .hstore_as_map = word(config, "hstore.handling.mode") == "map",
-          .with_unknown_types = config.flag("include.unknown.datatypes"),
+          .unknown_types = mode_of<UnknownTypes>(config, "include.unknown.datatypes", {"false", "true", "text", ""}),
           .money_digits = static_cast<std::int32_t>(config.number("money.fraction.digits")),
           .placeholder = config.text("unavailable.value.placeholder"),
           .has_precise_unsigned = config.is("bigint.unsigned.handling.mode", "precise"),
           .adjusts_years = config.flag("enable.time.adjuster"),
-          .tolerates_failures = !config.is("event.converting.failure.handling.mode", "fail")};
+          .tolerates_failures = !config.is("event.converting.failure.handling.mode", "fail"),
+          .zero_dates = mode_of<ZeroDates>(config, "zero.date.handling.mode", {"fail", "null", "epoch"})};
 }
 
 Schema semantic_schema(Type type, std::string_view name) {

@@ -17,18 +17,22 @@ struct ValueModes {
   enum class Numbers : std::uint8_t { kPrecise, kDouble, kString };
   enum class Times : std::uint8_t { kAdaptive, kMicroTime, kConnect, kIso, kMicros, kNanos };
   enum class Binary : std::uint8_t { kBytes, kBase64, kBase64Url, kHex };
+  enum class UnknownTypes : std::uint8_t { kOmit, kBytes, kText, kFail };
+  enum class ZeroDates : std::uint8_t { kFail, kNull, kEpoch };  // in a NOT NULL column
   Numbers numbers = Numbers::kPrecise;
   Times times = Times::kAdaptive;
   Binary binary = Binary::kBytes;
   bool intervals_as_text = false;
+  bool approximates_months = true;  // interval.handling.mode=numeric is set
   bool hstore_as_map = false;
-  bool with_unknown_types = false;
+  UnknownTypes unknown_types = UnknownTypes::kOmit;
   std::int32_t money_digits = 2;
   std::string placeholder = "__debezium_unavailable_value";  // for large values that are not sent again
   // Only for MySQL and MariaDB.
   bool has_precise_unsigned = false;  // bigint.unsigned.handling.mode=precise
   bool adjusts_years = false;         // enable.time.adjuster
   bool tolerates_failures = false;    // event.converting.failure.handling.mode is not fail
+  ZeroDates zero_dates = ZeroDates::kEpoch;
 
   [[nodiscard]] static ValueModes of(const Config& config);
 };

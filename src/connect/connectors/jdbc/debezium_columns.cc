@@ -37,6 +37,8 @@ constexpr auto kSemanticTypes = std::to_array<SemanticType>({
     {"io.debezium.time.MicroTime", ValueForm::kTime, "TIME(6)", "TIME(6)", 1000},
     {"io.debezium.time.NanoTime", ValueForm::kTime, "TIME(6)", "TIME(6)"},
     {"io.debezium.time.ZonedTimestamp", ValueForm::kUnchanged, "TIMESTAMPTZ(6)", "DATETIME(6)"},
+    {"io.debezium.time.IsoTimestamp", ValueForm::kUnchanged, "TIMESTAMP(6)", "DATETIME(6)"},
+    {"io.debezium.time.IsoTime", ValueForm::kIsoTime, "TIME(6)", "TIME(6)"},
     {"io.debezium.time.ZonedTime", ValueForm::kZonedTime, "TIMETZ(6)", "TIME(6)"},
     {"io.debezium.time.MicroDuration", ValueForm::kDuration, "INTERVAL", ""},
     {"io.debezium.time.Interval", ValueForm::kUnchanged, "INTERVAL", ""},
@@ -56,6 +58,10 @@ std::string_view type_in(DebeziumColumn::Target::Kind database, const SemanticTy
   using enum DebeziumColumn::Target::Kind;
   if (database == kPostgres) return type.in_postgres;
   if (database == kMariaDb) return type.in_mariadb;
+  if (database == kSqlite) {
+    if (type.form == ValueForm::kUnchanged && type.in_mariadb == "DATETIME(6)") return "TIMESTAMP";
+    return type.form == ValueForm::kIsoTime ? "TIME" : "";
+  }
   const auto either = [&](std::string_view oracle, std::string_view sql_server) {
     return database == kOracle ? oracle : sql_server;
   };
@@ -119,11 +125,36 @@ Result<Value> time_in_zone(const Schema& schema, std::string_view text, const Ti
   const auto offset = TimeZone::fixed_offset_seconds(text.substr(end));
   const auto micros = parse_timestamp("1970-01-01 " + std::string(text.substr(0, end)));
   if (!offset || !micros) return invalid_for(schema);
-  const std::int64_t local = *micros - std::int64_t{*offset} * 1'000'000 + zone.local_of(0);
-  return time_of_day_text(local - day_of(local) * kMicrosOfDay);
+  const std::int64_t shift = zone.local_of(0) - (std::int64_t{*offset} * 1'000'000);
+  if (shift == 0) return text.substr(0, end);  // also 24:00:00
+  constexpr std::size_t kThroughMicros = std::string_view("00:00:00.000000").size();
+  DOHLE_ASSIGN(std::string out, time_of_day_text(*micros + shift - (day_of(*micros + shift) * kMicrosOfDay)));
+  return out.append(text.substr(0, end).substr(std::min(end, kThroughMicros)));
 }
 
 }  // namespace
+
+bool is_unavailable(const Value& value) {
+  constexpr std::string_view kInHstore = R"({"__debezium_unavailable_value":"__debezium_unavailable_value"})";
+  constexpr std::string_view kInUuidArray = "b68a35a7-17ad-35b3-af2a-ae46edb4545a";  // Java's name-based UUID of it
+  if (const auto* text = value.as<std::string>()) return *text == kUnavailableValue || *text == kInHstore;
+  if (const auto* octets = value.as<Value::Octets>()) return octets->bytes == kUnavailableValue;
+  if (const auto* list = value.as<Value::List>()) {
+    if (list->size() == 1) return is_unavailable(list->front()) || list->front() == Value(kInUuidArray);
+    // An array of integers has one byte in each element.
+    return std::ranges::equal(*list, kUnavailableValue,
+                              [](const Value& element, char byte) { return element == Value(std::int64_t{byte}); });
+  }
+  const auto* map = value.as<Value::Map>();
+  return map != nullptr && map->size() == 1 && is_unavailable(map->front().key);
+}
+
+DebeziumColumn::Target DebeziumColumn::Target::of(const Dialect& dialect, const TimeZone& zone) {
+  if (&dialect == &mariadb_dialect()) return {Kind::kMariaDb, zone};
+  if (&dialect == &sqlite_dialect()) return {Kind::kSqlite, {}};
+  if (&dialect == &oracle_dialect()) return {Kind::kOracle, zone};
+  return {&dialect == &sql_server_dialect() ? Kind::kSqlServer : Kind::kPostgres, zone};
+}
 
 Result<DebeziumColumn> DebeziumColumn::of(const SchemaRef& schema, const Target& target) {
   DebeziumColumn out;
@@ -174,6 +205,8 @@ Result<Value> DebeziumColumn::convert(const Value& value) const {
     if (form_ == Form::kTimestamp || form_ == Form::kTime) return time_value(*number);
   } else if (const auto* text = value.as<std::string>(); text != nullptr && form_ == Form::kZonedTime) {
     return target_.is_postgres() ? value : time_in_zone(*original_, *text, target_.zone);
+  } else if (text != nullptr && form_ == Form::kIsoTime) {
+    return time_in_zone(*original_, *text, target_.zone);
   } else if (const auto* octets = value.as<Value::Octets>(); octets != nullptr && form_ == Form::kBits) {
     return bits_value(octets->bytes);
   } else if (const auto* map = value.as<Value::Map>(); map != nullptr && form_ == Form::kMap) {

@@ -5,22 +5,30 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include <base/result.h>
 #include <connect/schema.h>
 
+#include "sql/dialects/dialect.h"
 #include "sql/types/time_zone.h"
 
 namespace dohle::connect {
 
+// What Debezium sends for a large value that an update did not change.
+inline constexpr std::string_view kUnavailableValue = "__debezium_unavailable_value";
+// Also in the forms that it has for bytes, arrays and maps.
+[[nodiscard]] bool is_unavailable(const Value& value);
+
 class DebeziumColumn {
  public:
   struct Target {
-    enum class Kind : std::uint8_t { kPostgres, kMariaDb, kOracle, kSqlServer };
+    enum class Kind : std::uint8_t { kPostgres, kMariaDb, kOracle, kSqlServer, kSqlite };
     Kind kind = Kind::kPostgres;
     TimeZone zone = {};  // use.time.zone
 
     [[nodiscard]] bool is_postgres() const { return kind == Kind::kPostgres; }
+    [[nodiscard]] static Target of(const Dialect& dialect, const TimeZone& zone);
   };
 
   // Fails if the field's default value cannot be converted.
@@ -36,6 +44,7 @@ class DebeziumColumn {
     kTimestamp,
     kTime,
     kZonedTime,
+    kIsoTime,
     kDuration,
     kDecimalStruct,
     kBits,

@@ -7,32 +7,15 @@
 #include <fmt/format.h>
 
 #include "connectors/jdbc/sink_table.h"
+#include "data/change_envelope.h"
 
 namespace dohle::connect {
 namespace {
 
-// What Debezium sends for a large value that an update did not change.
-bool is_unavailable(const Value& value) {
-  constexpr std::string_view kPlaceholder = "__debezium_unavailable_value";
-  constexpr std::string_view kInHstore = R"({"__debezium_unavailable_value":"__debezium_unavailable_value"})";
-  constexpr std::string_view kInUuidArray = "b68a35a7-17ad-35b3-af2a-ae46edb4545a";  // Java's name-based UUID of it
-  if (const auto* list = value.as<Value::List>()) {
-    if (list->size() == 1) return is_unavailable(list->front()) || list->front() == Value(kInUuidArray);
-    // An array of integers has one byte in each element.
-    return std::ranges::equal(*list, kPlaceholder,
-                              [](const Value& element, char byte) { return element == Value(std::int64_t{byte}); });
-  }
-  if (const auto* map = value.as<Value::Map>()) return map->size() == 1 && is_unavailable(map->front().key);
-  const auto* text = value.as<std::string>();
-  const auto* octets = value.as<Value::Octets>();
-  return (text != nullptr && (*text == kPlaceholder || *text == kInHstore)) ||
-         (octets != nullptr && octets->bytes == kPlaceholder);
-}
-
 bool is_change_event(const SchemaAndValue& value) {
   if (!value.schema || value.value.as<Value::Struct>() == nullptr || !value.schema->field("op")) return false;
   const Schema& schema = *value.schema;
-  return schema.name ? schema.name->ends_with(".Envelope") : schema.field("after").has_value();
+  return schema.name ? is_envelope(schema) : schema.field("after").has_value();
 }
 
 // A field of a struct, without a copy; null if there is none.
@@ -48,6 +31,10 @@ FieldView view_field(const SchemaRef& schema, const Value& value, std::string_vi
   return {schema->fields[*index].schema, &fields->fields[*index]};
 }
 
+std::optional<bool> optional_flag(const Config& config, std::string_view key) {
+  return config.text(key).empty() ? std::nullopt : std::optional(config.flag(key));
+}
+
 SchemaAndValue struct_of(const std::vector<Header>& parts) {
   Schema schema{.type = Type::kStruct};
   Value::Struct fields;
@@ -60,7 +47,7 @@ SchemaAndValue struct_of(const std::vector<Header>& parts) {
 
 }  // namespace
 
-DebeziumRecords::DebeziumRecords(const Config& config, DebeziumColumn::Target target)
+DebeziumRecords::DebeziumRecords(const Config& config, DebeziumColumn::Target target, PartitionCount partition_count)
     : target_(target),
       table_format_(
           config.text(config.text("table.name.format").empty() ? "collection.name.format" : "table.name.format")),
@@ -68,8 +55,48 @@ DebeziumRecords::DebeziumRecords(const Config& config, DebeziumColumn::Target ta
       key_fields_(config.list("primary.key.fields")),
       included_(config.list("field.include.list")),
       excluded_(config.list("field.exclude.list")),
-      deletes_(config.flag("delete.enabled")),
-      truncates_(config.flag("truncate.enabled")) {}
+      deletes_(optional_flag(config, "delete.enabled")),
+      truncates_(optional_flag(config, "truncate.enabled")),
+      has_insert_mode_(!config.text("insert.mode").empty()),
+      has_one_topic_(config.list("topics").size() == 1),
+      partition_count_(std::move(partition_count)) {}
+
+Result<bool> DebeziumRecords::applies(char operation, const SinkRecord& record) const {
+  if (operation == 'u' && !has_insert_mode_) {
+    return fail(Errc::kMalformed,
+                "an update needs insert.mode=upsert with a primary.key.mode; insert.mode=insert adds a row for it");
+  }
+  if (operation != 'd' && operation != 't') return true;
+  if (operation == 't' && truncates_) return *truncates_;
+  if (deletes_ && (operation == 'd' || !*deletes_)) return *deletes_;
+  if (!key_mode_.starts_with("record_")) {
+    return fail(Errc::kMalformed, operation == 'd'
+                                      ? "a delete needs primary.key.mode=record_key; delete.enabled=false skips it"
+                                      : "set truncate.enabled: true empties the table, and false skips a truncation");
+  }
+  if (operation == 't') DOHLE_TRY(check_truncation(record));
+  return true;
+}
+
+// Emptying the table is right only if it has the rows of this one table, and all of them in order.
+Result<> DebeziumRecords::check_truncation(const SinkRecord& record) const {
+  const std::string topic(record.original_topic.empty() ? record.topic : record.original_topic);
+  const FieldView source = view_field(record.value.schema, record.value.value, "source");
+  const auto* table = view_field(source.schema, *source.value, "table").value->as<std::string>();
+  const bool has_own_table = has_one_topic_ || (topic == record.topic && table_format_.contains("${topic}"));
+  std::string_view doubt;
+  if (!has_own_table || table == nullptr || !topic.ends_with(*table)) {
+    doubt = "the target may also have the rows of other tables";
+  } else if (partition_count_) {
+    DOHLE_ASSIGN(const std::size_t partitions, partition_count_(topic));
+    if (partitions > 1) doubt = "its order is unknown among the changes in the topic's other partitions";
+  }
+  if (doubt.empty()) return {};
+  return fail(Errc::kMalformed,
+              fmt::format("a truncation is not applied, because {}; truncate.enabled=true empties the "
+                          "table anyway, and false skips the truncation",
+                          doubt));
+}
 
 Result<std::optional<SinkRecord>> DebeziumRecords::convert(const SinkRecord& record) {
   const SchemaAndValue& value = record.value;
@@ -80,7 +107,9 @@ Result<std::optional<SinkRecord>> DebeziumRecords::convert(const SinkRecord& rec
   const Value operation = is_event ? *view_field(value.schema, value.value, "op").value : Value();
   const bool is_delete = value.value.is_null() || operation == Value("d");
   const bool is_truncate = operation == Value("t");
-  if ((is_delete && !deletes_) || (is_truncate && !truncates_)) return std::nullopt;
+  const auto* letter = operation.as<std::string>();
+  DOHLE_ASSIGN(const bool is_applied, applies(is_delete ? 'd' : (letter != nullptr ? (*letter)[0] : 'c'), record));
+  if (!is_applied) return std::nullopt;
   // A tombstone has no row to take the key from; the delete event before it had.
   if (value.value.is_null() && key_mode_ == "record_value") return std::nullopt;
   DOHLE_ASSIGN(std::optional<std::string> table, table_of(record, is_event));
@@ -190,25 +219,19 @@ Result<SchemaAndValue> DebeziumRecords::project(const SchemaRef& schema, const V
                 "the record has no row with a schema: JsonConverter gives one with schemas.enable=true");
   }
   DOHLE_ASSIGN(const Projection* projection, projection_of(schema, topic, is_key));
-  SchemaRef out_schema = projection->schema;
   Value::Struct out;
   out.fields.reserve(projection->fields.size());
   for (std::size_t i = 0; i < projection->fields.size(); ++i) {
     const Value& field = fields->fields[projection->fields[i]];
-    if (!is_key && is_unavailable(field)) {  // the column keeps its value
-      Schema without = *out_schema;
-      without.fields.erase(without.fields.begin() + static_cast<std::ptrdiff_t>(out.fields.size()));
-      out_schema = std::make_shared<const Schema>(std::move(without));
-      continue;
-    }
-    auto converted = projection->columns[i].convert(field);
+    const bool is_placeholder = !is_key && is_unavailable(field);
+    auto converted = is_placeholder ? Value(kUnavailableValue) : projection->columns[i].convert(field);
     if (!converted) {
       return fail(Errc::kMalformed,
                   fmt::format("column {}: {}", projection->schema->fields[i].name, converted.error().message));
     }
     out.fields.push_back(std::move(*converted));
   }
-  return SchemaAndValue{std::move(out_schema), std::move(out)};
+  return SchemaAndValue{projection->schema, std::move(out)};
 }
 
 }  // namespace dohle::connect

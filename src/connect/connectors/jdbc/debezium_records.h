@@ -2,6 +2,8 @@
 // table, the key its primary key, and the value the row. No I/O.
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,8 +16,9 @@ namespace dohle::connect {
 
 class DebeziumRecords {
  public:
-  // From the settings of Debezium's JDBC sink.
-  DebeziumRecords(const Config& config, DebeziumColumn::Target target);
+  using PartitionCount = std::function<Result<std::size_t>(const std::string& topic)>;
+  // From the settings of Debezium's JDBC sink. `partition_count` is called for a truncate event, and may block.
+  DebeziumRecords(const Config& config, DebeziumColumn::Target target, PartitionCount partition_count = {});
 
   // Nothing for a record that the settings skip. kMalformed for one that cannot be written.
   [[nodiscard]] Result<std::optional<SinkRecord>> convert(const SinkRecord& record);
@@ -31,6 +34,9 @@ class DebeziumRecords {
     SchemaRef schema = {};
   };
 
+  // Whether a change is written. kMalformed if neither that nor skipping it is known to be right.
+  [[nodiscard]] Result<bool> applies(char operation, const SinkRecord& record) const;
+  [[nodiscard]] Result<> check_truncation(const SinkRecord& record) const;
   [[nodiscard]] Result<std::optional<std::string>> table_of(const SinkRecord& record, bool is_event) const;
   [[nodiscard]] Result<SchemaAndValue> key_of(const SinkRecord& record, const SchemaRef& row_schema, const Value& row);
   [[nodiscard]] Result<SchemaAndValue> project(const SchemaRef& schema, const Value& value, const std::string& topic,
@@ -44,8 +50,11 @@ class DebeziumRecords {
   std::vector<std::string> key_fields_;
   std::vector<std::string> included_;  // "field" or "topic:field"
   std::vector<std::string> excluded_;
-  bool deletes_;
-  bool truncates_;
+  std::optional<bool> deletes_;  // nothing: not set
+  std::optional<bool> truncates_;
+  bool has_insert_mode_;
+  bool has_one_topic_;
+  PartitionCount partition_count_;
   std::vector<Projection> projections_;
 };
 

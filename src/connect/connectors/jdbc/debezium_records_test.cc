@@ -53,13 +53,14 @@ std::string converted_text(Schema schema, const Value& value, const DebeziumColu
   return out ? to_text(SchemaAndValue{{}, *out}) : out.error().message;
 }
 
-TEST(DebeziumRecords, OmitsThePlaceholderOfEachType) {
+TEST(DebeziumRecords, RecognizesThePlaceholderOfEachType) {
   const std::string placeholder = "__debezium_unavailable_value";
   for (const Value& value :
        Value::List{Value::List(placeholder.begin(), placeholder.end()), Value::Map{{placeholder, placeholder}},
                    R"({"__debezium_unavailable_value":"__debezium_unavailable_value"})",
                    Value::List{Value("b68a35a7-17ad-35b3-af2a-ae46edb4545a")}}) {
-    EXPECT_THAT(outcome_of(change_event("u", {}, Value::Struct{{1, value}}), {}), testing::EndsWith("Struct{id=1}"));
+    EXPECT_THAT(outcome_of(change_event("u", {}, Value::Struct{{1, value}}), {{"insert.mode", "upsert"}}),
+                testing::EndsWith("note=" + placeholder + "}"));
   }
 }
 
@@ -75,14 +76,14 @@ TEST(DebeziumRecords, TakesTheKeyFromWhereTheModeSays) {
   EXPECT_THAT(with("record_key", "id,other"), HasSubstr("lacks fields"));
 }
 
-TEST(DebeziumRecords, DeletesAndTruncatesOnlyIfEnabled) {
+TEST(DebeziumRecords, DeletesAndTruncatesUnlessDisabled) {
   const SinkRecord removal = change_event("d", Value::Struct{{2, "x"}}, {});
   SinkRecord tombstone = removal;
   tombstone.value = {};
-  PropertyMap settings{{"primary.key.mode", "record_key"}};
+  PropertyMap settings{{"primary.key.mode", "record_key"}, {"delete.enabled", "false"}};
   for (const SinkRecord& record : {removal, tombstone, change_event("t", {}, {})})
     EXPECT_EQ(outcome_of(record, settings), "skipped");
-  settings["delete.enabled"] = settings["truncate.enabled"] = "true";
+  settings.erase("delete.enabled");
   EXPECT_EQ(outcome_of(removal, settings), "shop_public_items Struct{id=1} null");
   EXPECT_EQ(outcome_of(tombstone, settings), "shop_public_items Struct{id=1} null");
   EXPECT_EQ(outcome_of(change_event("t", {}, {}), settings), "shop_public_items truncate");
@@ -97,7 +98,14 @@ TEST(DebeziumRecords, ChoosesTableAndFields) {
                                         {"field.exclude.list", "shop.public.items:note,other:id"}}),
             "copy.items_1 null Struct{id=1}");
   EXPECT_THAT(outcome_of(insert_event(), {{"table.name.format", "${source.db}"}}), HasSubstr("no source.db"));
-  EXPECT_EQ(outcome_of(insert_event("__debezium_unavailable_value"), {}), "shop_public_items null Struct{id=1}");
+}
+
+TEST(DebeziumRecords, FailsAChangeThatItCanNeitherApplyNorSkip) {
+  EXPECT_THAT(outcome_of(change_event("u", {}, Value::Struct{{1, "x"}}), {}), HasSubstr("insert.mode=upsert"));
+  EXPECT_THAT(outcome_of(change_event("d", Value::Struct{{1, "x"}}, {}), {}), HasSubstr("delete.enabled=false"));
+  EXPECT_THAT(outcome_of(change_event("t", {}, {}), {}), HasSubstr("truncate.enabled"));
+  const PropertyMap merging{{"primary.key.mode", "record_key"}, {"topics", "a,b"}, {"collection.name.format", "all"}};
+  EXPECT_THAT(outcome_of(change_event("t", {}, {}), merging), HasSubstr("rows of other tables"));
 }
 
 TEST(DebeziumColumn, ConvertsTimesExactly) {

@@ -43,8 +43,8 @@ const ConfigKeys& debezium_sink_keys() {
       {.name = "connection.username", .otherwise = "", .about = "The database user."},
       {.name = "connection.password", .type = kPassword, .otherwise = "", .about = "That user's password."},
       {.name = "insert.mode",
-       .otherwise = "insert",
-       .about = "Whether rows are inserted, inserted or updated, or only updated.",
+       .otherwise = "",
+       .about = "Whether rows are inserted, inserted or updated, or only updated. If unset, an update event fails.",
        .allowed = {"insert", "upsert", "update"}},
       {.name = "primary.key.mode",
        .otherwise = "none",
@@ -53,12 +53,14 @@ const ConfigKeys& debezium_sink_keys() {
       {.name = "primary.key.fields", .type = kList, .otherwise = "", .about = "The fields of the key; if unset, all."},
       {.name = "delete.enabled",
        .type = kBoolean,
-       .otherwise = "false",
-       .about = "Whether delete events and tombstones delete rows; otherwise they are skipped."},
+       .otherwise = "",
+       .about = "Whether delete events and tombstones delete rows or are skipped. If unset, they delete, or fail "
+                "without a primary key."},
       {.name = "truncate.enabled",
        .type = kBoolean,
-       .otherwise = "false",
-       .about = "Whether truncate events empty the table; otherwise they are skipped."},
+       .otherwise = "",
+       .about = "Whether truncate events empty the table or are skipped. If unset, they are treated like deletes, and "
+                "fail if the table could lose other rows."},
       {.name = "schema.evolution",
        .otherwise = "none",
        .about = "With basic, missing tables and columns are created.",
@@ -101,6 +103,8 @@ Config translated_settings(const Config& config) {
   PropertyMap out{
       {"connection.user", config.text("connection.username")},
       {"pk.mode", config.is("primary.key.mode", "none") ? "none" : "record_key"},
+      {"insert.mode", config.text("insert.mode").empty() ? "insert" : config.text("insert.mode")},
+      {"delete.enabled", config.text("primary.key.mode").starts_with("record_") ? "true" : "false"},
       {"auto.create", evolves},
       {"auto.evolve", evolves},
       {"quote.sql.identifiers", config.flag("quote.identifiers") ? "always" : "never"},
@@ -108,8 +112,8 @@ Config translated_settings(const Config& config) {
       {"max.retries", config.text("flush.max.retries")},
       {"retry.backoff.ms", config.text("flush.retry.delay.ms")},
   };
-  for (const char* key : {"name", "connection.url", "connection.password", "insert.mode", "delete.enabled",
-                          "batch.size", "oracle.empty.as.null", "dialect.sqlserver.identity.insert"}) {
+  for (const char* key : {"name", "connection.url", "connection.password", "batch.size", "oracle.empty.as.null",
+                          "dialect.sqlserver.identity.insert"}) {
     out[key] = config.text(key);
   }
   for (const auto& [name, value] : settings_under(config.all(), kHibernateConnection))
@@ -156,13 +160,14 @@ Result<std::unique_ptr<SinkTask>> make_debezium_sink(TaskContext context) {
   options.has_column_types = true;
   options.evolution_setting = "schema.evolution=basic";
   auto sink = make_jdbc_sink_task(context, std::move(settings), std::move(options));
-  return std::make_unique<DebeziumSinkTask>(DebeziumRecords(context.config, target), std::move(sink));
+  return std::make_unique<DebeziumSinkTask>(DebeziumRecords(context.config, target, context.partition_count),
+                                            std::move(sink));
 }
 
 ConfigErrors check_debezium_sink(const Config& config) {
   ConfigErrors out;
   const std::string& key_mode = config.text("primary.key.mode");
-  if (key_mode == "none" && !config.is("insert.mode", "insert")) {
+  if (key_mode == "none" && config.text("insert.mode").starts_with("up")) {
     out.push_back({"primary.key.mode",
                    "primary.key.mode is none; insert.mode=" + config.text("insert.mode") + " needs a primary key"});
   }

@@ -158,6 +158,7 @@ class JdbcSinkTask final : public SinkTask {
   Result<> write(std::span<const SinkRecord> records, Grouping grouping) {
     is_in_transaction_ = false;
     applied_in_put_ = 0;
+    batch_ = records;
     if (const auto now = clock_.now(); tables_.size() >= kMaxTables || now - tables_read_ >= kMaxTableAge) {
       tables_.clear();
       tables_read_ = now;
@@ -175,12 +176,19 @@ class JdbcSinkTask final : public SinkTask {
       while (end < records.size() && tables[end] == tables[first]) ++end;
       // A table is missing only for deletes.
       if (!tables[first]->is_there()) continue;
-      const auto run = records.subspan(first, end - first);
-      DOHLE_TRY(without_rollback_.contains(tables[first]->name()) ? write_once(*tables[first], run)
-                                                                  : write_rows(*tables[first], run, grouping));
+      DOHLE_TRY(write_run(*tables[first], records.subspan(first, end - first), grouping));
     }
     if (const auto committed = session_.database().commit(); !committed) return fail(concealed(committed.error()));
     return {};
+  }
+
+  Result<> write_run(const SinkTable& table, std::span<const SinkRecord> records, Grouping grouping) {
+    const bool needs_utc = table.needs_utc_session();
+    if (needs_utc) DOHLE_TRY(session_.database().execute("SET @dohle_zone = @@time_zone, time_zone = '+00:00'"));
+    Result<> done = without_rollback_.contains(table.name()) ? write_once(table, records) : write_rows(table, records, grouping);
+    if (needs_utc && (done || !is_worth_another_try(done.error())))
+      DOHLE_TRY(session_.database().execute("SET time_zone = @dohle_zone"));
+    return done;
   }
 
   // MyISAM and Aria keep what a failed put() has written. Its records come again in the same order, together or one by
@@ -210,6 +218,8 @@ class JdbcSinkTask final : public SinkTask {
     const auto columns = static_cast<std::int64_t>(table.columns().size());
     const auto max_rows = static_cast<std::size_t>(
         std::max<std::int64_t>(std::min(config_.number("batch.size"), kMaxParameters / columns), 1));
+    // An upsert fails on a NOT NULL column that it omits, even if the row exists.
+    const InsertMode mode = table.keeps_columns() ? InsertMode::kUpdate : options_.insert;
     std::vector<SqlParameters> rows;
     std::size_t bytes = 0;
     for (const SinkRecord& record : records) {
@@ -217,17 +227,32 @@ class JdbcSinkTask final : public SinkTask {
       if (!row)
         return fail(row.error().code,
                     fmt::format("table {}, {}", session_.dialect().quoted(table.name()), row.error().message));
+      if (mode != options_.insert) DOHLE_TRY(require_row(table, record, *row));
       for (const Value& value : rows.emplace_back(std::move(*row))) bytes += 8 + variable_size(value);
       if (rows.size() < max_rows && bytes < kMaxStatementBytes && &record != &records.back()) continue;
       bytes = 0;
       if (grouping == Grouping::kMultiRow) {
-        DOHLE_TRY(session_.database().queue_batch(table.write(options_.insert, std::exchange(rows, {}))));
-      } else if (const auto done = session_.database().run_batch(table.write_each(options_.insert, rows)); !done) {
+        DOHLE_TRY(session_.database().queue_batch(table.write(mode, std::exchange(rows, {}))));
+      } else if (const auto done = session_.database().run_batch(table.write_each(mode, rows)); !done) {
         return fail(explained(table, rows, done.error()));
       }
       rows.clear();
     }
     return {};
+  }
+
+  // A record that is repeated after a crash may find its row deleted already, by one that follows it.
+  Result<> require_row(const SinkTable& table, const SinkRecord& record, const SqlParameters& row) {
+    DOHLE_ASSIGN(const SqlRows found, session_.database().run_query(table.find(row)));
+    const auto removes_row = [&record](const SinkRecord& later) {
+      return later.topic == record.topic && later.value.value.is_null() &&
+             (later.value.schema == truncate_marker() || later.key.value == record.key.value);
+    };
+    if (found.size() > 0 || std::any_of(&record, std::to_address(batch_.end()), removes_row)) return {};
+    return fail(Errc::kMalformed,
+                fmt::format("table {} lacks the row of a record that has a placeholder for an unchanged large value; "
+                            "with REPLICA IDENTITY FULL, PostgreSQL sends such values",
+                            session_.dialect().quoted(table.name())));
   }
 
   // Adds the table, and the column if it can be found.
@@ -274,7 +299,9 @@ class JdbcSinkTask final : public SinkTask {
         return fail(Errc::kInvalidConfig, fmt::format("the database has no table {}; {} creates it", name,
                                                       evolution_setting("auto.create")));
       }
-      if (table.deletes()) return {};
+      if (table.deletes() || table.truncates()) return {};
+      if (table.keeps_columns())
+        return fail(Errc::kMalformed, fmt::format("table {} cannot be created from a record with a placeholder", name));
       DOHLE_ASSIGN(const std::string sql, table.create_sql());
       DOHLE_TRY(change(table, sql, [&] { return table.is_there(); }));
     }
@@ -290,7 +317,7 @@ class JdbcSinkTask final : public SinkTask {
     DOHLE_TRY(check_rollback(table.name()));
     if (checked_.size() >= kMaxTables) checked_.clear();
     if (checked_.insert(name).second) DOHLE_TRY(check_type(table));
-    return options_.insert == InsertMode::kUpsert && !table.deletes() ? check_index(table) : Result<>();
+    return options_.insert == InsertMode::kUpsert && !table.deletes() && !table.truncates() ? check_index(table) : Result<>();
   }
 
   Result<> check_rollback(const TableName& table) {
@@ -359,6 +386,7 @@ class JdbcSinkTask final : public SinkTask {
   runtime::MonotonicTime tables_read_;
   std::set<std::string> checked_;  // tables whose type is in table.types
   std::set<TableName> without_rollback_;
+  std::span<const SinkRecord> batch_;  // during write()
   std::deque<SinkRecord> applied_;  // to those tables, by a put() that has not succeeded
   std::size_t applied_in_put_ = 0;  // how many of them the current attempt has passed
   bool is_in_transaction_ = false;

@@ -13,6 +13,7 @@
 #include <base/topic_name.h>
 
 #include "api/joined_keys.h"
+#include "api/lossless_offset.h"
 #include "api/sensors.h"
 #include "api/source_identity.h"
 #include "connectors/jdbc/commit_gate.h"
@@ -51,10 +52,11 @@ ConfigKeys type_mapping_keys() {
        .otherwise = "false",
        .about = "An older name of numeric.mapping=precision_only."},
       {.name = "timestamp.granularity",
-       .otherwise = "connect_logical",
-       .about = "What dates with a time become: Connect's Timestamp in ms, or numbers or strings with more precision.",
+       .otherwise = "",
+       .about = "What timestamps become: Connect's Timestamp in ms, numbers or strings. If unset, lossless: Timestamp, or "
+                "a string for a finer column. A table with an offset of another implementation keeps Timestamp.",
        .allowed = {"connect_logical", "micros_long", "nanos_long", "micros_string", "nanos_string",
-                   "nanos_iso_datetime_string", "micros_iso_datetime_string"}},
+                   "nanos_iso_datetime_string", "micros_iso_datetime_string", "lossless"}},
   };
 }
 
@@ -195,6 +197,7 @@ class JdbcSourceTask final : public SourceTask {
     for (auto& [name, reading] : readings_) reading.gate.reset();
     if (open_ != nullptr) open_->read_at.reset();
     open_ = nullptr;
+    is_reading_missed_ = false;
     const std::int64_t max_failures = config_.number("query.retry.attempts");
     if (++failures_ < max_failures || max_failures <= 0) return records;
     return fail(Errc::kIo, fmt::format("{} (query.retry.attempts is {})", records.error().message, max_failures));
@@ -206,7 +209,7 @@ class JdbcSourceTask final : public SourceTask {
     SourceHealth out{.measure_interval = std::chrono::milliseconds(config_.number("poll.interval.ms"))};
     if (!missing_.empty()) out.unknown_because = out.warning = "The database has no table " + missing_ + " yet";
     report_tables(out);
-    if (open_ != nullptr || bad_row_ || !out.trouble.empty()) {
+    if (open_ != nullptr || bad_row_ || !out.trouble.empty() || std::ranges::any_of(readings_, has_missed_rows)) {
       out.backlog = Backlog::kSome;
       // The rows that are being read are at most this old.
       if (open_ != nullptr && open_->read_at && !out.lag_ms)
@@ -250,6 +253,10 @@ class JdbcSourceTask final : public SourceTask {
     [[nodiscard]] std::string label() const { return table.name.empty() ? "the query" : table.full_name(); }
   };
 
+  static bool has_missed_rows(const std::pair<const std::string, Reading>& entry) {
+    return entry.second.delivered.missed().count > 0;
+  }
+
   void report_tables(SourceHealth& out) const {
     SharedCauses risks;
     SharedCauses times;
@@ -263,8 +270,9 @@ class JdbcSourceTask final : public SourceTask {
       waits.add(cause, reading.label());
       const std::int64_t lag_ms = reading.gate.newest().lag_ms() + (&reading == open_ ? unread_ms(reading) : 0);
       if (lag_ms > out.lag_ms.value_or(0)) out.lag_ms = lag_ms;
-      if (reading.delivered.missed().count == 0) continue;
-      out.incomplete_because += (out.incomplete_because.empty() ? "" : ". ") + missed_text(reading);
+      if (!reading.delivered.may_lack_older_rows()) continue;
+      out.incomplete_because +=
+          (out.incomplete_because.empty() ? "" : ". ") + older_rows_text(reading.label(), reading.rows);
     }
     risks.append_to(out.warning, "Rows of", "that commit late can be missed: ");
     times.append_to(out.warning, "The timestamps of", "");
@@ -289,10 +297,6 @@ class JdbcSourceTask final : public SourceTask {
     return (reading.gate.candidate().micros - zone_of(reading.time_column).local_of(*read)) / 1000;
   }
 
-  static std::string missed_text(const Reading& reading) {
-    return missed_rows_text(reading.delivered, reading.label(), reading.rows);
-  }
-
   // A row that will fail the task comes alone, after the offsets of the rows before it are stored.
   void hold_back_bad_row(std::vector<SourceRecord>& records) {
     if (config_.is("errors.tolerance", "all")) return;
@@ -310,6 +314,10 @@ class JdbcSourceTask final : public SourceTask {
         next_look_ = start + std::chrono::milliseconds(config_.number("table.poll.interval.ms"));
       }
       const runtime::MonotonicTime now = context_.clock.now();
+      // After a first poll, which verifies that the table is still the same.
+      for (auto& entry : readings_) {
+        if (has_missed_rows(entry) && entry.second.read_at) return open_missed(entry.second);
+      }
       if (Reading* const due = failures_ == 0 ? due_for_recount(now) : nullptr) return run_recount(*due);
       const auto next = std::ranges::min_element(readings_, {}, [](const auto& entry) { return entry.second.due; });
       if (next == readings_.end() || next->second.due > now) {
@@ -322,6 +330,7 @@ class JdbcSourceTask final : public SourceTask {
     }
     const auto max_rows = static_cast<std::size_t>(config_.number("batch.max.rows"));
     DOHLE_ASSIGN(SqlPart part, session_.database().fetch_part(max_rows, kMaxPartBytes));
+    if (is_reading_missed_) return read_missed(part);
     // Before the position moves, so that these rows are read again after a failure.
     if (part.is_last && (open_->had_rows || part.rows.size() > 0))
       DOHLE_TRY(open_->row_identity.verify_result(session_.database(), open_->source, current_query(*open_)));
@@ -333,6 +342,28 @@ class JdbcSourceTask final : public SourceTask {
     if (mode_ >= SourceMode::kTimestamp && part.rows.size() > 0)
       open_->time_column = time_column_in(part.rows, open_->rows.query());
     if (part.is_last) end_poll(*std::exchange(open_, nullptr));
+    return out;
+  }
+
+  Result<std::vector<SourceRecord>> open_missed(Reading& reading) {
+    const auto [sql, parameters] = missed_rows_query(current_query(reading), reading.delivered.missed(),
+                                                     zone_of(reading.time_column), session_.dialect());
+    DOHLE_TRY(session_.database().open(sql, parameters));
+    open_ = &reading;
+    is_reading_missed_ = true;
+    return {};
+  }
+
+  // The stored offset lists the missed rows until all of them are in the topic.
+  Result<std::vector<SourceRecord>> read_missed(SqlPart& part) {
+    mark_instants(part.rows, open_->table);
+    DOHLE_ASSIGN(std::vector<SourceRecord> out, open_->rows.convert_missed(part.rows, open_->delivered));
+    if (!part.is_last) return out;
+    Reading& reading = *std::exchange(open_, nullptr);
+    is_reading_missed_ = false;
+    reading.delivered.forget_missed();
+    export_missed_rows(reading);
+    std::ranges::move(changed_identity(reading), std::back_inserter(out));
     return out;
   }
 
@@ -353,7 +384,7 @@ class JdbcSourceTask final : public SourceTask {
     const std::string text = (is_incrementing ? reading.row_identity.text() : reading.time_identity.text()) +
                              window_text(reading.delivered, zone_of(reading.time_column), position);
     if (std::exchange(reading.stored_identity, text) == text && out.empty()) return;
-    if (out.empty()) out.push_back({.partition = reading.rows.partition(), .offset = position.offset(), .topic = ""});
+    if (out.empty()) out.push_back({.partition = reading.rows.partition(), .offset = reading.rows.offset(), .topic = ""});
     out.back().offset.as<Value::Map>()->push_back({kSourceIdentity, text});
   }
 
@@ -383,7 +414,6 @@ class JdbcSourceTask final : public SourceTask {
     constexpr runtime::Duration kMaxPause = std::chrono::minutes(10);
     constexpr runtime::Duration kMinInterval = std::chrono::seconds(5);
     const runtime::MonotonicTime start = context_.clock.now();
-    const std::int64_t known = reading.delivered.missed().count;
     const Result<> done =
         recount(session_.database(), reading.table, reading.rows, zone_of(reading.time_column), reading.delivered);
     const runtime::MonotonicTime end = context_.clock.now();
@@ -391,16 +421,16 @@ class JdbcSourceTask final : public SourceTask {
     reading.next_recount = end + std::max<runtime::Duration>(2 * poll_interval(), kMinInterval);
     reading.recount_error = done ? "" : done.error().message;
     if (!done && !is_rejected_statement(done.error())) return fail(done.error());
-    if (reading.delivered.missed().count > known) {
-      log::warn("connect", "Connector {}: {}", config_.text("name"), missed_text(reading));
-      export_missed_rows(reading);
+    if (const std::int64_t missed = reading.delivered.missed().count; missed > 0) {
+      log::info("connect", "Connector {}: reading {} rows of {} that appeared after later rows had been read",
+                config_.text("name"), missed, reading.label());
     }
     return changed_identity(reading);
   }
 
   void export_missed_rows(const Reading& reading) const {
     if (context_.sensors == nullptr || mode_ == SourceMode::kBulk) return;
-    context_.sensors->record(Sensor::kMissedRows, reading.delivered.missed().count,
+    context_.sensors->record(Sensor::kMissedRows, reading.delivered.may_lack_older_rows() ? 1 : 0,
                              prometheus::label_text({{"connector", config_.text("name")},
                                                      {"task", std::to_string(context_.task)},
                                                      {"table", reading.table.full_name()}}));
@@ -548,8 +578,11 @@ class JdbcSourceTask final : public SourceTask {
                             position.incrementing.value_or(INT64_MAX)};
     const auto max_recounted = static_cast<std::size_t>(config_.number("recount.max.rows"));
     const std::string name = table.full_name();
+    SourceRows::Options options = options_;
+    if (config_.text("timestamp.granularity").empty())
+      options.form = has_lossless_schemas(offset) ? TimestampForm::kLossless : TimestampForm::kCheckedLogical;
     readings_.emplace(name, Reading{std::move(table),
-                                    {options_, std::move(origin), std::move(query), position, session_.dialect()},
+                                    {options, std::move(origin), std::move(query), position, session_.dialect()},
                                     {context_.clock, writers_, poll_interval()},
                                     {max_recounted, has_position(position) ? start : kBeforeAllRows, window},
                                     std::move(column)});
@@ -612,7 +645,7 @@ class JdbcSourceTask final : public SourceTask {
     const TimeZone zone = zone_of(reading.time_column);
     const std::int64_t now = context_.clock.wall_ms() * 1000;
     if (!zone.is_utc() && reading.time_column.is_local) poll.query.zone_offset_ms = (zone.local_of(now) - now) / 1000;
-    if (auto& micros = poll.position.timestamp_micros) micros = zone.local_of(*micros);
+    poll.position = poll.position.in_zone(zone);
     poll.is_date = reading.time_column.type == SqlType::kDate;
     DOHLE_ASSIGN(poll.times, database_clock_.times_for(session_.database(), reading.time_column));
     return poll;
@@ -666,6 +699,7 @@ class JdbcSourceTask final : public SourceTask {
   runtime::MonotonicTime next_recount_;  // of any table
   std::string missing_;      // the tables last reported as missing
   Reading* open_ = nullptr;  // the one whose query is open
+  bool is_reading_missed_ = false;  // that query is for missed rows
   std::optional<SourceRecord> bad_row_;
   std::int64_t failures_ = 0;
 };

@@ -13,12 +13,6 @@ std::int64_t zone_offset_at(const TimeZone& zone, const SourcePosition& position
   return position.timestamp_micros ? zone.local_of(*position.timestamp_micros) - *position.timestamp_micros : 0;
 }
 
-std::string cursor_text(CursorValue value, const SourceQuery& query) {
-  std::string id = fmt::format("{}={}", query.incrementing, value.id);
-  if (query.mode == SourceMode::kIncrementing) return id;
-  return timestamp_text(value.micros) + (query.has_incrementing() ? " UTC, " + id : " UTC");
-}
-
 }  // namespace
 
 std::optional<StoredWindow> resume_window(std::string_view identity, const TimeZone& zone, SourcePosition& position) {
@@ -30,7 +24,9 @@ std::optional<StoredWindow> resume_window(std::string_view identity, const TimeZ
   };
   move_back(*position.timestamp_micros);
   move_back(stored->missed.first.micros);
-  return StoredWindow{.start = position.cursor(), .missed = stored->missed};
+  stored->missed.last.micros = std::max(stored->missed.last.micros, *position.timestamp_micros);
+  return StoredWindow{
+      .start = position.cursor(), .missed = stored->missed, .may_lack_older_rows = stored->may_lack_older_rows};
 }
 
 std::string window_text(const DeliveredWindow& window, const TimeZone& zone, const SourcePosition& position) {
@@ -43,9 +39,8 @@ Result<> recount(Database& database, const SourceTable& table, const SourceRows&
                  DeliveredWindow& window) {
   SourceQuery query = rows.query();
   if (!table.name.empty()) query.from = table.from;
-  SourcePosition position = rows.position();
+  const SourcePosition position = rows.position().in_zone(zone);
   CursorValue start = window.start();
-  if (position.timestamp_micros) position.timestamp_micros = zone.local_of(*position.timestamp_micros);
   if (start != kBeforeAllRows) start.micros = zone.local_of(start.micros);
   DOHLE_ASSIGN(SqlRows found,
                database.run_query(query.cursors_through(position, start, window.max_compared(), database.dialect())));
@@ -55,25 +50,19 @@ Result<> recount(Database& database, const SourceTable& table, const SourceRows&
   return {};
 }
 
-std::string missed_rows_text(const DeliveredWindow& window, std::string_view label, const SourceRows& rows) {
-  const MissedRows& missed = window.missed();
-  SourcePosition before;
-  if (rows.query().mode == SourceMode::kIncrementing) {
-    before.incrementing = std::max(missed.first.id, INT64_MIN + 1) - 1;
-  } else {
-    before.timestamp_micros = missed.first.micros - 1;
-  }
-  const Value entry = object({{"partition", rows.partition()}, {"offset", before.offset()}});
-  const std::string_view limit =
-      window.start() == kBeforeAllRows
-          ? ""
-          : ". Only the last rows were compared, so earlier ones may be missing too, as after an import of old rows; "
-            "an offset of null reads all rows again";
+SqlStatement missed_rows_query(const SourceQuery& query, const MissedRows& missed, const TimeZone& zone,
+                               const Dialect& dialect) {
+  constexpr std::int64_t kMaxGapMicros = 7'200'000'000;  // a time that the zone skips is shown as a later one
+  const std::int64_t from = zone.local_of(missed.first.micros) - (zone.is_utc() ? 0 : kMaxGapMicros);
+  return query.between({from, missed.first.id}, {zone.local_of(missed.last.micros), missed.last.id}, dialect);
+}
+
+std::string older_rows_text(std::string_view label, const SourceRows& rows) {
   return fmt::format(
-      "Missed {} {} of {}, from {} to {}, that appeared after later rows had been read. To read again from there, stop "
-      "the connector, PATCH its offsets with {{\"offsets\":[{}]}}, and resume it{}",
-      missed.count, missed.count == 1 ? "row" : "rows", label, cursor_text(missed.first, rows.query()),
-      cursor_text(missed.last, rows.query()), to_json(entry), limit);
+      "Old rows of {} appeared after later rows had been read, as after an import. Those among the last "
+      "recount.max.rows were read, but earlier ones may be missing. To read all rows again, stop the connector, PATCH "
+      "its offsets with {{\"offsets\":[{}]}}, and resume it",
+      label, to_json(object({{"partition", rows.partition()}, {"offset", Value()}})));
 }
 
 }  // namespace dohle::connect

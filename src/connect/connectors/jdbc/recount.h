@@ -25,8 +25,10 @@ inline constexpr char kWindowSeparator = '|';
 // Blocks. `rows` must have a position, and no open query.
 [[nodiscard]] Result<> recount(Database& database, const SourceTable& table, const SourceRows& rows,
                                const TimeZone& zone, DeliveredWindow& window);
-// How many rows of `label` were missed, where, and how to read them again.
-[[nodiscard]] std::string missed_rows_text(const DeliveredWindow& window, std::string_view label,
-                                           const SourceRows& rows);
+// Selects at least the missed rows.
+[[nodiscard]] SqlStatement missed_rows_query(const SourceQuery& query, const MissedRows& missed, const TimeZone& zone,
+                                             const Dialect& dialect);
+// The status for DeliveredWindow::may_lack_older_rows(), with its remedy.
+[[nodiscard]] std::string older_rows_text(std::string_view label, const SourceRows& rows);
 
 }  // namespace dohle::connect

@@ -44,6 +44,15 @@ Result<std::int64_t> epoch_micros(const Value& value, bool is_nanoseconds) {
   return fail(Errc::kMalformed, "the value is not an integer, which timestamp.fields.list requires");
 }
 
+const Schema& element_of(const Schema& schema) { return schema.values ? element_of(*schema.values) : schema; }
+
+// A column that was made for the plain value of one of Debezium's types, such as a BIGINT, keeps getting that.
+bool holds_plain_value(const ColumnType& column, const Schema& schema) {
+  using enum ColumnType::Kind;
+  if (element_of(schema).type == Type::kStruct) return false;
+  return column.kind != kOther && column.kind < kDate && (column.kind != kIntegerOrDouble || schema.type != Type::kString);
+}
+
 }  // namespace
 
 const SchemaRef& truncate_marker() {
@@ -98,6 +107,12 @@ Result<SinkTable> SinkTable::of(const SinkRecord& record, const SinkOptions& opt
   DOHLE_TRY(out.add_keys(record));
   out.keys_ = out.columns_.size();
   if (!out.deletes_) DOHLE_TRY(out.add_values(record));
+  out.kept_fields_ = out.unavailable_fields(record);
+  const auto is_kept = [&out](const Column& column) {
+    return column.from == From::kValueField && std::ranges::count(out.kept_fields_, column.field) > 0;
+  };
+  const auto values = out.columns_.begin() + static_cast<std::ptrdiff_t>(out.keys_);
+  out.columns_.erase(std::remove_if(values, out.columns_.end(), is_kept), out.columns_.end());
   if (out.columns_.empty()) return fail(Errc::kMalformed, "a record has no field that could be a column");
   for (Column& column : out.columns_) {
     const bool can_count =
@@ -105,6 +120,9 @@ Result<SinkTable> SinkTable::of(const SinkRecord& record, const SinkOptions& opt
     column.is_epoch_time =
         can_count && std::ranges::find(options.timestamp_fields, column.name) != options.timestamp_fields.end();
     if (!options.quotes) column.name = dialect.unquoted(column.name);
+    if (options.has_column_types || column.is_epoch_time) continue;
+    if (!element_of(*column.schema).name.value_or("").starts_with("io.debezium.")) continue;
+    DOHLE_ASSIGN(column.semantic, DebeziumColumn::of(column.schema, DebeziumColumn::Target::of(dialect, options.times.zone)));
   }
   out.stored_.resize(out.columns_.size());
   return out;
@@ -113,7 +131,18 @@ Result<SinkTable> SinkTable::of(const SinkRecord& record, const SinkOptions& opt
 bool SinkTable::fits(const SinkRecord& record) const {
   return record.topic == topic_ && record.value.value.is_null() == deletes_ &&
          (record.value.schema == truncate_marker()) == truncates() && same(record.key.schema, key_schema_) &&
-         same(record.value.schema, value_schema_);
+         same(record.value.schema, value_schema_) && unavailable_fields(record) == kept_fields_;
+}
+
+// An insert has no row whose value could stay, so it writes the placeholder.
+std::vector<std::size_t> SinkTable::unavailable_fields(const SinkRecord& record) const {
+  std::vector<std::size_t> out;
+  const auto* row = record.value.value.as<Value::Struct>();
+  if (row == nullptr || options_.insert == InsertMode::kInsert) return out;
+  for (std::size_t i = 0; i < row->fields.size(); ++i) {
+    if (is_unavailable(row->fields[i])) out.push_back(i);
+  }
+  return out;
 }
 
 void SinkTable::add_fields(const SchemaRef& schema, Column::From from, const std::vector<std::string>& names) {
@@ -225,6 +254,15 @@ Result<Value> SinkTable::bind(const Column& column, const ColumnType& type, cons
     DOHLE_ASSIGN(Value instant, fit_instant(micros, type, options_.times));
     return dialect_->for_column(std::move(instant), type);
   }
+  if (column.semantic && !holds_plain_value(type, *column.schema)) {
+    DOHLE_ASSIGN(const Value converted, column.semantic->convert(value));
+    const Column plain{{}, column.semantic->schema()};
+    if (!type.stores_times_as_numbers || !column.schema->name.value_or("").ends_with("Timestamp"))
+      return bind(plain, type, converted);
+    ColumnType timestamp = type;
+    timestamp.kind = ColumnType::Kind::kTimestamp;
+    return bind(plain, timestamp, converted);
+  }
   DOHLE_ASSIGN(const std::optional<Value> fitted, fit_to_column(*column.schema, value, type, options_.times));
   DOHLE_ASSIGN(Value bound, dialect_->bound(*column.schema, fitted ? *fitted : value));
   return dialect_->for_column(std::move(bound), type);
@@ -240,6 +278,14 @@ void SinkTable::set_columns(const std::vector<TableColumn>& there) {
     stored_[i] = {at->type.empty() ? "?" : at->type, dialect_->describe(at->declared.empty() ? at->type : at->declared),
                   at->never_null, at->is_counted};
   }
+}
+
+bool SinkTable::needs_utc_session() const {
+  if (dialect_ != &mariadb_dialect() || !options_.times.zone.is_utc()) return false;
+  for (std::size_t i = 0; i < columns_.size(); ++i) {
+    if (columns_[i].schema->is("io.debezium.time.ZonedTimestamp") && stored_[i].type.starts_with("timestamp")) return true;
+  }
+  return false;
 }
 
 std::vector<SinkTable::Column> SinkTable::missing() const {
@@ -266,15 +312,22 @@ SqlBatch SinkTable::write_each(InsertMode mode, std::vector<SqlParameters> rows)
   return deletes_ ? dialect_->remove(target(), std::move(rows)) : dialect_->write_each(mode, target(), std::move(rows));
 }
 
+SqlStatement SinkTable::find(const SqlParameters& row) const {
+  return {dialect_->any_row(dialect_->quoted(name_), dialect_->key_condition(target())),
+          {row.begin(), row.begin() + static_cast<std::ptrdiff_t>(keys_)}};
+}
+
 SqlStatement SinkTable::probe(const std::vector<SqlParameters>& rows, std::size_t column) const {
   return dialect_->probe(stored_[column].description.declared, rows, column);
 }
 
-Result<std::string> SinkTable::definition(const Column& column, bool is_key) const {
+Result<std::string> SinkTable::definition(const Column& given, bool is_key) const {
+  const Column column = given.semantic ? Column{given.name, given.semantic->schema()} : given;
   auto type =
       column.is_epoch_time ? dialect_->microsecond_timestamp_type() : dialect_->column_type(*column.schema, is_key);
+  const bool has_column_types = options_.has_column_types || given.semantic;
   for (const auto& [name, value] : column.schema->parameters) {
-    if (options_.has_column_types && name == kColumnTypeParameter) type = value;
+    if (has_column_types && name == kColumnTypeParameter) type = value;
   }
   if (!type) return fail(type.error().code, column.name + ": " + type.error().message);
   std::string out = dialect_->quoted(column.name) + " " + *type;
@@ -283,7 +336,7 @@ Result<std::string> SinkTable::definition(const Column& column, bool is_key) con
     ColumnType description = dialect_->describe("");
     if (column.is_epoch_time || column.schema->is(kTimestamp)) description.kind = ColumnType::Kind::kTimestamp;
     if (column.schema->is(kTime)) description.kind = ColumnType::Kind::kTime;
-    if (options_.has_column_types && type->starts_with("DATETIME")) description.kind = ColumnType::Kind::kTimestamp;
+    if (has_column_types && type->starts_with("DATETIME")) description.kind = ColumnType::Kind::kTimestamp;
     description.takes_bytes = true;
     if (dialect_->traits().describes_new_types) description = dialect_->describe(*type);
     if (!description.limits.empty_is_null || !is_empty_value(column.schema->default_value)) {

@@ -8,6 +8,7 @@
 
 #include <connect/connector.h>
 
+#include "connectors/jdbc/debezium_columns.h"
 #include "sql/dialects/time_rules.h"
 #include "sql/drivers/database.h"
 
@@ -51,6 +52,7 @@ class SinkTable {
     From from = From::kValueField;
     std::size_t field = 0;
     bool is_epoch_time = false;  // it is in timestamp.fields.list
+    std::optional<DebeziumColumn> semantic = {};  // for one of Debezium's types, unless has_column_types
   };
 
   // For records like this one: of its topic and schemas. A record without a value is to be deleted.
@@ -62,6 +64,10 @@ class SinkTable {
   [[nodiscard]] const std::vector<Column>& columns() const { return columns_; }
   [[nodiscard]] std::size_t keys() const { return keys_; }  // the first so many columns
   [[nodiscard]] bool deletes() const { return deletes_; }
+  // Whether the records have placeholders for values that stay as they are. Those columns are not among columns().
+  [[nodiscard]] bool keeps_columns() const { return !kept_fields_.empty(); }
+  // After set_columns(): whether instants in UTC go to a TIMESTAMP of MariaDB, which reads them in the session's zone.
+  [[nodiscard]] bool needs_utc_session() const;
   [[nodiscard]] bool truncates() const { return value_schema_ == truncate_marker(); }
   // After set_columns(). kMalformed, with the column's name, if a value would not be stored exactly.
   [[nodiscard]] Result<SqlParameters> row(const SinkRecord& record) const;
@@ -74,12 +80,15 @@ class SinkTable {
   [[nodiscard]] SqlBatch write(InsertMode mode, std::vector<SqlParameters> rows) const;
   // The same with one statement for each row.
   [[nodiscard]] SqlBatch write_each(InsertMode mode, std::vector<SqlParameters> rows) const;
+  // Finds the table's row with the key of this one.
+  [[nodiscard]] SqlStatement find(const SqlParameters& row) const;
   [[nodiscard]] SqlStatement probe(const std::vector<SqlParameters>& rows, std::size_t column) const;
   [[nodiscard]] Result<std::string> create_sql() const;
   [[nodiscard]] Result<std::string> add_column_sql(const Column& column) const;
 
  private:
   [[nodiscard]] Result<> add_keys(const SinkRecord& record);
+  [[nodiscard]] std::vector<std::size_t> unavailable_fields(const SinkRecord& record) const;
   [[nodiscard]] Result<> add_values(const SinkRecord& record);
   void add_fields(const SchemaRef& schema, Column::From from, const std::vector<std::string>& names);
   [[nodiscard]] Result<std::string> definition(const Column& column, bool is_key) const;
@@ -100,6 +109,7 @@ class SinkTable {
     bool is_identity = false;
   };
   std::vector<Stored> stored_;  // by column
+  std::vector<std::size_t> kept_fields_;  // of the value
   std::size_t keys_ = 0;
   bool deletes_ = false;
   bool is_there_ = false;

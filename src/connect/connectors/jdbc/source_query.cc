@@ -64,7 +64,7 @@ struct CursorConditions {
 
   // In a timestamp mode, the position must have a time.
   [[nodiscard]] std::string is_after(const SourcePosition& position) const {
-    const auto& [id, micros, nanos] = position;
+    const auto& [id, micros, nanos, gap] = position;
     if (query.mode == SourceMode::kIncrementing)
       return id ? id_is(">", *id) : dialect.quoted(query.incrementing) + " IS NOT NULL";
     std::string later = time_is(">", *micros, nanos);
@@ -124,14 +124,22 @@ SourcePosition SourcePosition::from(const Value& offset) {
 
 Value SourcePosition::offset() const {
   Value::Map out;
+  out.reserve(timestamp_micros ? 4 : 2);  // with room for a mark
   if (timestamp_micros) {
-    const std::int64_t in_second = (*timestamp_micros % 1'000'000 + 1'000'000) % 1'000'000;
+    const std::int64_t micros = *timestamp_micros - gap_micros;
+    const std::int64_t in_second = (micros % 1'000'000 + 1'000'000) % 1'000'000;
     const std::int64_t in_ms = in_second % kMicrosOfMs;
     out.push_back({"timestamp_nanos", in_second * kNanosOfMicro + timestamp_nanos});
-    out.push_back({"timestamp", (*timestamp_micros - in_ms) / kMicrosOfMs});
+    out.push_back({"timestamp", (micros - in_ms) / kMicrosOfMs});
   }
   if (incrementing) out.push_back({"incrementing", *incrementing});
   return out.empty() ? Value() : Value(std::move(out));
+}
+
+SourcePosition SourcePosition::in_zone(const TimeZone& zone) const {
+  SourcePosition out{incrementing, timestamp_micros, timestamp_nanos};
+  if (timestamp_micros) out.timestamp_micros = zone.local_of(*timestamp_micros) - gap_micros;
+  return out;
 }
 
 std::string SourceQuery::time(const Dialect& dialect) const {
@@ -176,6 +184,20 @@ SqlStatement SourceQuery::cursors_through(const SourcePosition& position, Cursor
   }
   out.sql = fmt::format("SELECT {} FROM {} WHERE {} ORDER BY {} DESC {}", columns, from, condition, order,
                         row_limit(max_rows, dialect));
+  return out;
+}
+
+SqlStatement SourceQuery::between(CursorValue first, CursorValue last, const Dialect& dialect) const {
+  SqlStatement out{.sql = "SELECT * FROM " + from + " WHERE "};
+  const CursorConditions row{*this, dialect, out.parameters};
+  if (mode == SourceMode::kIncrementing) {
+    out.sql += row.id_is(">=", first.id);
+    out.sql += " AND " + row.id_is("<=", last.id) + " ORDER BY " + dialect.quoted(incrementing);
+    return out;
+  }
+  out.sql += row.time_is("<", std::max(last.micros, kFirstMicrosAd) + 1);
+  if (first.micros >= kFirstMicrosAd) out.sql += " AND " + row.time_is(">=", first.micros);
+  out.sql += " ORDER BY " + time(dialect) + (has_incrementing() ? ", " + dialect.quoted(incrementing) : "");
   return out;
 }
 

@@ -11,6 +11,7 @@
 
 #include "connectors/jdbc/cursor/cursor_value.h"
 #include "sql/dialects/dialect.h"
+#include "sql/types/time_zone.h"
 
 namespace dohle::connect {
 
@@ -22,9 +23,15 @@ struct SourcePosition {
   std::optional<std::int64_t> incrementing;
   std::optional<std::int64_t> timestamp_micros;
   std::int64_t timestamp_nanos = 0;  // 0 to 999, after timestamp_micros
+  // Above 0 for a local time that db.timezone skips when summer time begins: the length of that gap. Such a time has
+  // the timestamp_micros of one after the gap.
+  std::int64_t gap_micros = 0;
 
   [[nodiscard]] static SourcePosition from(const Value& offset);
+  // It cannot express a time in a gap, and has an earlier one instead.
   [[nodiscard]] Value offset() const;
+  // With the time that its column shows.
+  [[nodiscard]] SourcePosition in_zone(const TimeZone& zone) const;
   [[nodiscard]] CursorValue cursor() const { return {timestamp_micros.value_or(0), incrementing.value_or(0)}; }
   friend bool operator==(const SourcePosition&, const SourcePosition&) = default;
 };
@@ -62,6 +69,8 @@ struct SourceQuery {
                                              const Dialect& dialect) const;
   // Rows after `position`, in order.
   [[nodiscard]] SqlStatement after(const SourcePosition& position, const Dialect& dialect) const;
+  // The rows whose cursors are in this range; in the timestamp modes, only the times count.
+  [[nodiscard]] SqlStatement between(CursorValue first, CursorValue last, const Dialect& dialect) const;
 };
 
 }  // namespace dohle::connect

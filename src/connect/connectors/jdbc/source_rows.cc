@@ -8,6 +8,7 @@
 #include <base/ascii.h>
 #include <fmt/format.h>
 
+#include "api/lossless_offset.h"
 #include "data/text_syntax.h"
 
 namespace dohle::connect {
@@ -29,8 +30,19 @@ SchemaRef with_precision(SchemaRef decimal, const SqlRows::Column& column, std::
   return std::make_shared<const Schema>(std::move(out));
 }
 
+std::unexpected<Error> finer_than_milliseconds() {
+  return fail(Errc::kMalformed,
+              "the value is finer than the milliseconds of its schema; timestamp.granularity=lossless changes the "
+              "schema of columns with such a type, and connect_logical truncates the value");
+}
+
+SchemaRef iso_schema(std::string_view name, bool optional) {
+  return std::make_shared<const Schema>(Schema{
+      .type = Type::kString, .optional = optional, .name = fmt::format("io.debezium.time.{}", name), .version = 1});
+}
+
 SchemaRef timestamp_schema(TimestampForm form, bool optional) {
-  if (form == TimestampForm::kLogical) return logical_schema(kTimestamp, optional);
+  if (form == TimestampForm::kLogical || form >= TimestampForm::kLossless) return logical_schema(kTimestamp, optional);
   const bool is_number = form == TimestampForm::kMicrosLong || form == TimestampForm::kNanosLong;
   return schema_of(is_number ? Type::kInt64 : Type::kString, optional);
 }
@@ -54,6 +66,10 @@ Result<Value> timestamp_value(TimestampForm form, std::int64_t moment, const Tim
       std::ranges::replace(out, ' ', 'T');
       return out;
     }
+    case TimestampForm::kLossless:
+    case TimestampForm::kCheckedLogical:
+      if (moment % 1000 != 0 || nanos != 0) return finer_than_milliseconds();
+      break;
     case TimestampForm::kLogical:
       break;
   }
@@ -71,6 +87,22 @@ SourceRows::SourceRows(Options options, Origin origin, SourceQuery query, Source
       has_nanoseconds_(dialect.traits().has_nanoseconds),
       position_(position) {}
 
+Value SourceRows::offset() const {
+  Value out = position_.offset();
+  if (options_.form == TimestampForm::kLossless) mark_lossless(out);
+  return out;
+}
+
+Result<std::vector<SourceRecord>> SourceRows::convert_missed(const SqlRows& rows, const DeliveredWindow& window) {
+  DOHLE_ASSIGN(const std::vector<SourcePosition> positions, positions_of(rows));
+  if (rows.size() > 0) update_schema(rows);
+  std::vector<SourceRecord> out;
+  for (std::size_t row = 0; row < rows.size(); ++row) {
+    if (window.may_be_missed(positions[row].cursor())) out.emplace_back(record_of(rows, row)).offset = {};
+  }
+  return out;
+}
+
 Result<std::vector<SourceRecord>> SourceRows::convert(const SqlPart& part, DeliveredWindow* delivered) {
   const SqlRows& rows = part.rows;
   std::set<std::string_view> names;
@@ -85,7 +117,7 @@ Result<std::vector<SourceRecord>> SourceRows::convert(const SqlPart& part, Deliv
     // The previous part turns out to have ended the result.
     if (const auto last = std::exchange(last_row_, std::nullopt); last && part.is_last && !(*last == position_)) {
       position_ = *last;
-      out.push_back({.partition = origin_.partition, .offset = position_.offset(), .topic = ""});
+      out.push_back({.partition = origin_.partition, .offset = offset(), .topic = ""});
     }
     return out;
   }
@@ -156,6 +188,7 @@ Result<> SourceRows::read_cursor_time(const SqlRows& rows, std::size_t row, cons
     const auto micros = dialect_->micros_of(*text);
     if (!micros) return fail(Errc::kInvalidConfig, column.name + ": " + micros.error().message);
     into.timestamp_micros = shows_wall_clock(column) ? options_.times.zone.moment_of(*micros) : *micros;
+    if (shows_wall_clock(column)) into.gap_micros = options_.times.zone.local_of(*into.timestamp_micros) - *micros;
     into.timestamp_nanos = nanos_of(*text);
     return {};
   }
@@ -188,10 +221,14 @@ void SourceRows::update_schema(const SqlRows& rows) {
     SchemaRef type = schema_of_column(column, optional, options_.mapping, scales_[index]);
     if (type->is(kDecimal)) type = with_precision(std::move(type), column, integer_digits);
     if (type->is(kDate)) temporal_[index] = Temporal::kDay;
-    if (type->is(kTime) && column.is_local) temporal_[index] = Temporal::kClock;
-    if (type->is(kTimestamp)) {
-      temporal_[index] = Temporal::kInstant;
-      type = timestamp_schema(options_.form, optional);
+    const bool is_text = options_.form == TimestampForm::kLossless && column.has_microseconds;
+    if (type->is(kTime) && column.is_local) {
+      temporal_[index] = is_text ? Temporal::kClockText : Temporal::kClock;
+      if (is_text) type = iso_schema("IsoTime", optional);
+    } else if (type->is(kTimestamp)) {
+      temporal_[index] = is_text ? Temporal::kInstantText : Temporal::kInstant;
+      type = is_text ? iso_schema(shows_wall_clock(column) ? "IsoTimestamp" : "ZonedTimestamp", optional)
+                     : timestamp_schema(options_.form, optional);
     }
     schema.fields.push_back({column.name, std::move(type)});
   }
@@ -199,7 +236,7 @@ void SourceRows::update_schema(const SqlRows& rows) {
 }
 
 SourceRecord SourceRows::record_of(const SqlRows& rows, std::size_t row) const {
-  SourceRecord out{.partition = origin_.partition, .offset = position_.offset(), .topic = origin_.topic};
+  SourceRecord out{.partition = origin_.partition, .offset = offset(), .topic = origin_.topic};
   SchemaRef schema = schema_;
   Value::Struct fields;
   fields.fields.reserve(rows.columns().size());
@@ -221,14 +258,42 @@ SourceRecord SourceRows::record_of(const SqlRows& rows, std::size_t row) const {
   return out;
 }
 
+Result<Value> SourceRows::clock_value(Temporal kind, std::string_view text) const {
+  static const SchemaRef kClockSchema = logical_schema(kTime);
+  DOHLE_ASSIGN(const Value shown, dialect_->value_of(*kClockSchema, text));
+  std::string_view fraction = text.substr(std::min(text.find('.'), text.size()));
+  const std::int64_t micros = take_prefix(fraction, ".") ? take_fraction_micros(fraction) % 1000 : 0;
+  const std::int64_t nanos = nanos_of(text);
+  const std::int64_t in_utc = options_.times.read_time((*shown.as<std::int64_t>() * 1000) + micros);
+  if (kind == Temporal::kClockText) {
+    DOHLE_ASSIGN(const std::string out, time_of_day_text(in_utc));
+    return out + (nanos == 0 ? "Z" : fmt::format("{:03}Z", nanos));
+  }
+  if ((micros != 0 || nanos != 0) && options_.form != TimestampForm::kLogical) return finer_than_milliseconds();
+  return ms_of(in_utc);
+}
+
+// In UTC. A local time that db.timezone skips names no instant, and stays as it is, without the Z.
+Result<Value> SourceRows::instant_text(const SqlRows::Column& column, std::string_view text) const {
+  if (text.ends_with("infinity")) return text;
+  DOHLE_ASSIGN(const std::int64_t shown, dialect_->micros_of(text));
+  const TimeZone zone = shows_wall_clock(column) ? options_.times.zone : TimeZone();
+  const std::int64_t moment = zone.moment_of(shown);
+  const bool is_instant = zone.local_of(moment) == shown;
+  std::string out = timestamp_text(is_instant ? moment : shown);
+  out[out.find(' ')] = 'T';
+  if (const std::int64_t nanos = nanos_of(text); nanos != 0) out += fmt::format("{:03}", nanos);
+  if (is_instant) out += 'Z';
+  return out;
+}
+
 Result<Value> SourceRows::value_at(const SqlRows::Column& column, std::size_t index, std::string_view text) const {
   const Schema& schema = *schema_->fields[index].schema;
   const TimeRules& times = options_.times;
   if (temporal_[index] == Temporal::kNone) return dialect_->value_of(schema, text);
-  if (temporal_[index] == Temporal::kClock) {
-    DOHLE_ASSIGN(const Value shown, dialect_->value_of(schema, text));
-    return ms_of(times.read_time(*shown.as<std::int64_t>() * 1000));
-  }
+  if (temporal_[index] == Temporal::kInstantText) return instant_text(column, text);
+  if (temporal_[index] == Temporal::kClock || temporal_[index] == Temporal::kClockText)
+    return clock_value(temporal_[index], text);
   if (text == "infinity" || text == "-infinity") {
     if (schema.is(kTimestamp)) return text == "infinity" ? kEndlessMs : kBeginlessMs;
     return fail(Errc::kMalformed,

@@ -24,6 +24,8 @@ enum class TimestampForm : std::uint8_t {
   kNanosString,
   kIsoString,        // "2026-12-23T01:02:03.000004000"
   kMicrosIsoString,  // "2026-12-23T01:02:03.000004"
+  kLossless,         // kLogical for a column of milliseconds, and Debezium's ISO 8601 strings for a finer one
+  kCheckedLogical,   // no value of the setting: kLogical, but a finer value fails its record
 };
 
 class SourceRows {
@@ -46,13 +48,19 @@ class SourceRows {
   [[nodiscard]] const Value& partition() const { return origin_.partition; }
   // Where the next query starts.
   [[nodiscard]] const SourcePosition& position() const { return position_; }
+  [[nodiscard]] Value offset() const;
   // A row with a value that Connect's types cannot hold becomes a record with an error, in which that value is text.
   // Fails, without moving the position, if a cursor column is missing or has unusable values.
   [[nodiscard]] Result<std::vector<SourceRecord>> convert(const SqlPart& part, DeliveredWindow* delivered = nullptr);
+  // The records of those rows that `window` may have missed. They have no offset, and the position stays.
+  [[nodiscard]] Result<std::vector<SourceRecord>> convert_missed(const SqlRows& rows, const DeliveredWindow& window);
   // Needs only the cursor columns.
   [[nodiscard]] Result<std::vector<SourcePosition>> positions_of(const SqlRows& rows) const;
 
  private:
+  // Columns that need more than Dialect::value_of().
+  enum class Temporal : std::uint8_t { kNone, kDay, kClock, kClockText, kInstant, kInstantText };
+
   [[nodiscard]] Result<> read_cursor_time(const SqlRows& rows, std::size_t row, const std::vector<std::size_t>& columns,
                                           SourcePosition& into) const;
   // The seventh to ninth fractional digit of a timestamp.
@@ -61,8 +69,8 @@ class SourceRows {
   [[nodiscard]] SourceRecord record_of(const SqlRows& rows, std::size_t row) const;
   [[nodiscard]] Result<Value> value_at(const SqlRows::Column& column, std::size_t index, std::string_view text) const;
 
-  // Columns that need more than Dialect::value_of().
-  enum class Temporal : std::uint8_t { kNone, kDay, kClock, kInstant };
+  [[nodiscard]] Result<Value> clock_value(Temporal kind, std::string_view text) const;
+  [[nodiscard]] Result<Value> instant_text(const SqlRows::Column& column, std::string_view text) const;
 
   Options options_;
   Origin origin_;

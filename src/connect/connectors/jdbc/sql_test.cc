@@ -58,6 +58,7 @@ TEST(SinkTable, WritesEachDatabasesSql) {
   EXPECT_THAT(row, ElementsAre(1, "x'; drop table y"));
   const SqlBatch both = maria.write(InsertMode::kUpsert, {row, {2, Value()}});
   EXPECT_EQ(both.sql, R"(INSERT INTO `shop`.`a``b` (`id`, `a "name"`) VALUES (?,?),(?,?) ON DUPLICATE KEY UPDATE )"
+                      "`id` = IF(IF(`id` <=> VALUES(`id`), 1, (SELECT `id` IS NULL UNION ALL SELECT 1)), `id`, `id`), "
                       R"(`a "name"` = VALUES(`a "name"`))");
   EXPECT_THAT(both.runs, ElementsAre(ElementsAre(1, "x'; drop table y", 2, Value())));
   const SqlBatch update = maria.write(InsertMode::kUpdate, {row});

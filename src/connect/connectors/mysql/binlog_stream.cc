@@ -4,11 +4,14 @@
 #include <chrono>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include <base/collections.h>
 #include <base/log.h>
 
 #include "connectors/debezium/incremental_snapshot.h"
 #include "connectors/debezium/shared_settings.h"
+#include "connectors/mysql/ddl/logged_statement.h"
 
 namespace dohle::connect::debezium::mysql {
 
@@ -62,6 +65,7 @@ Result<> BinlogStream::measure_if_due(const runtime::Clock& clock) {
     DOHLE_ASSIGN(const auto tables, session_.captured_tables());
     const std::string missing = session_.rules.filter.missing_tables(to_vector(tables, &TableName::text));
     if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
+    DOHLE_ASSIGN(cascades_, find_cascades(tables));
     catalog_check_at_ = next_catalog_check(now, clock.now());
   }
   DOHLE_ASSIGN(end_, read_end());
@@ -71,13 +75,36 @@ Result<> BinlogStream::measure_if_due(const runtime::Clock& clock) {
   return {};
 }
 
+// The information schema hides foreign keys from a user who may only read.
+Result<std::string> BinlogStream::find_cascades(const std::vector<TableName>& tables) {
+  if (!session_.rules.reports_unlogged_changes()) return std::string();
+  DOHLE_ASSIGN(const auto native,
+               session_.connection->query("SHOW GLOBAL VARIABLES LIKE 'innodb_native_foreign_keys'"));
+  if (!native.empty() && native.front()[1] == "OFF") return std::string();  // MySQL 9.6 logs these changes
+  for (const TableName& table : tables) {
+    DOHLE_ASSIGN(const std::optional<Statement> definition, session_.current_definition(table));
+    if (!definition || !has_cascading_key(*definition, session_.server.is_mariadb)) continue;
+    return fmt::format(
+        "A foreign key of {} cascades or sets NULL, and the server does not log the rows that this changes. Change "
+        "them in the application, or accept this with unlogged.changes.handling.mode=ignore",
+        table.text());
+  }
+  return std::string();
+}
+
 SourceHealth BinlogStream::health(const runtime::Clock& clock) const {
   SourceHealth out{.trouble = replication_.trouble,
                    .warning = joined_warnings({warning_, missing_tables_}),
-                   .unknown_because = joined_warnings({replication_.unknown_because, missing_tables_}),
+                   .unknown_because = joined_warnings({replication_.unknown_because, missing_tables_, cascades_}),
                    .measured_at = measured_at_,
                    .measure_interval = kMeasureInterval,
                    .position = changes_.progress()};
+  if (const std::string& table = changes_.position().unlogged_table; !table.empty()) {
+    out.incomplete_because = fmt::format(
+        "A partition of {} was dropped, truncated or exchanged, and its rows have no records. Rebuild the copy, or "
+        "accept this with unlogged.changes.handling.mode=ignore",
+        table);
+  }
   if (!measured_at_) return out;
   const LogPosition converted = converted_up_to();
   const bool is_behind = converted < end_;

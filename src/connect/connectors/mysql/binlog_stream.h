@@ -35,6 +35,8 @@ class BinlogStream final : public ChangeLog {
 
  private:
   [[nodiscard]] Result<std::size_t> pass_event(std::int64_t now_ms, std::vector<SourceRecord>& out);
+  // Describes a captured table that a foreign key changes without the binlog. Empty if there is none.
+  [[nodiscard]] Result<std::string> find_cascades(const std::vector<TableName>& tables);
 
   ServerSession& session_;
   std::unique_ptr<ServerConnection> binlog_;
@@ -46,6 +48,7 @@ class BinlogStream final : public ChangeLog {
   std::optional<runtime::MonotonicTime> catalog_check_at_;
   std::string warning_;
   std::string missing_tables_;
+  std::string cascades_;
 };
 
 }  // namespace dohle::connect::debezium::mysql

@@ -73,6 +73,7 @@ Result<std::shared_ptr<const CapturedTable>> CapturedTable::make(const TableName
                        .scale = column.scale});
   }
   TableLayout layout(name.schema, name.table, sources, definition->key, rules.filter, rules.style);
+  if (!layout.problem.empty()) return fail(Errc::kMalformed, layout.problem);
   return std::make_shared<const CapturedTable>(std::move(layout), std::move(definition), std::move(converters));
 }
 

@@ -129,8 +129,13 @@ ColumnConverter::ColumnConverter(ColumnDefinition column, const ValueModes& mode
       modes_(modes),
       charset_(column_.has_charset() ? column_.charset : "utf8mb4"),
       schema_(column_schema(column_, modes)) {
-  schema_.optional = column_.is_nullable;
+  using enum ColumnKind;
+  const bool has_date = column_.kind == kDate || column_.kind == kDateTime || column_.kind == kTimestamp;
+  schema_.optional = column_.is_nullable || (has_date && modes.zero_dates == ValueModes::ZeroDates::kNull);
+  // A default of 0000-00-00 is only part of the schema, where it is the epoch.
+  modes_.zero_dates = ValueModes::ZeroDates::kEpoch;
   schema_.default_value = default_value();
+  modes_.zero_dates = modes.zero_dates;
 }
 
 Value ColumnConverter::default_value() const {
@@ -204,7 +209,12 @@ Result<Value> ColumnConverter::of_decimal(std::string_view text) const {
 
 // `digits` of the fraction, in a TIMESTAMP; -1: without trailing zeros.
 Result<Value> ColumnConverter::of_date_time(DateTime time, int digits) const {
-  if (time.is_zero() && column_.is_nullable) return Value();
+  if (time.is_zero() && schema_.optional) return Value();
+  if (time.is_zero() && modes_.zero_dates == ValueModes::ZeroDates::kFail) {
+    return fail(Errc::kMalformed,
+                "0000-00-00 is not a date; zero.date.handling.mode=null makes the field optional, and "
+                "epoch sends 1970-01-01");
+  }
   if (time.is_zero()) time = {1970, 1, 1, 0};
   if (modes_.adjusts_years) time.year = adjusted_year(time.year);
   const std::optional<std::int64_t> day = time.epoch_day();

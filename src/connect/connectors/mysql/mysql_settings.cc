@@ -40,6 +40,14 @@ ConfigKeys server_keys() {
        .about = "When existing rows are read. recovery rebuilds a lost schema history from the current tables.",
        .allowed = {"initial", "initial_only", "when_needed", "always", "no_data", "schema_only", "never", "recovery",
                    "schema_only_recovery"}},
+      {.name = "unlogged.changes.handling.mode",
+       .otherwise = "report",
+       .about = "Whether the task's health reports changes that the binlog lacks: cascades, and moved partitions.",
+       .allowed = {"report", "ignore"}},
+      {.name = "zero.date.handling.mode",
+       .otherwise = "fail",
+       .about = "For 0000-00-00 in a NOT NULL column. With null, all such columns have optional fields.",
+       .allowed = {"fail", "null", "epoch"}},
       {.name = "statement.ignore.list",
        .otherwise = "",
        .about = "Patterns of tables, views and functions that never reach a captured table when logged as statements."},
@@ -139,7 +147,7 @@ const ConfigKeys& mysql_keys() {
 
 const ConfigKeys& mariadb_keys() {
   static const ConfigKeys kKeys =
-      binlog_keys({.otherwise = "disable", .allowed = {"disable", "trust", "verify-ca", "verify-full"}});
+      binlog_keys({.otherwise = "preferred", .allowed = {"disable", "preferred", "trust", "verify-ca", "verify-full"}});
   return kKeys;
 }
 

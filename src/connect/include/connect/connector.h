@@ -45,6 +45,8 @@ struct TaskContext {
   // All partitions of the source that have one, with it.
   std::function<std::vector<std::pair<Value, Value>>()> stored_offsets = {};
   Sensors* sensors = nullptr;  // of the task; a worker always sets it
+  // For a sink: asks the brokers how many partitions a topic has. Blocks.
+  std::function<Result<std::size_t>(const std::string& topic)> partition_count = {};
 };
 
 struct SourceRecord {

@@ -126,9 +126,12 @@ SqlBatch Dialect::write_each(InsertMode mode, const SqlTarget& into, std::vector
           std::move(rows), std::move(kinds)};
 }
 
+std::string Dialect::key_condition(const SqlTarget& of) const {
+  return joined(0, of.keys, " AND ", [&](std::size_t i) { return of.columns[i] + " = " + typed_place(i + 1, of.types[i]); });
+}
+
 SqlBatch Dialect::remove(const SqlTarget& from, std::vector<SqlParameters> rows) const {
-  const auto equal = [&](std::size_t i) { return from.columns[i] + " = " + typed_place(i + 1, from.types[i]); };
-  return {fmt::format("DELETE FROM {} WHERE {}", from.table, joined(0, from.keys, " AND ", equal)), std::move(rows), bindings(from)};
+  return {fmt::format("DELETE FROM {} WHERE {}", from.table, key_condition(from)), std::move(rows), bindings(from)};
 }
 
 }  // namespace dohle::connect

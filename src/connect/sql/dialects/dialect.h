@@ -118,6 +118,8 @@ class Dialect {
   // each row, in order, or it fails.
   [[nodiscard]] virtual SqlBatch write(InsertMode mode, const SqlTarget& into, std::vector<SqlParameters> rows) const;
   [[nodiscard]] SqlBatch remove(const SqlTarget& from, std::vector<SqlParameters> rows) const;
+  // Compares the key columns with the first parameters.
+  [[nodiscard]] std::string key_condition(const SqlTarget& of) const;
   // One run for each row.
   [[nodiscard]] virtual SqlBatch write_each(InsertMode mode, const SqlTarget& into, std::vector<SqlParameters> rows) const;
   // A query that fails if a value of one column is invalid for `type`. Without SQL if errors name the column anyway.

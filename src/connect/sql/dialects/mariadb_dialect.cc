@@ -140,12 +140,16 @@ class MariaDbDialect final : public Dialect {
   std::string typed_place(std::size_t /*number*/, std::string_view type) const override {
     return type == "bit(64)" ? "CAST(? AS UNSIGNED)" : "?";
   }
+  // The server updates a row that collides in any unique index. If that row has another key, the first assignment
+  // evaluates a subquery that fails.
   std::string upsert_tail(const SqlTarget& into) const override {
-    const std::size_t count = into.columns.size();
-    // Where all columns are keys, one becomes what it was.
-    return " ON DUPLICATE KEY UPDATE " + joined(into.keys == count ? 0 : into.keys, count, ", ", [&](std::size_t i) {
-             return fmt::format("{} = VALUES({})", into.columns[i], into.columns[i]);
-           });
+    const std::string has_key = joined(0, into.keys, " AND ", [&](std::size_t i) {
+      return fmt::format("{0} <=> VALUES({0})", into.columns[i]);
+    });
+    std::string out = fmt::format(" ON DUPLICATE KEY UPDATE {0} = IF(IF({1}, 1, (SELECT {0} IS NULL UNION ALL SELECT 1)), {0}, {0})",
+                                  into.columns.front(), has_key);
+    for (std::size_t i = into.keys; i < into.columns.size(); ++i) out += fmt::format(", {0} = VALUES({0})", into.columns[i]);
+    return out;
   }
 
  private:

@@ -41,8 +41,11 @@ Error error_of(unsigned number, std::string_view state, std::string_view why) {
   if (is_transient(number, state)) code = Errc::kClosed;
   if (state.starts_with("45")) code = Errc::kMalformed;  // SIGNAL, which may set any error number
   constexpr unsigned kConnectionLost = 2013;
-  return {code, fmt::format("the database says: {}{}", why,
-                            number == kConnectionLost ? " (or no response came within socketTimeout)" : "")};
+  constexpr unsigned kSeveralRows = 1242;  // also raised on purpose, by the dialect's upsert
+  std::string_view hint;
+  if (number == kConnectionLost) hint = " (or no response came within socketTimeout)";
+  if (number == kSeveralRows) hint = " (in an upsert: a row with another key has the same value in a unique index)";
+  return {code, fmt::format("the database says: {}{}", why, hint)};
 }
 
 SqlType mariadb_sql_type(const MYSQL_FIELD& field, const MariaDbTypeOptions& options) {
@@ -88,7 +91,8 @@ SqlRows::Column column_of(const MYSQL_FIELD& field, const MariaDbTypeOptions& op
   SqlRows::Column out{.name = {field.name, field.name_length},
                       .type = mariadb_sql_type(field, options),
                       .is_local = field.type == MYSQL_TYPE_DATETIME || field.type == MYSQL_TYPE_TIME,
-                      .is_in_session_zone = field.type == MYSQL_TYPE_TIMESTAMP};
+                      .is_in_session_zone = field.type == MYSQL_TYPE_TIMESTAMP,
+                      .has_microseconds = field.decimals > 3};
   if (out.type != SqlType::kDecimal) return out;
   const unsigned long signs = ((field.flags & UNSIGNED_FLAG) != 0 ? 0U : 1U) + (field.decimals > 0 ? 1U : 0U);
   out.modifier = numeric_modifier(static_cast<std::int32_t>(field.length - std::min(signs, field.length)),

@@ -142,6 +142,7 @@ Result<SqlRows::Column> result_column(OdbcVendor vendor, const OdbcColumn& colum
       (type == SqlType::kTime || type == SqlType::kTimestamp) && name != "datetimeoffset" && name != "timestamptz";
   out.stays_decimal = vendor == OdbcVendor::kSqlServer && column.sql_type == SQL_DECIMAL;
   out.is_rounded = vendor == OdbcVendor::kSqlServer && name == "datetime";
+  out.has_microseconds = column.scale > 3;
   constexpr std::int16_t kNoScale = -127;  // Oracle's
   const bool has_precision = (column.sql_type == SQL_DECIMAL || column.sql_type == SQL_NUMERIC) &&
                              column.precision > 0 && column.precision <= 1000 && column.scale > kNoScale &&

@@ -45,6 +45,7 @@ std::vector<SqlRows::Column> columns_of_result(const PGresult* result) {
     SqlRows::Column& column = columns.emplace_back(postgres_column(pq.type(result, i)));
     column.name = pq.name(result, i);
     column.modifier = pq.modifier(result, i);
+    column.has_microseconds = column.modifier < 0 || column.modifier > 3;
   }
   return columns;
 }

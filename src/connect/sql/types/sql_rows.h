@@ -69,6 +69,7 @@ class SqlRows {
     bool is_in_session_zone = false;  // an instant, written without an offset in the session's time zone
     bool stays_decimal = false;       // numeric.mapping does not apply
     bool is_rounded = false;          // the text is not the stored value, so it cannot be a cursor
+    bool has_microseconds = false;    // a time or timestamp with more than three fractional digits
   };
   using Cells = std::vector<std::optional<std::string>>;
 

@@ -87,8 +87,7 @@ MariaDbTls::Mode tls_mode_of(UrlParameters& parameters, bool is_connector_j, boo
     return skips_name ? kVerifyCa : kVerifyIdentity;
   }
   if (verifies || has_ca_file) return kVerifyCa;
-  if (is_required) return kRequired;
-  return is_connector_j ? kPreferred : kDisabled;
+  return is_required ? kRequired : kPreferred;
 }
 
 MariaDbTls tls_options_of(UrlParameters& parameters, bool is_connector_j) {

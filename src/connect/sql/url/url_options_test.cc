@@ -41,7 +41,7 @@ TEST(MariaDbOptions, TlsModeFollowsEachDriver) {
       {"mysql://a/b?verifyServerCertificate=true", kVerifyCa},
       {"mysql://a/b?sslMode=REQUIRED&useSSL=false", kRequired},
       {"mysql://a/b?sslmode=verify_identity", kVerifyIdentity},
-      {"mariadb://a/b", kDisabled},
+      {"mariadb://a/b", kPreferred},
       {"mariadb://a/b?useSsl=true", kVerifyIdentity},
       {"mariadb://a/b?useSsl&trustServerCertificate=true", kRequired},
       {"mariadb://a/b?useSsl=true&disableSslHostnameVerification=true", kVerifyCa},

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <base/collections.h>
 #include <connect/connector.h>
 
 #include "connectors/debezium/shared_settings.h"
@@ -18,6 +19,18 @@ Result<bool> come_as_root(Postgres& database, const Config& config) {
                            {config.text("publication.name")});
   if (!rows) return fail(rows.error());
   return rows->size() > 0 ? rows->at(0, 0) == "true" : config.flag("publish.via.partition.root");
+}
+
+// FROM and WHERE for the rows with the key of `row`. Empty if a part of that key has no value.
+std::string key_condition(const TableShape& table, const Row& row, SqlParameters& values) {
+  std::string sql = fmt::format("FROM {}.{} WHERE true", quoted_name(table.schema), quoted_name(table.table));
+  for (const std::size_t index : table.key_columns()) {
+    if (index >= row.size()) continue;
+    if (row[index].kind != Cell::Kind::kText) return "";
+    values.emplace_back(std::string(row[index].text));
+    sql += fmt::format(" AND {} = ${}", quoted_name(table.column_name(index)), values.size());
+  }
+  return sql;
 }
 
 }  // namespace
@@ -61,8 +74,9 @@ Result<std::vector<TableId>> list_tables(Postgres& database, const Config& confi
   const std::string kinds = as_root ? "c.relkind IN ('r', 'p') AND NOT c.relispartition" : "c.relkind = 'r'";
   auto rows = database.run(
       "SELECT n.nspname, c.relname, c.relkind = 'p', c.oid, c.relreplident IN ('f', 'i') OR "
-      "(c.relreplident = 'd' AND EXISTS (SELECT 1 FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary)), "
-      "c.relreplident FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace "
+      "(c.relreplident = 'd' AND EXISTS (SELECT 1 FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary "
+      "AND i.indimmediate)), c.relreplident, pg_has_role(c.relowner, 'USAGE') "
+      "FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace "
       "WHERE c.relpersistence = 'p' AND " +
       kinds);
   if (!rows) return fail(rows.error());
@@ -72,7 +86,8 @@ Result<std::vector<TableId>> list_tables(Postgres& database, const Config& confi
                   .has_partitions = rows->at(row, 2) == "t",
                   .oid = rows->number<std::uint32_t>(row, 3),
                   .replica_identity = rows->text(row, 5),
-                  .names_rows = rows->at(row, 4) == "t"};
+                  .names_rows = rows->at(row, 4) == "t",
+                  .is_owned = rows->at(row, 6) == "t"};
     if (filter.takes(table.name.schema, table.name.table)) out.push_back(std::move(table));
   }
   std::ranges::sort(out, {}, [&](const TableId& table) {
@@ -127,17 +142,32 @@ Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const Tab
 }
 
 Result<bool> may_have_key(Postgres& database, const TableShape& table, const Row& row) {
-  std::string sql = fmt::format("SELECT 1 FROM {}.{} WHERE true", quoted_name(table.schema), quoted_name(table.table));
   SqlParameters values;
-  for (const std::size_t index : table.key_columns()) {
-    if (index >= row.size()) continue;
-    if (row[index].kind != Cell::Kind::kText) return false;  // NULL is never a duplicate
-    values.emplace_back(std::string(row[index].text));
-    sql += fmt::format(" AND {} = ${}", quoted_name(table.column_name(index)), values.size());
-  }
-  const auto rows = database.run(sql + " LIMIT 1", values);
+  const std::string condition = key_condition(table, row, values);
+  if (condition.empty()) return false;  // NULL is never a duplicate
+  const auto rows = database.run("SELECT 1 " + condition + " LIMIT 1", values);
   if (!rows && is_worth_another_try(rows.error())) return fail(rows.error());
   return !rows || rows->size() > 0;
+}
+
+Result<> reselect_unchanged(Postgres& database, const TableShape& table, Row& row, SqlRows& storage) {
+  std::vector<std::size_t> wanted;
+  for (std::size_t i = 0; i < row.size(); ++i) {
+    if (row[i].kind == Cell::Kind::kUnchanged && table.needs(i)) wanted.push_back(i);
+  }
+  SqlParameters key;
+  const std::string condition = key_condition(table, row, key);
+  if (wanted.empty() || condition.empty()) return {};
+  const auto name = [&table](std::size_t column) { return quoted_name(table.column_name(column)); };
+  auto found = database.run(fmt::format("SELECT {} {} LIMIT 2", fmt::join(to_vector(wanted, name), ", "), condition), key);
+  if (!found && is_worth_another_try(found.error())) return fail(found.error());
+  if (!found || found->size() != 1) return {};
+  storage = std::move(*found);
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    const auto text = storage.at(0, i);
+    row[wanted[i]] = text ? Cell{.kind = Cell::Kind::kText, .text = *text} : Cell();
+  }
+  return {};
 }
 
 Result<std::optional<SlotState>> read_slot(Postgres& database, const std::string& name) {
@@ -157,37 +187,6 @@ Result<std::optional<SlotState>> read_slot(Postgres& database, const std::string
                   "SELECT pg_drop_replication_slot('{}')",
                   name, rows->at(0, 3) == "t" || out.plugin.empty() ? what : "belongs to database " + rows->text(0, 4),
                   name));
-}
-
-Result<> prepare_publication(Postgres& database, const Config& config, const std::vector<TableId>& tables) {
-  const std::string& name = config.text("publication.name");
-  const std::string mode = word(config, "publication.autocreate.mode");
-  // A standby cannot alter the publication, so it is used as it is.
-  auto rows = database.run("SELECT puballtables OR pg_is_in_recovery() FROM pg_publication WHERE pubname = $1", {name});
-  if (!rows) return fail(rows.error());
-  const bool exists = rows->size() > 0;
-  if (exists && (mode != "filtered" || rows->at(0, 0) == "t")) return {};
-  if (mode == "disabled") {
-    return fail(Errc::kInvalidConfig, fmt::format("there is no publication {}: CREATE PUBLICATION {} FOR TABLE ...",
-                                                  name, quoted_name(name)));
-  }
-  std::string members;
-  for (const TableId& table : tables) members += (members.empty() ? "" : ", ") + qualified_name(table.name);
-  if (mode == "filtered" && tables.empty()) {
-    return fail(Errc::kInvalidConfig, "the database has none of the tables that are to be captured");
-  }
-  std::string sql = (exists ? "ALTER PUBLICATION " : "CREATE PUBLICATION ") + quoted_name(name);
-  if (exists) sql += " SET TABLE " + members;
-  if (!exists && mode == "filtered") sql += " FOR TABLE " + members;
-  if (!exists && mode == "all_tables") sql += " FOR ALL TABLES";
-  if (!exists && config.flag("publish.via.partition.root")) sql += " WITH (publish_via_partition_root = true)";
-  const auto made = database.run(sql);
-  if (made) return {};
-  if (is_worth_another_try(made.error())) return fail(made.error());
-  return fail(Errc::kInvalidConfig,
-              fmt::format("publication {} cannot be created: {}. A user with the privilege can run {}; "
-                          "publication.autocreate.mode=filtered needs no superuser, but the owner of the tables",
-                          name, made.error().message, sql));
 }
 
 Result<> check_replication(Postgres& database) {

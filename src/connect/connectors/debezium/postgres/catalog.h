@@ -23,6 +23,7 @@ struct TableId {
   std::uint32_t oid = 0;
   std::string replica_identity = "d";  // as the catalog has it: d, n, f or i
   bool names_rows = true;  // it has a replica identity, without which rows cannot be changed while they are published
+  bool is_owned = true;    // by the user, who can then publish it
 };
 
 [[nodiscard]] std::string qualified_name(const TableName& table);
@@ -40,13 +41,13 @@ struct TableId {
 [[nodiscard]] Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const TableName& name);
 // kInvalidConfig when the slot is none that can be used here.
 [[nodiscard]] Result<std::optional<SlotState>> read_slot(Postgres& database, const std::string& name);
-// Makes it, or gives it the tables that are captured, as publication.autocreate.mode says.
-[[nodiscard]] Result<> prepare_publication(Postgres& database, const Config& config,
-                                           const std::vector<TableId>& tables);
 // Whether changes can be read at all; kInvalidConfig says what has to be done.
 [[nodiscard]] Result<> check_replication(Postgres& database);
 
 // Whether the table now has a row with the key of `row`, or cannot be read.
 [[nodiscard]] Result<bool> may_have_key(Postgres& database, const TableShape& table, const Row& row);
+// Replaces the unchanged large values of `row` by those that the table now has for its key, if it has that row.
+// `storage` owns their texts.
+[[nodiscard]] Result<> reselect_unchanged(Postgres& database, const TableShape& table, Row& row, SqlRows& storage);
 
 }  // namespace dohle::connect::debezium

@@ -1,5 +1,6 @@
 #include "connectors/debezium/postgres/change_events.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -167,6 +168,10 @@ Result<> ChangeEvents::add_update(const Step& step, const TableShape& shape, con
     const bool lacks_key = update.old_kind == 'K' && shape.missing_key_column(update.old) != nullptr;
     if (lacks_key && !shape.changes_known_key_column(update.old, update.row)) before->key = after.key;
     if (before->key != after.key) {
+      const bool has_placeholder = std::ranges::count(update.row, Cell::Kind::kUnchanged, &Cell::kind) > 0;
+      if (has_placeholder && update.old_kind == 'K' && key_checks_.read_whole) {
+        DOHLE_ASSIGN(after, key_checks_.read_whole(shape, update.row));
+      }
       DOHLE_ASSIGN(const bool is_deleted, is_key_deleted(shape, update.old, update.old_kind, removal));
       if (!is_deleted) {
         ChangeRecord record = row_record("c", std::move(after));

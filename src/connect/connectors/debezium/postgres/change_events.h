@@ -27,6 +27,9 @@ struct KeyChecks {
   Mode mode = Mode::kFail;
   // Whether the table may have a row with the key of this one now. If unset, it may.
   std::function<Result<bool>(const TableShape& table, const Row& row)> may_have_key = {};
+  // Reads a row that gets a new key. No earlier record of that key has its unchanged large values, so placeholders
+  // would lose them. If unset, they stay.
+  std::function<Result<RowImage>(const TableShape& table, Row row)> read_whole = {};
 };
 
 class ChangeEvents {

@@ -76,7 +76,9 @@ std::optional<ColumnCodec> ColumnCodec::make(std::uint32_t type, std::int32_t mo
     type = at->second.base;
     at = types.find(type);
   }
-  auto out = make_known(type, modifier, modes);
+  const bool has_text = modes.unknown_types == ValueModes::UnknownTypes::kText;
+  // Debezium's bytes lose the leading zeros of a BIT VARYING.
+  auto out = has_text && type == kVarbit ? make_text(modes) : make_known(type, modifier, modes);
   if (out) out->digits_ = fraction_digits(modifier);
   if (!out && at != types.end()) {
     const PostgresType& known = at->second;
@@ -87,7 +89,9 @@ std::optional<ColumnCodec> ColumnCodec::make(std::uint32_t type, std::int32_t mo
       out->schema_.parameters = {{"allowed", labels}};
       out->is_enumeration_ = true;
     } else if (known.element != 0 && std::ranges::count(kNeverInArrays, known.element) == 0) {
-      if (auto element = make(known.element, modifier, types, modes)) {
+      // An array of an unknown type is one text, because its elements may have another delimiter.
+      auto element = make(known.element, modifier, types, modes);
+      if (element && !element->is_unknown_text_) {
         const auto inner = std::make_shared<Schema>(element->schema());
         inner->optional = !element->is_enumeration_;
         out = ColumnCodec(Kind::kArray, {.type = Type::kArray, .values = inner}, modes);
@@ -97,7 +101,11 @@ std::optional<ColumnCodec> ColumnCodec::make(std::uint32_t type, std::int32_t mo
       out = make_named(known.name, modes);
     }
   }
-  if (!out && modes.with_unknown_types) out = make_bytes(modes);
+  if (!out && modes.unknown_types == ValueModes::UnknownTypes::kBytes) out = make_bytes(modes);
+  if (!out && has_text) {
+    out = make_text(modes);
+    out->is_unknown_text_ = true;
+  }
   if (out) out->type_name_ = name;
   return out;
 }

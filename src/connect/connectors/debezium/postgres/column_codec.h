@@ -89,6 +89,7 @@ class ColumnCodec {
   std::int32_t scale_ = 0;   // of a decimal
   bool is_money_ = false;
   bool is_enumeration_ = false;
+  bool is_unknown_text_ = false;
   std::shared_ptr<const ColumnCodec> element_;  // of an array
 };
 

@@ -39,7 +39,7 @@ std::string read(std::uint32_t type, std::string_view text, std::int32_t modifie
 
 TEST(ColumnCodec, ReadsArraysWithWhatTheyQuote) {
   EXPECT_EQ(read(1009, R"({a,"b \"c\", d",NULL,"NULL",""})"), R"([a, b "c", d, null, NULL, ])");
-  EXPECT_EQ(read(1007, "[0:1]={5,6}"), "[5, 6]");
+  EXPECT_EQ(read(1007, "[0:1]={5,6}"), "an array does not begin at index 1; exclude the column");
   EXPECT_THAT(read(1007, "{{1,2},{3,4}}"), testing::HasSubstr("several dimensions"));
   EXPECT_EQ(read(1082, "infinity"), "2147483647");
   EXPECT_THAT(read(1007, "{1,\"2"), HasSubstr("not a valid array"));
@@ -62,7 +62,7 @@ TEST(ColumnCodec, SaysWhatTakesANumberThatIsNone) {
 TEST(ColumnCodec, LeavesOutWhatItDoesNotKnow) {
   EXPECT_EQ(read(603, "(1,1),(0,0)"), "no codec");  // a box
   EXPECT_EQ(read(90'002, "x"), "no codec");         // domains that lead to each other
-  EXPECT_NE(read(603, "(1,1),(0,0)", -1, {.with_unknown_types = true}), "no codec");
+  EXPECT_NE(read(603, "(1,1),(0,0)", -1, {.unknown_types = ValueModes::UnknownTypes::kBytes}), "no codec");
 }
 
 TEST(ColumnCodec, KnowsDefaultsAsTheCatalogWritesThem) {

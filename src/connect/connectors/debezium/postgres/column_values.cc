@@ -218,7 +218,14 @@ Result<Value> ColumnCodec::read_temporal(std::string_view text) const {
   const bool as_text = schema_.type == Type::kString;
   if (kind_ == Kind::kInterval) {
     DOHLE_ASSIGN(const Interval interval, parse_interval(text));
-    return as_text ? Value(interval.iso()) : Value(interval.in_micros());
+    if (as_text) return interval.iso();
+    if (modes_.approximates_months) return interval.in_micros();
+    const __int128 micros = (__int128{interval.days} * kDayMicros) + interval.micros;
+    if (interval.years == 0 && interval.months == 0 && micros >= INT64_MIN && micros <= INT64_MAX)
+      return static_cast<std::int64_t>(micros);
+    return fail(Errc::kMalformed, fmt::format("'{}' is not a number of microseconds; interval.handling.mode=string "
+                                              "keeps it, and numeric counts a month as 30.44 days",
+                                              text));
   }
   if (kind_ == Kind::kDay) {
     if (as_text && text.ends_with("infinity")) return text;
@@ -269,7 +276,7 @@ Result<Value> ColumnCodec::read_pairs(std::string_view text) const {
 // {1,NULL,"a \"b\""}
 Result<Value> ColumnCodec::read_array(std::string_view text) const {
   const std::string_view whole = text;
-  if (text.starts_with('[')) text.remove_prefix(std::min(text.find('=') + 1, text.size()));  // bounds
+  if (text.starts_with('[')) return fail(Errc::kMalformed, "an array does not begin at index 1; exclude the column");
   if (!text.starts_with('{') || !text.ends_with('}') || text.size() < 2) return no_value(whole, "array");
   text = text.substr(1, text.size() - 2);
   Value::List out;
@@ -350,6 +357,10 @@ Value ColumnCodec::zero() const {
 Value ColumnCodec::default_value(std::string_view expression) const {
   const auto literal = literal_of(expression, type_name_, is_enumeration_);
   if (!literal) return {};
+  if (kind_ == Kind::kInterval && schema_.type == Type::kInt64) {  // part of the schema, so it is never rejected
+    const auto interval = parse_interval(*literal);
+    return interval ? Value(interval->in_micros()) : Value();
+  }
   const bool is_decimal = kind_ == Kind::kDecimal && !is_money_;
   auto value = read(is_decimal ? padded(*literal, scale_) : *literal);
   // Debezium has no default that is a struct.

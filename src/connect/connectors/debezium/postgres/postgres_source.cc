@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include <base/collections.h>
 #include <base/log.h>
 
+#include "api/lossless_offset.h"
 #include "api/source_identity.h"
 #include "connectors/debezium/heartbeats.h"
 #include "connectors/debezium/incremental_snapshot.h"
@@ -18,6 +20,7 @@
 #include "connectors/debezium/postgres/copy_text.h"
 #include "connectors/debezium/postgres/postgres_records.h"
 #include "connectors/debezium/postgres/postgres_tables.h"
+#include "connectors/debezium/postgres/publication.h"
 #include "connectors/debezium/postgres/replica_identity.h"
 #include "connectors/debezium/postgres/server_checks.h"
 #include "connectors/debezium/postgres/settings.h"
@@ -33,12 +36,13 @@ namespace {
 
 class PostgresSourceTask final : public SourceTask, public ChangeLog {
  public:
-  PostgresSourceTask(TaskContext context, Config config, CaptureFilter filter)
+  PostgresSourceTask(TaskContext context, Config config, CaptureFilter filter, bool is_lossless)
       : context_(std::move(context)),
         config_(std::move(config)),
         filter_(std::move(filter)),
         envelope_(postgres_style(config_)),
-        heartbeats_(config_, envelope_) {}
+        heartbeats_(config_, envelope_),
+        is_lossless_(is_lossless) {}
 
   ~PostgresSourceTask() override {
     if (!config_.flag("slot.drop.on.stop") || !follows_) return;
@@ -76,13 +80,16 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     const Position& position = changes_->position();
     const std::int64_t behind = std::max<std::int64_t>(wal_.flushed - converted_up_to().offset, 0);
     SourceHealth out{.trouble = wal_.trouble.empty() ? publication_trouble_ : wal_.trouble,
-                     .warning = joined_warnings({gap_warning_, warning_, untracked_key_, missing_tables_}),
+                     .warning = joined_warnings({signal_warning_, publication_gap_, untracked_key_, missing_tables_}),
                      .backlog = behind > 0 ? Backlog::kSome : Backlog::kNone,
                      .unknown_because = missing_tables_,
                      .measured_at = measured_at_,
                      .measure_interval = kMeasureInterval,
                      .position = fmt::format("LSN {}", position.lsn.value_or(0)),
                      .incomplete_because = untracked_key_};
+    // With no_tables, the user decides what is published.
+    if (!config_.is("publication.autocreate.mode", "no_tables"))
+      out.incomplete_because = joined_warnings({untracked_key_, publication_gap_});
     if (position.committed) out.lag_bytes = behind;
     if (behind == 0) out.lag_ms = 0;
     // The time of the last transaction says nothing once only other databases and tables are being passed.
@@ -157,23 +164,31 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_TRY(add_heartbeat(out));
     const Position position = changes_->position();
     if (incremental_->is_blocking_snapshot_due(*this)) DOHLE_TRY(begin_blocking_snapshot());
+    // This offset has the request, so a crash cannot leave a table published but without its snapshot.
+    for (const TableId& table : std::exchange(new_tables_, {})) {
+      if (!snapshot_) incremental_->request_blocking_snapshot(table.name);
+    }
     if (out.empty() && (snapshot_ || !(snapshot_state() == saved_state_))) out.push_back(envelope_.progress());
     return with_position(std::move(out), position);
   }
 
-  // A table that is created, or created again, is not in a publication that lists its tables. The other tables' changes
-  // keep flowing.
+  // A table that is created, or created again, is not in a publication that lists its tables. If the connector can add
+  // it, a blocking snapshot does so. Otherwise the other tables' changes keep flowing.
   Result<> check_publication_if_due() {
     const runtime::MonotonicTime now = context_.clock.now();
     if (catalog_check_at_ && now < *catalog_check_at_) return {};
     DOHLE_ASSIGN(const std::vector<TableId> tables, list_tables(*database_, config_, filter_));
-    const auto warning = check_publication(*database_, config_, filter_, tables);
+    DOHLE_ASSIGN(UnpublishedTables unpublished, unpublished_tables(*database_, config_, tables));
+    new_tables_ = std::move(unpublished.addable);
+    for (const TableId& table : tables) first_oids_.try_emplace(table.name, table.oid);
+    signal_warning_ = check_signal_table(config_, tables);
+    const auto warning = check_publication(*database_, config_, filter_, unpublished.others);
     if (!warning && warning.error().code != Errc::kInvalidConfig) return fail(warning.error());
     DOHLE_ASSIGN(const std::string key, find_untracked_key(*database_, config_, filter_));
     if (std::exchange(untracked_key_, key) != key && !key.empty()) log::warn("connect", "{}", key);
     const std::string& problem = warning ? *warning : warning.error().message;
-    if (!problem.empty() && problem != warning_ && problem != publication_trouble_) log::warn("connect", "{}", problem);
-    warning_ = warning ? problem : "";
+    if (!problem.empty() && problem != publication_gap_ && problem != publication_trouble_) log::warn("connect", "{}", problem);
+    publication_gap_ = warning ? problem : "";
     publication_trouble_ = warning ? "" : problem;
     catalog_check_at_ = next_catalog_check(now, context_.clock.now());
     return {};
@@ -189,15 +204,17 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     return {};
   }
 
-  // Before the publication is extended: the server never sends what a table got while it was not published.
-  Result<> note_gap(const std::vector<TableId>& tables) {
-    DOHLE_ASSIGN(const std::vector<TableId> added, unpublished_tables(*database_, config_, tables));
-    if (added.empty()) return {};
-    gap_warning_ = fmt::format(
-        "{} captured tables, such as {}, were not in the publication when the task started; their earlier rows and "
-        "changes need a snapshot",
-        added.size(), added.front().name.text());
-    log::warn("connect", "{}", gap_warning_);
+  // Without a snapshot at this start, tables that the publication lacks are added later, each with its own snapshot.
+  Result<> prepare_publication(bool reads_rows) {
+    DOHLE_ASSIGN(std::vector<TableId> tables, list_tables(*database_, config_, filter_));
+    DOHLE_TRY(prepare_replica_identities(*database_, config_, tables));
+    DOHLE_ASSIGN(tables, list_tables(*database_, config_, filter_));
+    DOHLE_TRY(create_publication(*database_, config_, tables));
+    if (reads_rows || config_.is("snapshot.mode", "no_data") || config_.is("snapshot.mode", "never"))
+      DOHLE_TRY(publish_tables(*database_, config_, tables, context_.interruption));
+    DOHLE_ASSIGN(const UnpublishedTables unpublished, unpublished_tables(*database_, config_, tables));
+    DOHLE_TRY(check_publication(*database_, config_, filter_, unpublished.others));
+    catalog_check_at_.reset();
     return {};
   }
 
@@ -216,6 +233,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     }
     paused_at_ = changes_->position();
     changes_.reset();
+    DOHLE_TRY(publish_tables(*database_, config_, to_vector(tables, &SnapshotTable::id), context_.interruption));
     return begin_snapshot(std::move(tables), "");
   }
 
@@ -231,6 +249,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     if (out.empty()) return out;
     offset_ = position.offset();
     if (follows_) offset_.as<Value::Map>()->push_back({kSourceIdentity, identity_.text()});
+    if (is_lossless_) mark_lossless(offset_);
     offset_ = snapshot_state(std::move(offset_));
     saved_state_ = snapshot_state();
     out.back().offset = offset_;
@@ -241,8 +260,8 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   Result<> start() {
     DOHLE_ASSIGN(database_, Postgres::connect(database_of(config_), {.cancellation = &canceller_}));
     for (const std::string& statement : initial_statements(config_)) DOHLE_TRY(database_->run(statement));
+    DOHLE_ASSIGN(config_, with_publication_name(*database_, config_));
     source_ = std::make_unique<PostgresTables>(config_, filter_, envelope_.style(), *database_, canceller_);
-    DOHLE_ASSIGN(const std::vector<TableId> tables, list_tables(*database_, config_, filter_));
     const std::string mode = word(config_, "snapshot.mode");
     if (!stored_) {
       offset_ = context_.stored_offset(object({{"server", envelope_.style().server}}));
@@ -264,11 +283,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_ASSIGN(const StartPlan plan, plan_start(has_read_rows_ ? "initial" : mode, stored_, slot));
     std::string exported;
     if (follows_) {
-      DOHLE_TRY(prepare_replica_identities(*database_, config_, tables));
-      if (stored_ && !plan.reads_rows && config_.is("publication.autocreate.mode", "filtered")) DOHLE_TRY(note_gap(tables));
-      DOHLE_TRY(prepare_publication(*database_, config_, tables));
-      DOHLE_TRY(check_publication(*database_, config_, filter_, tables));
-      catalog_check_at_.reset();
+      DOHLE_TRY(prepare_publication(plan.reads_rows));
       DOHLE_ASSIGN(exported, prepare_slot(slot, plan.reads_rows));
     }
     if (!plan.reads_rows) return {};
@@ -360,6 +375,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     while (out.size() < most && bytes < max_bytes && !context_.interruption.is_cancelled()) {
       if (!reading_ && !tables_.empty()) {
         DOHLE_ASSIGN(reading_, source_->start_copy(*rows_, tables_.back().id, tables_.back().select));
+        if (reading_) add_truncation_if_recreated(tables_.back().id, out);
         tables_.pop_back();
         continue;
       }
@@ -378,6 +394,25 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       snapshot_->add(reading_, std::move(row), context_.clock.wall_ms(), out);
     }
     return with_position(std::move(out), paused_at_.value_or(snapshot_position_));
+  }
+
+  // The rows of the dropped table got no delete events.
+  void add_truncation_if_recreated(const TableId& id, std::vector<SourceRecord>& out) {
+    if (std::exchange(first_oids_.try_emplace(id.name, id.oid).first->second, id.oid) == id.oid) return;
+    const Value source = postgres_source_block(envelope_.style(), snapshot_position_, id.name.schema, id.name.table, "false");
+    envelope_.add(*reading_, {.operation = "t"}, {source, context_.clock.wall_ms()}, out);
+  }
+
+  // The values may be newer than the change, but then a later change follows.
+  Result<RowImage> read_whole(const TableShape& table, Row row) {
+    for (;;) {
+      DOHLE_ASSIGN(const bool is_visible, are_sent_changes_visible());
+      if (is_visible) break;
+      if (context_.interruption.wait(std::chrono::milliseconds(10))) return fail(Errc::kCancelled, "the task is stopping");
+    }
+    SqlRows storage;
+    DOHLE_TRY(reselect_unchanged(*database_, table, row, storage));
+    return table.read(row);
   }
 
   Result<std::vector<SourceRecord>> end_snapshot(std::vector<SourceRecord> out) {
@@ -400,6 +435,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     }
     const Position position = stored_.value_or(Position());
     KeyChecks checks{.may_have_key = [this](const TableShape& table, const Row& row) { return may_have_key(*database_, table, row); }};
+    checks.read_whole = [this](const TableShape& table, Row row) { return read_whole(table, std::move(row)); };
     constexpr std::string_view kMode = "event.processing.failure.handling.mode";
     if (!config_.is(kMode, "fail")) checks.mode = config_.is(kMode, "warn") ? KeyChecks::Mode::kWarn : KeyChecks::Mode::kSkip;
     ChangeEvents events(
@@ -436,6 +472,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   CaptureFilter filter_;
   Envelope envelope_;
   Heartbeats heartbeats_;
+  bool is_lossless_;
   runtime::Cancellation canceller_;
   std::unique_ptr<Postgres> database_;  // for the catalog
   std::unique_ptr<PostgresTables> source_;
@@ -467,8 +504,10 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   bool has_recent_changes_ = false;
   std::optional<runtime::MonotonicTime> catalog_check_at_;
   std::string publication_trouble_;
-  std::string warning_;
-  std::string gap_warning_;
+  std::string publication_gap_;
+  std::string signal_warning_;
+  std::vector<TableId> new_tables_;  // that the publication lacks, until their snapshot is requested
+  std::map<TableName, std::uint32_t> first_oids_;  // of each name since its last snapshot
   std::string untracked_key_;
   std::string missing_tables_;
   runtime::MonotonicTime tables_check_at_;
@@ -490,7 +529,13 @@ Result<std::unique_ptr<SourceTask>> make_postgres_task(TaskContext context) {
   const ConfigErrors errors = check_postgres_settings(config);
   if (!errors.empty()) return fail(Errc::kInvalidConfig, errors.front().why);
   DOHLE_ASSIGN(CaptureFilter filter, CaptureFilter::of(config));
-  return std::make_unique<PostgresSourceTask>(std::move(context), std::move(config), std::move(filter));
+  const bool is_lossless = has_lossless_schemas(context.stored_offset(object({{"server", config.text("topic.prefix")}})));
+  PropertyMap values = config.all();
+  for (const auto& [key, value] : {std::pair("interval.handling.mode", "string"), std::pair("include.unknown.datatypes", "text")}) {
+    if (is_lossless && values[key].empty()) values[key] = value;
+  }
+  return std::make_unique<PostgresSourceTask>(std::move(context), Config(settings(), std::move(values)),
+                                              std::move(filter), is_lossless);
 }
 
 ConfigErrors check_postgres_offline(const Config& given) {
@@ -498,11 +543,12 @@ ConfigErrors check_postgres_offline(const Config& given) {
 }
 
 ConfigErrors check_source(const Config& given) {
-  const Config config = with_current_names(settings(), given);
+  Config config = with_current_names(settings(), given);
   if (ConfigErrors errors = check_postgres_settings(config); !errors.empty()) return errors;
   const auto filter = CaptureFilter::of(config);
   auto database = Postgres::connect(database_of(config));
   if (!database) return {{"database.hostname", database.error().message}};
+  config = with_publication_name(**database, config).value_or(config);
   const bool follows = word(config, "snapshot.mode") != "initial_only";
   if (follows) {
     if (const auto ready = check_replication(**database); !ready) return {{"database.user", ready.error().message}};
@@ -525,8 +571,7 @@ ConfigErrors check_source(const Config& given) {
     }
   }
   if (!tables->empty() || names.empty()) return {};
-  // A table may be created later, unless the publication has to name it.
-  if (names.front().find('.') != std::string::npos && !config.is("publication.autocreate.mode", "filtered")) return {};
+  if (names.front().contains('.')) return {};  // it may be created later
   return {{"table.include.list",
            fmt::format("the database has no table {}; tables are named schema.table", names.front())}};
 }

@@ -70,7 +70,9 @@ Result<std::shared_ptr<const TableShape>> PostgresTables::shape_of(const Catalog
   if (!std::ranges::all_of(columns, [&](const Relation::Column& column) { return types_.contains(column.type); })) {
     DOHLE_ASSIGN(types_, read_types(catalog_));
   }
-  return std::make_shared<const TableShape>(TableShape::make(table, columns, types_, filter_, style_));
+  auto out = std::make_shared<const TableShape>(TableShape::make(table, columns, types_, filter_, style_));
+  if (!out->problem.empty()) return fail(Errc::kInvalidConfig, out->problem);
+  return out;
 }
 
 Result<std::shared_ptr<const TableShape>> PostgresTables::shape_of_catalog(const CatalogTable& table) {

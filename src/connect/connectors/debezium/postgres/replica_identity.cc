@@ -44,12 +44,13 @@ Result<ReplicaIdentities> replica_identities(const Config& config) {
 
 Result<> prepare_replica_identities(Postgres& database, const Config& config, const std::vector<TableId>& tables) {
   DOHLE_ASSIGN(const ReplicaIdentities asked, replica_identities(config));
+  const bool is_published_anyway = !config.text("publication.autocreate.mode").empty();
   std::string without;
   for (const TableId& table : tables) {
     const std::string name = table.name.text();
     const auto at = std::ranges::find_if(asked, [&](const auto& one) { return one.first.find(name).has_value(); });
     if (at == asked.end()) {
-      if (!table.names_rows) without += (without.empty() ? "" : ", ") + name;
+      if (!table.names_rows && is_published_anyway) without += (without.empty() ? "" : ", ") + name;
       continue;
     }
     // Only where it differs: this waits for all who are at work in the table.

@@ -138,17 +138,15 @@ Result<> check_server_settings(Postgres& database, bool needs_slot) {
               "replication slot; it must be on");
 }
 
-Result<std::vector<TableId>> unpublished_tables(Postgres& database, const Config& config,
-                                                const std::vector<TableId>& tables) {
-  DOHLE_ASSIGN(const auto members, query_tables(database, kPublishedTables, {config.text("publication.name")}));
-  const std::set<TableName> published(members.begin(), members.end());
-  std::vector<TableId> out = tables;
-  std::erase_if(out, [&published](const TableId& table) { return published.contains(table.name); });
-  return out;
+std::string check_signal_table(const Config& config, const std::vector<TableId>& tables) {
+  const std::string& signals = config.text("signal.data.collection");
+  const auto is_signal_table = [&signals](const TableId& table) { return table.name.text() == signals; };
+  if (signals.empty() || std::ranges::any_of(tables, is_signal_table)) return "";
+  return fmt::format("signal.data.collection names {}, which does not exist", signals);
 }
 
 Result<std::string> check_publication(Postgres& database, const Config& config, const CaptureFilter& filter,
-                                      const std::vector<TableId>& tables) {
+                                      const std::vector<TableId>& unpublished) {
   DOHLE_ASSIGN(std::string warning, check_published_operations(database, config));
   std::set<std::string> named{ascii_lower(config.text("signal.data.collection"))};
   for (const std::string& name : filter.tables().plain_names()) named.insert(ascii_lower(name));
@@ -156,15 +154,21 @@ Result<std::string> check_publication(Postgres& database, const Config& config, 
                database.run("SELECT n.nspname, c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace "
                             "WHERE c.relkind = 'r' AND c.relpersistence = 'u'"));
   const std::string& publication = config.text("publication.name");
-  DOHLE_ASSIGN(const std::vector<TableId> unpublished, unpublished_tables(database, config, tables));
   std::vector<std::pair<std::string, std::string>> missing;  // each table, with the cause
   for (std::size_t row = 0; row < unlogged.size(); ++row) {
     if (!filter.takes(unlogged.text(row, 0), unlogged.text(row, 1))) continue;
     missing.emplace_back(unlogged.text(row, 0) + "." + unlogged.text(row, 1), "it is UNLOGGED");
   }
   for (const TableId& table : unpublished) {
-    missing.emplace_back(table.name.text(), fmt::format("the publication lacks it: ALTER PUBLICATION {} ADD TABLE {}",
-                                                        quoted_name(publication), qualified_name(table.name)));
+    const std::string name = qualified_name(table.name);
+    missing.emplace_back(
+        table.name.text(),
+        table.names_rows
+            ? fmt::format("the publication lacks it: ALTER PUBLICATION {} ADD TABLE {}", quoted_name(publication), name)
+            : fmt::format("it has no replica identity, so publishing it would make PostgreSQL reject its updates and "
+                          "deletes: ALTER TABLE {} REPLICA IDENTITY FULL. publication.autocreate.mode=filtered "
+                          "publishes it as it is",
+                          name));
   }
   // With no_tables, the user adds tables to the publication later.
   const bool is_filled_later = config.is("publication.autocreate.mode", "no_tables");
@@ -175,11 +179,6 @@ Result<std::string> check_publication(Postgres& database, const Config& config, 
   if (!missing.empty()) {
     return fmt::format("Changes of {} captured tables do not arrive, such as {}, because {}", missing.size(),
                        missing.front().first, missing.front().second);
-  }
-  const std::string& signals = config.text("signal.data.collection");
-  const auto is_signal_table = [&signals](const TableId& table) { return table.name.text() == signals; };
-  if (!signals.empty() && std::ranges::none_of(tables, is_signal_table)) {
-    return fmt::format("signal.data.collection names {}, which does not exist", signals);
   }
   if (!warning.empty()) return warning;
   DOHLE_ASSIGN(warning, check_row_filters(database, config, filter));

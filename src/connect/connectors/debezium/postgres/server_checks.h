@@ -15,13 +15,13 @@ namespace dohle::connect::debezium {
 
 // kInvalidConfig names the setting that keeps the server from sending changes. `needs_slot`: one is to be created.
 [[nodiscard]] Result<> check_server_settings(Postgres& database, bool needs_slot);
-// Those of `tables` that the publication lacks.
-[[nodiscard]] Result<std::vector<TableId>> unpublished_tables(Postgres& database, const Config& config,
-                                                              const std::vector<TableId>& tables);
-// kInvalidConfig if changes that the configuration asks for by name would never arrive. Returns a warning, or an empty
-// text, about tables that only a pattern includes, a missing signal table, and changes that would be incomplete.
+// kInvalidConfig if changes that the configuration asks for by name would never arrive. Otherwise describes what the
+// records lack, or is empty: `unpublished` tables that only a pattern includes, and changes that are incomplete.
 [[nodiscard]] Result<std::string> check_publication(Postgres& database, const Config& config,
-                                                    const CaptureFilter& filter, const std::vector<TableId>& tables);
+                                                    const CaptureFilter& filter,
+                                                    const std::vector<TableId>& unpublished);
+// A warning if the signal table is not among the captured `tables`, or an empty text.
+[[nodiscard]] std::string check_signal_table(const Config& config, const std::vector<TableId>& tables);
 
 // As CaptureFilter::missing_tables().
 [[nodiscard]] Result<std::string> find_missing_tables(Postgres& database, const CaptureFilter& filter);

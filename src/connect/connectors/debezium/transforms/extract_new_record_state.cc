@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "connectors/debezium/transforms/debezium_transforms.h"
+#include "data/change_envelope.h"
 #include "transforms/fields.h"
 
 namespace dohle::connect {
@@ -35,6 +36,10 @@ const ConfigKeys& extract_state_keys() {
        .otherwise = "",
        .about = "Before Debezium 3.2: whether the tombstone after a deletion is dropped.",
        .allowed = {"", "true", "false"}},
+      {.name = "drop.truncates",
+       .type = kBoolean,
+       .otherwise = "false",
+       .about = "Whether a truncate event is dropped. Otherwise it fails, unless delete events are dropped too."},
       kWithDefaultsKey,
   };
   return kKeys;
@@ -93,7 +98,8 @@ class ExtractNewRecordState final : public Transform {
       : fields_(std::move(fields)),
         headers_(std::move(headers)),
         route_(config.text("route.by.field")),
-        with_defaults_(config.flag(kWithDefaults)) {
+        with_defaults_(config.flag(kWithDefaults)),
+        drops_truncates_(config.flag("drop.truncates")) {
     mode_ = config.text("delete.tombstone.handling.mode");
     keeps_tombstones_ = mode_ == "rewrite-with-tombstone";
     const std::string& old_mode = config.text("delete.handling.mode");
@@ -106,8 +112,7 @@ class ExtractNewRecordState final : public Transform {
   Result<std::optional<Record>> apply(Record record) override {
     if (record.value.value.is_null()) return of_tombstone(std::move(record));
     const Schema* schema = record.value.schema.get();
-    const bool is_change = schema != nullptr && schema->name && schema->name->ends_with(".Envelope");
-    if (!is_change) return record;
+    if (schema == nullptr || !is_envelope(*schema)) return record;
     const SchemaAndValue change = std::move(record.value);
     for (const Reference& header : headers_) {
       auto found = header.in(change);
@@ -117,8 +122,12 @@ class ExtractNewRecordState final : public Transform {
     const bool is_deletion = !row || row->value.is_null();
     if (is_deletion) {
       auto before = find(change, "before");
-      if (!before || before->value.is_null()) return std::nullopt;  // a table that was emptied
       if (mode_ == "drop") return std::nullopt;
+      if (!drops_truncates_ && find(change, "op").value_or(SchemaAndValue()).value == Value("t")) {
+        return fail(Errc::kMalformed, "the table was truncated, which a flat record cannot express. Empty the copy, "
+                                      "and set the transform's drop.truncates=true to continue");
+      }
+      if (!before || before->value.is_null()) return std::nullopt;
       if (!rewrites()) {
         route(record, *before);
         record.value = mode_ == "tombstone" && row ? SchemaAndValue{row->schema, {}} : SchemaAndValue();
@@ -188,6 +197,7 @@ class ExtractNewRecordState final : public Transform {
   std::vector<Reference> headers_;
   std::string route_;
   bool with_defaults_;
+  bool drops_truncates_;
   std::string mode_;
   bool keeps_tombstones_ = false;
   SchemaCache rows_;

@@ -31,12 +31,14 @@ std::optional<StoredWindow> StoredWindow::parse(std::string_view text) {
       out.zone_offset_micros < -kMicrosOfDay || out.zone_offset_micros > kMicrosOfDay) {
     return std::nullopt;
   }
+  in >> out.may_lack_older_rows;  // release 1.3 ends before it
   return out;
 }
 
 std::string StoredWindow::text() const {
-  return fmt::format("r1 {} {} {} {} {} {} {} {} {}", start.micros, start.id, rows, missed.count, missed.first.micros,
-                     missed.first.id, missed.last.micros, missed.last.id, zone_offset_micros);
+  return fmt::format("r1 {} {} {} {} {} {} {} {} {}{}", start.micros, start.id, rows, missed.count, missed.first.micros,
+                     missed.first.id, missed.last.micros, missed.last.id, zone_offset_micros,
+                     may_lack_older_rows ? " 1" : "");
 }
 
 DeliveredWindow::DeliveredWindow(std::size_t max_rows, CursorValue position, const std::optional<StoredWindow>& stored)
@@ -45,6 +47,7 @@ DeliveredWindow::DeliveredWindow(std::size_t max_rows, CursorValue position, con
   start_ = stored->start;
   inherited_rows_ = stored->rows;
   missed_ = stored->missed;
+  may_lack_older_rows_ = stored->may_lack_older_rows;
 }
 
 void DeliveredWindow::add(CursorValue delivered) {
@@ -64,6 +67,7 @@ void DeliveredWindow::compare(std::vector<CursorValue> table) {
   std::vector<CursorValue> unknown;
   std::set_difference(std::ranges::upper_bound(table, start_), table.end(), values_.begin(), values_.end(),
                       std::back_inserter(unknown));
+  const std::int64_t missed_before = missed_.count;
   const auto own = std::ranges::upper_bound(unknown, inherited_end_);
   if (own != unknown.end()) missed_.add(unknown.end() - own, *own, unknown.back());
   if (const std::int64_t inherited = own - unknown.begin(); inherited_rows_ && inherited > *inherited_rows_)
@@ -73,12 +77,29 @@ void DeliveredWindow::compare(std::vector<CursorValue> table) {
     values_.insert(values_.end(), unknown.begin(), unknown.end());
     std::ranges::sort(values_);
   }
+  if (missed_.count > missed_before) {
+    missed_values_ = missed_before == 0 ? std::move(unknown) : std::vector<CursorValue>();
+    if (values_.size() >= max_rows_ && missed_.first < values_[values_.size() / 2]) may_lack_older_rows_ = true;
+  }
   trim();
 }
 
+bool DeliveredWindow::may_be_missed(CursorValue value) const {
+  if (value < missed_.first || value > missed_.last) return false;
+  return missed_values_.empty() || std::ranges::binary_search(missed_values_, value);
+}
+
+void DeliveredWindow::forget_missed() {
+  missed_ = {};
+  missed_values_.clear();
+}
+
 StoredWindow DeliveredWindow::stored() const {
-  if (inherited_end_ <= start_) return {start_, std::ssize(values_), missed_};
-  return {inherited_rows_ ? start_ : inherited_end_, inherited_rows_.value_or(0) + std::ssize(values_), missed_};
+  StoredWindow out{start_, std::ssize(values_), missed_, 0, may_lack_older_rows_};
+  if (inherited_end_ <= start_) return out;
+  if (!inherited_rows_) out.start = inherited_end_;
+  out.rows += inherited_rows_.value_or(0);
+  return out;
 }
 
 }  // namespace dohle::connect

@@ -29,6 +29,7 @@ struct StoredWindow {
   std::int64_t rows = 0;
   MissedRows missed = {};
   std::int64_t zone_offset_micros = 0;  // of db.timezone at the offset's time
+  bool may_lack_older_rows = false;
 
   // Nothing unless `text` comes from text().
   [[nodiscard]] static std::optional<StoredWindow> parse(std::string_view text);
@@ -49,7 +50,13 @@ class DeliveredWindow {
   // Takes the table's greatest values from start() to the task's position. Counts each missed row once.
   void compare(std::vector<CursorValue> table);
 
+  // Those that have not been read since.
   [[nodiscard]] const MissedRows& missed() const { return missed_; }
+  // Whether a row may be one of them. A restarted task knows only their range.
+  [[nodiscard]] bool may_be_missed(CursorValue value) const;
+  void forget_missed();
+  // Whether missed rows were so old that more are likely before start().
+  [[nodiscard]] bool may_lack_older_rows() const { return may_lack_older_rows_; }
   [[nodiscard]] StoredWindow stored() const;
 
  private:
@@ -61,6 +68,8 @@ class DeliveredWindow {
   CursorValue inherited_end_;                   // until the first comparison, `values_` lacks the rows up to here
   std::optional<std::int64_t> inherited_rows_;  // how many of those were delivered
   MissedRows missed_;
+  std::vector<CursorValue> missed_values_;  // sorted; empty: any value in the range of `missed_`
+  bool may_lack_older_rows_ = false;
 };
 
 }  // namespace dohle::connect

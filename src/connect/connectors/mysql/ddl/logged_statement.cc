@@ -27,6 +27,37 @@ bool may_define(const Statement& statement, const std::string& name, bool is_mar
   return !in.error().empty();
 }
 
+std::vector<TableName> tables_with_moved_rows(const Statement& statement, bool is_mariadb) {
+  SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode});
+  in.skip_statement_prefix();
+  if (!in.take("ALTER")) return {};
+  while (in.take("ONLINE") || in.take("IGNORE")) {
+  }
+  if (!in.take("TABLE")) return {};
+  in.take("IF EXISTS");
+  std::vector<TableName> out{in.table_name(statement.database)};
+  bool moves_rows = false;
+  while (!in.at_end()) {
+    if (in.take("DROP PARTITION") || in.take("TRUNCATE PARTITION") || in.take("EXCHANGE PARTITION") ||
+        in.take("CONVERT PARTITION") || in.take("CONVERT TABLE")) {
+      moves_rows = true;
+    } else if (moves_rows && in.take("TABLE")) {
+      out.push_back(in.table_name(statement.database));
+    } else {
+      in.next();
+    }
+  }
+  return moves_rows ? out : std::vector<TableName>();
+}
+
+bool has_cascading_key(const Statement& statement, bool is_mariadb) {
+  for (SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode}); !in.at_end();
+       in.next()) {
+    if ((in.take("ON DELETE") || in.take("ON UPDATE")) && (in.at("CASCADE") || in.at("SET"))) return true;
+  }
+  return false;
+}
+
 std::optional<TableName> written_by(const Statement& statement, bool is_mariadb) {
   SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode});
   in.skip_statement_prefix();
