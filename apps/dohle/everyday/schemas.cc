@@ -102,7 +102,6 @@ std::string registry_response_text(const ParsedOptions& options, const Json& res
     return response.member("is_compatible").as_bool() ? "The schema is compatible."
                                                       : join(response.member("messages").items(), "\n", item_text);
   const std::string& subject = options.operands().front();
-  if (verb == "register") return fmt::format("Registered {} with id {}.", subject, response.integer_of("id", -1));
   if (verb == "delete") {
     const std::string versions = response.is_array() ? join(response.items(), ", ", item_text) : response.dump();
     return fmt::format("Deleted version{} {} of {}.", response.items().size() > 1 ? "s" : "", versions, subject);
@@ -111,7 +110,32 @@ std::string registry_response_text(const ParsedOptions& options, const Json& res
   return response.text_of("schemaType") == "PROTOBUF" ? schema : console::printable_json(schema);
 }
 
+// The registry responds alike to a new schema and to one of the subject's versions, so the latest version decides.
+Task<Checked<>> register_schema(RestApi& api, const ParsedOptions& options) {
+  const std::string& subject = options.operands().front();
+  const std::string path = "/subjects/" + http::encode_percent(subject) + "/versions/latest";
+  const auto before = co_await api.call("GET", path);
+  DOHLE_CO_ASSIGN(const Json response, co_await call_registry(api, options));
+  DOHLE_CO_ASSIGN(const Json latest, co_await api.call("GET", path));
+  const std::int64_t id = response.integer_of("id", -1);
+  const std::int64_t version = latest.integer_of("version", -1);
+  const bool is_unchanged = before && before->integer_of("version", -1) == version;
+  if (is_unchanged && latest.integer_of("id", -1) != id) {
+    co_return complain(
+        fmt::format("Nothing was registered: the schema with id {} is an earlier version of {}, and version {} is "
+                    "still the latest. "
+                    "To go back to it, delete the later versions with `dohle schemas delete`.",
+                    id, subject, version));
+  }
+  const std::string text = is_unchanged
+                               ? fmt::format("The schema is already the latest of {}, with id {}.", subject, id)
+                               : fmt::format("Registered {} with id {}.", subject, id);
+  fmt::print("{}\n", console::printable_lines(options.has("json") ? response.dump() : text));
+  co_return Checked<>{};
+}
+
 Task<Checked<>> manage_schemas(RestApi& api, const ParsedOptions& options) {
+  if (options.verb() == "register") co_return co_await register_schema(api, options);
   DOHLE_CO_ASSIGN(const Json response, co_await call_registry(api, options));
   const std::string text = options.has("json") ? response.dump() : registry_response_text(options, response);
   if (!text.empty()) fmt::print("{}\n", console::printable_lines(text));

@@ -7,6 +7,7 @@
 
 #include <base/collections.h>
 #include <fmt/format.h>
+#include <formats/avro/resolution.h>
 
 namespace dohle::registry::avro {
 namespace {
@@ -18,6 +19,8 @@ struct Rule {
 constexpr Rule kNameMismatch{"NAME_MISMATCH", {"keep the name, or make the old one an alias"}};
 constexpr Rule kFixedSizeMismatch{"FIXED_SIZE_MISMATCH", {"keep the size"}};
 constexpr Rule kTypeMismatch{"TYPE_MISMATCH", {"keep the type, or add a field with another name"}};
+constexpr Rule kLogicalTypeMismatch{
+    "LOGICAL_TYPE_MISMATCH", {"keep the logical type with its scale and precision, or add a field with another name"}};
 constexpr Rule kMissingUnionBranch{"MISSING_UNION_BRANCH",
                                    {"keep the type in the union", "leave the type out of the union"}};
 constexpr Rule kMissingEnumSymbols{
@@ -54,6 +57,22 @@ struct Place {
   }
 };
 
+// Whether the same bytes are another amount or time for the reader, or a decimal with too many digits.
+bool changes_meaning(const Schema& reader, const Schema& writer) {
+  if (reader.properties.empty() || writer.properties.empty()) return false;
+  const std::string_view read = logical_type(reader);
+  const std::string_view written = logical_type(writer);
+  if (read.empty() || written.empty()) return false;
+  if (read != written) return true;
+  return changes_scale(reader, writer.integer_property("scale", 0)) ||
+         (read == "decimal" && reader.integer_property("precision", 0) < writer.integer_property("precision", 0));
+}
+
+std::string described_logical_type(const Schema& schema) {
+  if (logical_type(schema) != "decimal") return std::string(logical_type(schema));
+  return fmt::format("decimal({}, {})", schema.integer_property("precision", 0), schema.integer_property("scale", 0));
+}
+
 class Comparison {
  public:
   // Whether `reader` reads it all; what speaks against it goes to told_.
@@ -62,9 +81,11 @@ class Comparison {
     if (!spend(1)) return false;
     if (writer.type == Type::kUnion) return compare_written_union(reader, writer, place);
     if (reader.type == Type::kUnion) return compare_read_union(reader, writer, place);
-    if (reader.type != writer.type) {
-      return is_promoted(reader.type, writer.type) ||
-             tell(kTypeMismatch, place, reader.described(), writer.described());
+    if (reader.type != writer.type && !is_promoted(reader.type, writer.type)) {
+      return tell(kTypeMismatch, place, reader.described(), writer.described());
+    }
+    if (changes_meaning(reader, writer)) {
+      return tell(kLogicalTypeMismatch, place, described_logical_type(reader), described_logical_type(writer));
     }
     switch (reader.type) {
       case Type::kArray:
@@ -112,20 +133,27 @@ class Comparison {
     return all;
   }
 
+  // Whether a branch is worth comparing with the writer's type. Any other one fails because of its type or name.
+  static bool matches_by_name(const Schema& branch, const Schema& writer) {
+    if (branch.type != writer.type) return is_promoted(branch.type, writer.type);
+    return !is_named(branch.type) || has_name_of(branch, writer);
+  }
+
   bool compare_read_union(const Schema& reader, const Schema& writer, const Place& place) {
     const std::size_t before = told_.size();
     // What it was meant for says best what is missing.
     std::vector<Conflict> meant;
+    constexpr std::size_t kBranchesPerStep = 32;
+    if (!spend(reader.branches.size() / kBranchesPerStep)) return false;
     for (std::size_t at = 0; at < reader.branches.size(); ++at) {
       const Schema& branch = *reader.branches[at];
+      if (!matches_by_name(branch, writer)) continue;
       if (compare(branch, writer, Place{&place, {}, at})) {
         told_.resize(before);
         return true;
       }
       if (is_exhausted()) return false;
-      if (branch.type == writer.type && (!is_named(branch.type) || has_name_of(branch, writer))) {
-        meant.assign(told_.begin() + static_cast<std::ptrdiff_t>(before), told_.end());
-      }
+      meant.assign(told_.begin() + static_cast<std::ptrdiff_t>(before), told_.end());
       told_.resize(before);
     }
     if (meant.empty()) return tell(kMissingUnionBranch, place, reader.described(), writer.described());

@@ -4,6 +4,7 @@
 #include <random>
 #include <sstream>
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -140,6 +141,35 @@ TEST(AvroCompatibility, RefusesAChainOfRecordsThatIsLongerThanTheStack) {
   };
   EXPECT_TRUE(is_compared(300));
   EXPECT_FALSE(is_compared(12'000));
+}
+
+TEST(AvroCompatibility, RejectsALogicalTypeThatGivesTheBytesAnotherMeaning) {
+  const auto decimal = [](int precision, int scale) {
+    return fmt::format(R"(["null",{{"type":"bytes","logicalType":"decimal","precision":{},"scale":{}}}])", precision,
+                       scale);
+  };
+  EXPECT_THAT(compare(decimal(12, 4), decimal(12, 2)),
+              testing::ElementsAre(is_conflict("LOGICAL_TYPE_MISMATCH", "at /1", "decimal(12, 4)", "decimal(12, 2)")));
+  EXPECT_FALSE(compare(decimal(10, 2), decimal(12, 2)).empty());
+  EXPECT_TRUE(compare(decimal(14, 2), decimal(12, 2)).empty());
+  const std::string millis = R"({"type":"long","logicalType":"timestamp-millis"})";
+  EXPECT_FALSE(compare(R"({"type":"long","logicalType":"timestamp-micros"})", millis).empty());
+  EXPECT_FALSE(compare(millis, R"({"type":"int","logicalType":"date"})").empty());
+  EXPECT_TRUE(compare(millis, R"("long")").empty());
+}
+
+TEST(AvroCompatibility, ComparesAUnionOfManyEventTypes) {
+  const auto events = [](int count) {
+    std::string out = R"(["null")";
+    for (int event = 0; event < count; ++event) {
+      out += fmt::format(R"(,{{"type":"record","name":"E{}","fields":[{{"name":"id","type":"long"}})", event);
+      for (int field = 0; field < 15; ++field) out += fmt::format(R"(,{{"name":"f{}_{}","type":"int"}})", event, field);
+      out += "]}";
+    }
+    return out + "]";
+  };
+  EXPECT_TRUE(compare(events(501), events(500)).empty());
+  EXPECT_EQ(compare(events(500), events(501)).size(), 1U);
 }
 
 }  // namespace

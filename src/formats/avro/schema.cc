@@ -30,7 +30,8 @@ bool is_promoted(Type reader, Type writer) {
 }
 
 bool has_name_of(const Schema& reader, const Schema& writer) {
-  return reader.name == writer.name || std::ranges::count(reader.aliases, writer.full_name()) > 0;
+  return reader.name == writer.name ||
+         (!reader.aliases.empty() && std::ranges::count(reader.aliases, writer.full_name()) > 0);
 }
 
 std::string union_tag(const Schema& branch) {

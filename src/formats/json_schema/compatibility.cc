@@ -315,6 +315,7 @@ class Comparison {
   bool compare_objects(const ObjectRules& reader, const ObjectRules& writer, const Place& place) {
     bool all = true;
     for (const auto& [name, other] : writer.properties) {
+      if (!all && quiet_ > 0) return false;
       const Place here = {&place, "properties", name, true};
       const auto own = reader.by_name.find(name);
       if (own == reader.by_name.end()) {
@@ -444,30 +445,35 @@ class Comparison {
     return all;
   }
 
+  struct Matching {
+    static constexpr std::size_t kNone = SIZE_MAX;
+    const std::vector<const Node*>& own;
+    const std::vector<const Node*>& other;
+    std::vector<std::size_t> partner = std::vector(own.size(), kNone);  // in `other`, for each of `own`
+    std::size_t next = 0;  // in `own`, after the last new pair: versions mostly keep the order of their parts
+  };
+
   // How many pairs there can be of parts that go together, each part in one pair at most.
   std::size_t matches(const std::vector<const Node*>& own, const std::vector<const Node*>& other, const Place& place) {
-    std::vector<std::vector<std::size_t>> fitting(other.size());
-    for (std::size_t at = 0; at < other.size(); ++at) {
-      for (std::size_t with = 0; with < own.size(); ++with) {
-        if (try_out(*own[with], *other[at], place)) fitting[at].push_back(with);
-      }
-    }
-    constexpr std::size_t kNone = SIZE_MAX;
-    std::vector<std::size_t> partner(own.size(), kNone);
+    Matching matching{own, other};
     std::size_t out = 0;
-    for (std::size_t at = 0; at < other.size(); ++at) {
+    for (std::size_t at = 0; at < other.size() && out < own.size(); ++at) {
       std::vector<bool> seen(own.size());
-      out += find_partner(at, fitting, partner, seen) ? 1 : 0;
+      out += find_partner(at, matching, seen, place) ? 1 : 0;
     }
     return out;
   }
-  bool find_partner(std::size_t at, const std::vector<std::vector<std::size_t>>& fitting,
-                    std::vector<std::size_t>& partner, std::vector<bool>& seen) {
-    for (const std::size_t with : fitting[at]) {
-      if (seen[with] || !spend(1)) continue;
-      seen[with] = true;
-      if (partner[with] == SIZE_MAX || find_partner(partner[with], fitting, partner, seen)) {
-        partner[with] = at;
+  // Finds an augmenting path. Parts are compared only when it needs them, and unpaired ones first.
+  bool find_partner(std::size_t at, Matching& matching, std::vector<bool>& seen, const Place& place) {
+    for (const bool is_unpaired : {true, false}) {
+      for (std::size_t step = 0; step < matching.own.size() && !is_exhausted(); ++step) {
+        const std::size_t with = (matching.next + step) % matching.own.size();
+        if (seen[with] || (matching.partner[with] == Matching::kNone) != is_unpaired) continue;
+        if (!try_out(*matching.own[with], *matching.other[at], place)) continue;
+        seen[with] = true;
+        if (!is_unpaired && !find_partner(matching.partner[with], matching, seen, place)) continue;
+        if (is_unpaired) matching.next = with + 1;
+        matching.partner[with] = at;
         return true;
       }
     }

@@ -13,6 +13,7 @@
 #include <formats/json_schema/json_schema.h>
 
 #include "json_schema/addresses.h"
+#include "json_schema/discriminators.h"
 
 namespace dohle::registry {
 namespace json_schema {
@@ -455,6 +456,7 @@ Result<std::shared_ptr<const ParsedSchema>> JsonSchema::parse(std::string_view t
     addresses.add(json_schema::resolve_address(base, name), out->documents_.emplace_back(std::move(*json)), id_keyword);
   }
   DOHLE_ASSIGN(out->root_, json_schema::SchemaReader(draft, addresses, out->nodes_).parse(document, base));
+  json_schema::add_discriminators(out->nodes_);
   return out;
 }
 

@@ -131,11 +131,14 @@ class Validator {
   [[nodiscard]] std::unexpected<Error> too_complex() const {
     return refuse("the schema is too complex to validate against");
   }
-  [[nodiscard]] std::unexpected<Error> refuse(const std::string& why) const {
-    return fail(Errc::kMalformed, fmt::format("{}: {}", place_.empty() ? "the value" : place_, why));
+  template <typename... Args>
+  [[nodiscard]] std::unexpected<Error> refuse(fmt::format_string<Args...> why, Args&&... args) const {
+    if (is_quiet_) return fail(Errc::kMalformed, std::string());
+    return fail(Errc::kMalformed, fmt::format("{}: {}", place_.empty() ? "the value" : place_,
+                                              fmt::format(why, std::forward<Args>(args)...)));
   }
   [[nodiscard]] std::unexpected<Error> wrong_type(std::string_view expected, const Json& value) const {
-    return refuse(fmt::format("expected {}, found {}", expected, type_of(value)));
+    return refuse("expected {}, found {}", expected, type_of(value));
   }
 
   // Goes one step into the value.
@@ -177,15 +180,15 @@ class Validator {
         const std::size_t count = allowed.items().size();
         if (value.is_number()) charge(0, count * (16 + value.as_string().size()));
         const bool is_one = std::ranges::any_of(allowed.items(), [&](const Json& one) { return is_same(one, value); });
-        return is_one ? Result<>() : refuse(fmt::format("{} is not one of {}", shown(value), shown(allowed)));
+        return is_one ? Result<>() : refuse("{} is not one of {}", shown(value), shown(allowed));
       }
       case Kind::kConst:
         return is_same(*schema.values, value)
                    ? Result<>()
-                   : refuse(fmt::format("{} is not {}", shown(value), shown(*schema.values)));
+                   : refuse("{} is not {}", shown(value), shown(*schema.values));
       case Kind::kNot:
         if (match(*schema.parts.front(), value) != Match::kYes) return {};
-        return refuse(fmt::format("{} matches a schema that it must not match", shown(value)));
+        return refuse("{} matches a schema that it must not match", shown(value));
       case Kind::kCombined:
         return check_combination(schema, value);
       case Kind::kConditional: {
@@ -202,9 +205,9 @@ class Validator {
     if (number.is_integer() || number.dump().find_first_of(".eE") == std::string::npos) return true;
     return integers_ == Integers::kByValue && ExactNumber::of(number).exponent >= 0;
   }
-  static std::string shown(const Json& value) {
+  [[nodiscard]] std::string shown(const Json& value) const {
     std::string text;
-    dump_start(value, text);
+    if (!is_quiet_) dump_start(value, text);
     return text.substr(0, kShownBytes);
   }
 
@@ -217,7 +220,7 @@ class Validator {
       return own.is_number() ? own : *scope_->keywords->find(draft4_keyword);
     };
     const auto violates = [&](std::string_view relation, const Json& bound) {
-      return refuse(fmt::format("{} is {} {}", shown(value), relation, shown(bound)));
+      return refuse("{} is {} {}", shown(value), relation, shown(bound));
     };
     if (rules.minimum && number.compare(ExactNumber::of(limit("minimum"))) < 0) {
       return violates("less than", limit("minimum"));
@@ -245,14 +248,14 @@ class Validator {
     const std::optional<bool> matches = is_found(*rules.pattern, value);
     if (!matches) ++skipped_keywords_;
     if (matches.value_or(true)) return {};
-    return refuse(fmt::format("\"{}\" does not match {}", value.substr(0, 100), rules.pattern->substr(0, 100)));
+    return refuse("\"{}\" does not match {}", value.substr(0, 100), rules.pattern->substr(0, 100));
   }
 
   Result<> check_count(std::string_view what, std::size_t count, const std::optional<std::int64_t>& least,
                        const std::optional<std::int64_t>& most) const {
     const auto number = static_cast<std::int64_t>(count);
-    if (least && number < *least) return refuse(fmt::format("{} {} are less than {}", number, what, *least));
-    if (most && number > *most) return refuse(fmt::format("{} {} are more than {}", number, what, *most));
+    if (least && number < *least) return refuse("{} {} are less than {}", number, what, *least);
+    if (most && number > *most) return refuse("{} {} are more than {}", number, what, *most);
     return {};
   }
 
@@ -272,7 +275,7 @@ class Validator {
         continue;
       }
       if (!rules.allows_more && rules.all_items == nullptr) {
-        return refuse(fmt::format("there are more than {} items", rules.first_items.size()));
+        return refuse("there are more than {} items", rules.first_items.size());
       }
       DOHLE_TRY(check_inner(rules.more_items, items[at], step));
     }
@@ -281,7 +284,7 @@ class Validator {
       for (const Json& item : items) {
         std::string text = sorted(item).dump();
         charge(text.size(), 0);
-        if (!seen.insert(std::move(text)).second) return refuse(fmt::format("{} occurs twice", shown(item)));
+        if (!seen.insert(std::move(text)).second) return refuse("{} occurs twice", shown(item));
       }
     }
     if (rules.contains == nullptr) return {};
@@ -298,7 +301,7 @@ class Validator {
   Result<> check_object(const ObjectRules& rules, const Json& value) {
     DOHLE_TRY(check_count("properties", value.members().size(), rules.min_properties, rules.max_properties));
     for (const std::string& name : rules.required) {
-      if (value.find(name) == nullptr) return refuse(fmt::format("the property {} is missing", name));
+      if (value.find(name) == nullptr) return refuse("the property {} is missing", name);
     }
     scope_->unevaluated = rules.unevaluated;
     const bool covers_rest = scope_->keywords->find("additionalProperties") != nullptr;
@@ -316,7 +319,7 @@ class Validator {
       }
       if (is_known || covers_rest) mark_evaluated(at);
       if (!is_known && !rules.allows_more)
-        return refuse(fmt::format("there is no property {}", member.name.substr(0, 100)));
+        return refuse("there is no property {}", member.name.substr(0, 100));
       if (!is_known) DOHLE_TRY(check_inner(rules.more_properties, member.value, member.name));
       if (rules.names != nullptr) DOHLE_TRY(check(*rules.names, Json(member.name)));
     }
@@ -324,7 +327,7 @@ class Validator {
       if (value.find(name) == nullptr) continue;
       for (const std::string& other : needed) {
         if (value.find(other) == nullptr)
-          return refuse(fmt::format("{} needs the property {}, which is missing", name, other));
+          return refuse("{} needs the property {}, which is missing", name, other);
       }
     }
     for (const auto& [name, schema] : rules.needed_schemas) {
@@ -333,32 +336,49 @@ class Validator {
     return {};
   }
 
+  // The parts that `value` can match, or else one that explains why it matches none. The result may be `selected`.
+  static const std::vector<const Node*>& select_parts(const Node& schema, const Json& value,
+                                                      std::vector<const Node*>& selected) {
+    const Discriminator* discriminator = schema.discriminator.get();
+    const Json* constant = discriminator == nullptr ? nullptr : value.find(discriminator->property);
+    if (constant == nullptr || !constant->is_string()) return schema.parts;
+    const auto found = discriminator->parts_by_value.find(constant->as_string());
+    if (found != discriminator->parts_by_value.end()) selected = found->second;
+    selected.insert(selected.end(), discriminator->other_parts.begin(), discriminator->other_parts.end());
+    if (selected.empty()) selected.push_back(schema.parts.front());
+    return selected;
+  }
+
   Result<> check_combination(const Node& schema, const Json& value) {
     std::size_t fitting = 0;
     std::size_t certain = 0;
-    Result<> first;
-    for (const Node* part : schema.parts) {
+    Result<> first;  // the only error of a part that is reported
+    const bool needs_all = schema.criterion == Node::Criterion::kAll;
+    std::vector<const Node*> selected;
+    for (const Node* part : select_parts(schema, value, selected)) {
       const std::size_t before = skipped_keywords_;
+      const bool was_quiet = std::exchange(is_quiet_, is_quiet_ || !first || (fitting > 0 && !needs_all));
       auto one = check(*part, value);
+      is_quiet_ = was_quiet;
       if (one) {
         ++fitting;
         if (skipped_keywords_ == before) ++certain;
-      } else if (schema.criterion == Node::Criterion::kAll) {
+      } else if (needs_all) {
         return one;
       } else if (first) {
         first = std::move(one);
       }
     }
-    if (schema.criterion == Node::Criterion::kAll || schema.parts.empty() || fitting == 1) return {};
+    if (needs_all || schema.parts.empty() || fitting == 1) return {};
     if (fitting > 1) {
       return schema.criterion == Node::Criterion::kAny || certain < 2
                  ? Result<>()
-                 : refuse(fmt::format("{} matches {} of the schemas, but must match exactly one",
-                                      shown(value), fitting));
+                 : refuse("{} matches {} of the schemas, but must match exactly one",
+                          shown(value), fitting);
     }
     return schema.parts.size() == 1 ? first
-                                    : refuse(fmt::format("{} matches none of {} schemas; {}", shown(value),
-                                                         schema.parts.size(), first.error().message));
+                                    : refuse("{} matches none of {} schemas; {}", shown(value),
+                                             schema.parts.size(), first.error().message);
   }
 
   Scope* scope_ = nullptr;
@@ -368,6 +388,7 @@ class Validator {
   Integers integers_;
   std::size_t skipped_keywords_ = 0;  // formats, and patterns that RE2 cannot compile; they count as matching
   int depth_ = 0;
+  bool is_quiet_ = false;  // the message of an error will not be used, so none is formatted
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstdlib>
 #include <limits>
 
 #include <base/log.h>
@@ -17,6 +18,14 @@ constexpr std::size_t kMaxCandidates = 32;  // each costs a pass over the record
 constexpr std::int64_t kMaxIndexes = 100;
 constexpr std::string_view kAmbiguityAdvice =
     "serializers count map fields differently; register a new version that declares nested messages before them";
+
+// An environment variable, because it has to reach every reader: tools, servers and the client library.
+constexpr const char* kGuessVariable = "DOHLE_GUESS_PROTOBUF_MESSAGE";
+
+bool may_guess_message() {
+  const char* value = std::getenv(kGuessVariable);
+  return value != nullptr && std::string_view(value) == "true";
+}
 
 // Numbers are written as Avro writes them. The first message of a file is a single zero.
 std::string encode_indexes(std::span<const int> path) {
@@ -74,11 +83,16 @@ Result<MessageIndexes::Choice> MessageIndexes::choose(std::span<const int> path,
   const std::vector<const Type*> types = candidates(path);
   if (types.empty()) return no_such_message();
   if (types.size() == 1) return Choice{types.front()};
-  // Release 1.1 always read this type, so it wins a tie under a schema that 1.1 may have stored.
-  const Type* previous = counting_ == IndexCounting::kUnknown ? type_in_source_order(path) : nullptr;
-  const auto ambiguous = [](const Type& one, const Type& other) {
-    return fail(Errc::kMalformed, fmt::format("the message indexes are ambiguous, and can mean {} or {}: {}",
-                                              one.full_name(), other.full_name(), kAmbiguityAdvice));
+  // Release 1.1 always read this type. On request, it wins a tie under a schema that 1.1 may have stored.
+  const Type* guess = counting_ == IndexCounting::kUnknown ? type_in_source_order(path) : nullptr;
+  const Type* previous = guess != nullptr && may_guess_message() ? guess : nullptr;
+  const auto ambiguous = [&](const Type& one, const Type& other) {
+    const std::string risk = guess == previous
+                                 ? ""
+                                 : fmt::format("; with {}=true in the environment, it is read as {} if that fits",
+                                               kGuessVariable, guess->full_name());
+    return fail(Errc::kMalformed, fmt::format("the message indexes are ambiguous, and can mean {} or {}: {}{}",
+                                              one.full_name(), other.full_name(), kAmbiguityAdvice, risk));
   };
   if (types.size() > kMaxCandidates) {
     if (previous == nullptr) return ambiguous(*types[0], *types[1]);

@@ -1,7 +1,9 @@
+#include <cstdlib>
 #include <random>
 #include <string>
 #include <vector>
 
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 #include <formats/protobuf/protobuf_schema.h>
 #include <gmock/gmock.h>
@@ -83,7 +85,25 @@ class GeneratedProto {
 
 constexpr unsigned kProtoSeeds = 100;
 
-TEST(MessageIndexes, KeepWhatRelease11ReadCorrectly) {
+TEST(MessageIndexes, AreRightOrRejectedForASchemaOfRelease11) {
+  for (unsigned seed = 0; seed < kProtoSeeds; ++seed) {
+    const GeneratedProto file(seed);
+    const auto stored = proto_schema(proto_schema(file.text)->text(seed % 3 == 0));
+    SCOPED_TRACE(file.text);
+    for (const auto& record : file.records) {
+      for (const std::string& indexes : {record.of_text, record.of_class, record.of_legacy}) {
+        const std::string found = type_of_record(*stored, record.with(indexes));
+        if (found == record.name) continue;
+        ASSERT_TRUE(file.are_alike);
+        ASSERT_THAT(found, ::testing::HasSubstr("ambiguous"));
+      }
+    }
+  }
+}
+
+TEST(MessageIndexes, KeepWhatRelease11ReadCorrectlyOnRequest) {
+  setenv("DOHLE_GUESS_PROTOBUF_MESSAGE", "true", 1);
+  const absl::Cleanup restore = [] { unsetenv("DOHLE_GUESS_PROTOBUF_MESSAGE"); };
   for (unsigned seed = 0; seed < kProtoSeeds; ++seed) {
     const GeneratedProto file(seed);
     const auto stored = proto_schema(proto_schema(file.text)->text(seed % 3 == 0));

@@ -127,6 +127,8 @@ def test_schemas(terminal):
     assert terminal.run('dohle schemas compatibility 주문/a --set forward') == 'FORWARD\n'
     for action in ('check', 'register'):
         terminal.run(f'dohle schemas {action} 주문/a -', '"int"')
+    assert 'already the latest' in terminal.run('dohle schemas register 주문/a -', '"int"')
+    assert 'version 2 is still the latest' in terminal.failure('dohle schemas register 주문/a -', '"long"')
     assert terminal.run('dohle schemas show 주문/a; dohle schemas show 주문/a 1') == '"int"\n"long"\n'
     terminal.failure('dohle schemas delete 주문/a ""')
     terminal.run('dohle schemas delete 주문/a 1')

@@ -70,6 +70,13 @@ struct ObjectRules {
   std::map<std::string, const Node*> needed_schemas;
 };
 
+// Selects the parts of a oneOf or anyOf that an object can match, by a property that has constant strings.
+struct Discriminator {
+  std::string property;
+  std::map<std::string, std::vector<const Node*>, std::less<>> parts_by_value;
+  std::vector<const Node*> other_parts;  // that do not restrict the property to constants
+};
+
 struct Node {
   enum class Criterion : std::uint8_t { kAll, kAny, kOne };
 
@@ -88,6 +95,8 @@ struct Node {
   // Of a combination; of "not" the one that must not hold; of "if" that, "then" and "else", which may be null.
   std::vector<const Node*> parts;
   const Node* target = nullptr;  // of a reference
+  // Of a oneOf or anyOf; may be null.
+  std::unique_ptr<Discriminator> discriminator;
 
   // Of its source. Null where it has no such member.
   [[nodiscard]] const Json* find(std::string_view member) const {
