@@ -111,6 +111,16 @@ struct Parsed {
   std::int64_t half_day = 0;  // ms, of "PM"
   std::int64_t ms = 0;        // and what is smaller than hours
   std::int64_t zone = 0;      // ms that it is ahead of UTC
+  std::int64_t millis = 0;    // S as a count, which `ms` includes
+  std::int64_t nanos = 0;     // S as a fraction
+  bool has_overflow = false;  // a field of the time of day is out of its range
+
+  [[nodiscard]] bool is_valid() const {
+    const absl::CivilDay first(is_before_christ ? 1 - year : year, day_of_year ? 1 : month, 1);
+    const absl::CivilDay date = first + (day_of_year.value_or(day) - 1);
+    const bool is_date = date.year() == first.year() && (day_of_year || date.month() == month);
+    return is_date && !has_overflow && hours * kHourMs + half_day < kDayMs;
+  }
 
   [[nodiscard]] std::int64_t result() const {
     // Months and days beyond their range continue in the following years and months.
@@ -141,8 +151,21 @@ class Reader {
     }
     const std::size_t before = rest_.size();
     const auto number = take_number(is_followed ? count : kMostDigits, is_followed);
-    return number && set(letter, *number, count <= 2 && before - rest_.size() == 2, out);
+    if (!number) return false;
+    out.has_overflow |= !is_in_range(letter, *number);
+    return set(letter, *number, count, before - rest_.size(), out);
   }
+
+  bool take_all(const DatePattern& pattern, Parsed& out) {
+    for (std::size_t i = 0; i < pattern.pieces.size(); ++i) {
+      const DatePattern::Piece& piece = pattern.pieces[i];
+      const bool is_followed = i + 1 < pattern.pieces.size() && pattern.pieces[i + 1].letter != 0;
+      if (piece.letter == 0 ? !take(piece.text) : !take_field(piece.letter, piece.count, is_followed, out)) return false;
+    }
+    return true;
+  }
+
+  [[nodiscard]] bool is_at_end() const { return rest_.find_first_not_of(" \t") == std::string_view::npos; }
 
  private:
   static constexpr std::size_t kMostDigits = 9;  // so that nothing overflows
@@ -161,7 +184,16 @@ class Reader {
     return is_negative ? -out : out;
   }
 
-  bool set(char letter, std::int64_t number, bool is_short, Parsed& out) const {
+  static bool is_in_range(char letter, std::int64_t number) {
+    if (letter == 'm' || letter == 's') return number >= 0 && number < 60;
+    if (letter == 'h' || letter == 'k') return number >= 1 && number <= (letter == 'h' ? 12 : 24);
+    if (letter == 'K') return number >= 0 && number < 12;
+    return number >= 0;
+  }
+
+  // `count` is the length of the field in the pattern, and `digits` that in the text.
+  bool set(char letter, std::int64_t number, std::size_t count, std::size_t digits, Parsed& out) const {
+    const bool is_short = count <= 2 && digits == 2;
     switch (letter) {
       case 'y':
         out.year = is_short && number >= 0 ? in_century(number) : number;
@@ -194,6 +226,8 @@ class Reader {
         return true;
       case 'S':
         out.ms += number;
+        out.millis += number;
+        for (out.nanos = number; digits < kMostDigits; ++digits) out.nanos *= 10;
         return true;
       default:
         return false;  // weeks say no day
@@ -310,17 +344,28 @@ std::string SimpleDateFormat::format(std::int64_t ms) const {
 }
 
 std::optional<std::int64_t> SimpleDateFormat::parse(std::string_view text, std::int64_t now_ms) const {
+  Parsed out;
+  return Reader(text, now_ms).take_all(pattern_, out) ? std::optional(out.result()) : std::nullopt;
+}
+
+std::string SimpleDateFormat::format_with_fraction(absl::Time time) const {
+  time = std::clamp(time, absl::FromUnixMillis(-kFurthestMs), absl::FromUnixMillis(kFurthestMs));
+  const absl::TimeZone::CivilInfo at = absl::UTCTimeZone().At(time);
+  std::string out;
+  for (const DatePattern::Piece& piece : pattern_.pieces) {
+    std::string text =
+        piece.letter == 'S' ? padded(absl::ToInt64Nanoseconds(at.subsecond), 9) : piece.format(at.cs, 0);
+    if (piece.letter == 'S') text.resize(piece.count, '0');
+    out += text;
+  }
+  return out;
+}
+
+std::optional<absl::Time> SimpleDateFormat::parse_strictly(std::string_view text, std::int64_t now_ms) const {
   Reader reader(text, now_ms);
   Parsed out;
-  for (std::size_t i = 0; i < pattern_.pieces.size(); ++i) {
-    const DatePattern::Piece& piece = pattern_.pieces[i];
-    const bool is_followed = i + 1 < pattern_.pieces.size() && pattern_.pieces[i + 1].letter != 0;
-    if (piece.letter == 0 ? !reader.take(piece.text)
-                          : !reader.take_field(piece.letter, piece.count, is_followed, out)) {
-      return std::nullopt;
-    }
-  }
-  return out.result();
+  if (!reader.take_all(pattern_, out) || !reader.is_at_end() || !out.is_valid()) return std::nullopt;
+  return absl::FromUnixMillis(out.result() - out.millis) + absl::Nanoseconds(out.nanos);
 }
 
 }  // namespace dohle::connect

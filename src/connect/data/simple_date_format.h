@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <absl/time/civil_time.h>
+#include <absl/time/time.h>
 #include <base/result.h>
 
 namespace dohle::connect {
@@ -38,6 +39,11 @@ class SimpleDateFormat {
   // Milliseconds since 1970; nothing where the text does not begin as the pattern says. As in Java the 35th of January
   // is the 4th of February. A year of two digits is one of the hundred that begin 80 years before `now_ms`.
   [[nodiscard]] std::optional<std::int64_t> parse(std::string_view text, std::int64_t now_ms = 0) const;
+
+  // In these two, S is the fraction of the second, as in Java's DateTimeFormatter, and not a count of milliseconds.
+  [[nodiscard]] std::string format_with_fraction(absl::Time time) const;
+  // Nothing if a field is out of its range, or if text follows the pattern.
+  [[nodiscard]] std::optional<absl::Time> parse_strictly(std::string_view text, std::int64_t now_ms) const;
 
  private:
   DatePattern pattern_;

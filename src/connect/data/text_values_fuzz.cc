@@ -19,5 +19,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto format = SimpleDateFormat::make(text.substr(0, end));
   if (!format || end == std::string_view::npos) return 0;
   if (const auto ms = format->parse(text.substr(end + 1))) static_cast<void>(format->format(*ms));
+  if (const auto time = format->parse_strictly(text.substr(end + 1), 0)) {
+    static_cast<void>(format->format_with_fraction(*time));
+  }
   return 0;
 }

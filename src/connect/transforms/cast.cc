@@ -109,7 +109,7 @@ Result<Value> boolean_of(const Value& value) {
   return *number.as<std::int64_t>() != 0;
 }
 
-Result<Value> cast_value(const Schema* schema, const Value& value, Type to) {
+Result<Value> cast_as_java(const Schema* schema, const Value& value, Type to) {
   if (value.is_null()) return Value();
   if (value.as<Value::List>() != nullptr || value.as<Value::Map>() != nullptr || value.as<Value::Struct>() != nullptr) {
     return fail(Errc::kMalformed, "neither a list nor a map or struct can be cast");
@@ -122,6 +122,21 @@ Result<Value> cast_value(const Schema* schema, const Value& value, Type to) {
   if (to == Type::kBoolean) return boolean_of(value);
   if (to == Type::kFloat32 || to == Type::kFloat64) return float_of(schema, value, to);
   return integer_of(value, to);
+}
+
+// Whether `result` has the meaning of `value`. A cast may drop a fraction or the last digits of a float.
+bool keeps_meaning(const Value& value, const Value& result, Type to) {
+  if (value.is_null() || to == Type::kString) return true;
+  const auto* text = value.as<std::string>();
+  if (text != nullptr && to == Type::kBoolean) return ascii_lower(*text) == "true" || ascii_lower(*text) == "false";
+  const double number = *float_of(nullptr, value, Type::kFloat64).value_or(0.0).as<double>();
+  if (const auto* truth = result.as<bool>()) return !std::isnan(number) && *truth == (number != 0);
+  if (const auto* real = result.as<double>()) {
+    const bool was_infinite = std::isinf(number) && (value.as<double>() != nullptr || (text && text->contains("Inf")));
+    return !std::isinf(*real) || was_infinite;
+  }
+  if (value.as<double>() != nullptr && !(number >= -0x1p63 && number < 0x1p63)) return false;
+  return integer_of(value, Type::kInt64).value_or(Value()) == result;
 }
 
 class Cast final : public PartTransform {
@@ -168,6 +183,14 @@ class Cast final : public PartTransform {
   }
 
  private:
+  [[nodiscard]] Result<Value> cast_value(const Schema* schema, const Value& value, Type to) const {
+    DOHLE_ASSIGN(Value result, cast_as_java(schema, value, to));
+    if (is_lenient_ || keeps_meaning(value, result, to)) return result;
+    return fail(Errc::kMalformed, fmt::format("'{}' is not a valid {}; the transform's setting lenient=true makes it {}",
+                                              to_text(SchemaAndValue{{}, value}), ascii_lower(to_string(to)),
+                                              to_text(SchemaAndValue{{}, result})));
+  }
+
   [[nodiscard]] std::optional<Type> cast_of(std::string_view field) const {
     const auto at = std::ranges::find(casts_, field, &std::pair<std::string, Type>::first);
     return at == casts_.end() ? std::nullopt : std::optional(at->second);
@@ -218,6 +241,8 @@ class Cast final : public PartTransform {
 
 TransformPlugin cast(Part part) {
   const ConfigKeys keys{{.name = "spec", .type = KeyType::kList, .about = "field:type, ... or one type for the whole."},
+                        lenient_key("Whether a number that does not fit wraps around, and any other text than true is "
+                                    "false, as in Kafka."),
                         kWithDefaultsKey};
   return part_plugin<Cast>("Cast", part, keys);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include <base/hash_map.h>
 #include <fmt/format.h>
 
 namespace dohle::connect {
@@ -53,6 +54,22 @@ void put_entry(Value::Map& to, std::string_view name, Value value) {
   } else {
     to.push_back({name, std::move(value)});
   }
+}
+
+void merge_duplicate_entries(Value::Map& map) {
+  HashMap<std::string_view, std::size_t> positions;
+  bool has_duplicates = false;
+  for (std::size_t i = 0; i < map.size(); ++i) {
+    const std::string_view name = *map[i].key.as<std::string>();
+    if (const std::size_t* first = positions.find(name)) {
+      map[*first].value = std::move(map[i].value);
+      map[i].key = {};
+      has_duplicates = true;
+    } else {
+      positions[name] = i;
+    }
+  }
+  if (has_duplicates) std::erase_if(map, [](const Value::Entry& entry) { return entry.key.is_null(); });
 }
 
 Schema empty_struct(const Schema& like) {

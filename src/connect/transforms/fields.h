@@ -24,6 +24,10 @@ namespace dohle::connect {
 // Replaces the entry of that name, or adds one.
 void put_entry(Value::Map& to, std::string_view name, Value value);
 
+// Leaves one entry for each name, at its first position and with its last value, as put_entry() would, but in linear
+// time. All keys must be strings.
+void merge_duplicate_entries(Value::Map& map);
+
 // A struct's name, version, documentation and parameters, without its fields: it is required and has no default.
 [[nodiscard]] Schema empty_struct(const Schema& like);
 // kMalformed where there is such a field already.
@@ -50,5 +54,11 @@ inline constexpr ConfigKey kWithDefaultsKey{.name = kWithDefaults,
                                             .type = KeyType::kBoolean,
                                             .otherwise = "true",
                                             .about = "Whether a field that is null gets its default value."};
+
+// Selects the behaviour of Kafka's class for the records that would otherwise fail.
+inline constexpr std::string_view kLenientSetting = "lenient";
+[[nodiscard]] inline ConfigKey lenient_key(std::string_view about) {
+  return {.name = kLenientSetting, .type = KeyType::kBoolean, .otherwise = "false", .about = about};
+}
 
 }  // namespace dohle::connect

@@ -1,4 +1,6 @@
 // Flatten: the fields of structs in a struct become its own, "address.city".
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "transforms/fields.h"
@@ -18,9 +20,15 @@ class Flatten final : public PartTransform {
   Result<> change(SchemaAndValue& data, Record& /*record*/) override {
     if (data.value.is_null()) return {};
     if (!data.schema) {
-      DOHLE_ASSIGN(const Value::Map* map, map_of(data));
+      DOHLE_ASSIGN(Value::Map * map, map_of(data));
+      const auto is_flat = [](const Value::Entry& entry) {
+        return entry.key.as<std::string>() != nullptr && entry.value.as<Value::Map>() == nullptr;
+      };
+      if (std::ranges::all_of(*map, is_flat)) return {};
       Value::Map out;
+      out.reserve(map->size());
       DOHLE_TRY(add_entries(*map, "", out));
+      merge_duplicate_entries(out);
       data.value = std::move(out);
       return {};
     }
@@ -42,14 +50,14 @@ class Flatten final : public PartTransform {
   }
 
   // NOLINTNEXTLINE(misc-no-recursion): as deep as its converter has read it
-  Result<> add_entries(const Value::Map& from, std::string_view before, Value::Map& to) const {
-    for (const auto& [key, value] : from) {
+  Result<> add_entries(Value::Map& from, std::string_view before, Value::Map& to) const {
+    for (auto& [key, value] : from) {
       const auto* name = key.as<std::string>();
       if (name == nullptr) return fail(Errc::kMalformed, "a map has keys that are not strings");
-      if (const auto* inner = value.as<Value::Map>()) {
+      if (auto* inner = value.as<Value::Map>()) {
         DOHLE_TRY(add_entries(*inner, name_of(before, *name), to));
       } else {
-        put_entry(to, name_of(before, *name), value);
+        to.push_back({name_of(before, *name), std::move(value)});
       }
     }
     return {};

@@ -105,6 +105,7 @@ PropertyMap settings_of(const Value& line) {
   for (const auto& [key, value] : *line.find("config")->as<Value::Map>()) {
     out["transforms.t." + *key.as<std::string>()] = *value.as<std::string>();
   }
+  out["transforms.t.lenient"] = "true";  // Kafka's behaviour
   return out;
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "transforms/fields.h"
 #include "transforms/transforms.h"
@@ -28,6 +29,26 @@ Result<Value> nothing_like(const Value& value, const Schema* schema, std::string
   return cannot(field, "");
 }
 
+// Whether a struct or map in the value, at any depth, has a field with this name.
+// NOLINTNEXTLINE(misc-no-recursion): as deep as its converter has read it
+bool has_field_anywhere(const Schema* schema, const Value& value, std::string_view name) {
+  const Schema* element = schema == nullptr ? nullptr : schema->values.get();
+  if (const auto* list = value.as<Value::List>()) {
+    return std::ranges::any_of(*list, [&](const Value& item) { return has_field_anywhere(element, item, name); });
+  }
+  if (const auto* map = value.as<Value::Map>()) {
+    return value.find(name) != nullptr ||
+           std::ranges::any_of(*map, [&](const auto& entry) { return has_field_anywhere(element, entry.value, name); });
+  }
+  const auto* row = value.as<Value::Struct>();
+  for (std::size_t i = 0; row != nullptr && schema != nullptr && i < std::min(row->fields.size(), schema->fields.size());
+       ++i) {
+    const Field& field = schema->fields[i];
+    if (field.name == name || has_field_anywhere(field.schema.get(), row->fields[i], name)) return true;
+  }
+  return false;
+}
+
 class MaskField final : public PartTransform {
  public:
   Result<> configure(const Config& config) {
@@ -38,6 +59,7 @@ class MaskField final : public PartTransform {
 
  protected:
   Result<> change(SchemaAndValue& data, Record& /*record*/) override {
+    if (!is_lenient_) DOHLE_TRY(check_fields(data));
     if (!data.schema) {
       DOHLE_ASSIGN(Value::Map * map, map_of(data));
       for (const std::string& field : fields_) {
@@ -56,6 +78,24 @@ class MaskField final : public PartTransform {
   }
 
  private:
+  // Fails a record that would pass with the data that was meant to be masked, such as a change event.
+  [[nodiscard]] Result<> check_fields(const SchemaAndValue& data) const {
+    constexpr std::string_view kAdvice = "a predicate, or the transform's setting lenient=true, passes it unmasked";
+    bool has_any = false;
+    for (const std::string& field : fields_) {
+      if (data.schema ? data.schema->field(field).has_value() : data.value.find(field) != nullptr) {
+        has_any = true;
+      } else if (has_field_anywhere(data.schema.get(), data.value, field.substr(field.rfind('.') + 1))) {
+        return fail(Errc::kMalformed, fmt::format("the field {} is nested, and MaskField masks only top-level fields. "
+                                                  "Unwrap or flatten the record first; {}",
+                                                  field, kAdvice));
+      }
+    }
+    if (has_any || !data.schema || data.schema->type != Type::kStruct) return {};
+    return fail(Errc::kMalformed,
+                fmt::format("the record has none of the fields {}; {}", fmt::join(fields_, ", "), kAdvice));
+  }
+
   [[nodiscard]] Result<Value> masked(const Value& value, const Schema* schema, std::string_view field) const {
     if (value.is_null()) return Value();
     if (replacement_.empty()) return nothing_like(value, schema, field);
@@ -81,6 +121,7 @@ TransformPlugin mask_field(Part part) {
                         {.name = "replacement",
                          .otherwise = "",
                          .about = "A text or number for all of them; otherwise 0, false or nothing."},
+                        lenient_key("Whether a record passes unmasked if the fields are nested or missing, as in Kafka."),
                         kWithDefaultsKey};
   return part_plugin<MaskField>("MaskField", part, keys);
 }

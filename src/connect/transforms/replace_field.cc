@@ -29,14 +29,18 @@ class ReplaceField final : public PartTransform {
     if (data.value.is_null()) return {};
     if (!data.schema) {
       DOHLE_ASSIGN(Value::Map * map, map_of(data));
-      Value::Map out;
+      std::erase_if(*map, [this](const Value::Entry& entry) {
+        const auto* name = entry.key.as<std::string>();
+        return name != nullptr && !stays(*name);
+      });
+      bool has_new_names = false;
       for (Value::Entry& entry : *map) {
         const auto* name = entry.key.as<std::string>();
-        if (name == nullptr || stays(*name)) {
-          put_entry(out, name == nullptr ? to_text(SchemaAndValue{{}, entry.key}) : renamed(*name), std::move(entry.value));
-        }
+        if (name != nullptr && &renamed(*name) == name) continue;
+        entry.key = name == nullptr ? to_text(SchemaAndValue{{}, entry.key}) : renamed(*name);
+        has_new_names = true;
       }
-      data.value = std::move(out);
+      if (has_new_names) merge_duplicate_entries(*map);
       return {};
     }
     DOHLE_ASSIGN(const Value::Struct* from, struct_of(data));
@@ -63,7 +67,8 @@ class ReplaceField final : public PartTransform {
   [[nodiscard]] bool stays(std::string_view name) const {
     return !has(exclude_, name) && (include_.empty() || has(include_, name));
   }
-  [[nodiscard]] std::string renamed(const std::string& name) const {
+  // Returns `name` itself if it is not renamed.
+  [[nodiscard]] const std::string& renamed(const std::string& name) const {
     const auto at = std::ranges::find(renames_, name, &std::pair<std::string, std::string>::first);
     return at == renames_.end() ? name : at->second;
   }

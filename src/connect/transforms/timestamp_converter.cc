@@ -1,6 +1,7 @@
 // TimestampConverter: times as texts, numbers, Dates, Times and Timestamps.
 #include <array>
 
+#include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include <runtime/live/system.h>
@@ -18,20 +19,13 @@ constexpr std::int64_t kDayMs = 86'400'000;
 enum class Form : std::uint8_t { kText, kUnix, kDate, kTime, kTimestamp };
 constexpr std::array<std::string_view, 5> kForms{"string", "unix", "Date", "Time", "Timestamp"};
 
-// How many of a unit are a millisecond; less than 0: how many milliseconds one is.
 struct Precision {
   std::string_view name;
-  std::int64_t in_ms;
+  absl::Duration unit;
 };
-constexpr std::array kPrecisions{Precision{"seconds", -1000}, Precision{"milliseconds", 1},
-                                 Precision{"microseconds", 1000}, Precision{"nanoseconds", 1'000'000}};
-
-// What does not fit becomes the largest or smallest number.
-std::int64_t times(std::int64_t number, std::int64_t factor) {
-  std::int64_t out = 0;
-  if (!__builtin_mul_overflow(number, factor, &out)) return out;
-  return number < 0 ? INT64_MIN : INT64_MAX;
-}
+constexpr std::array kPrecisions{
+    Precision{"seconds", absl::Seconds(1)}, Precision{"milliseconds", absl::Milliseconds(1)},
+    Precision{"microseconds", absl::Microseconds(1)}, Precision{"nanoseconds", absl::Nanoseconds(1)}};
 
 std::int64_t floor_to_day(std::int64_t ms) { return (ms >= 0 ? ms : ms - kDayMs + 1) / kDayMs * kDayMs; }
 
@@ -43,7 +37,7 @@ class TimestampConverter final : public PartTransform {
       if (config.is("target.type", kForms[i])) target_ = static_cast<Form>(i);
     }
     for (const Precision& precision : kPrecisions) {
-      if (config.is("unix.precision", precision.name)) precision_ = precision.in_ms;
+      if (config.is("unix.precision", precision.name)) unit_ = precision.unit;
     }
     const std::string& format = config.text("format");
     if (format.find_first_not_of(" \t") != std::string::npos) {
@@ -121,12 +115,13 @@ class TimestampConverter final : public PartTransform {
                              schema->is(kDate) || schema->is(kTime);
     if (!can_be_time) return fail(Errc::kMalformed, "a 64-bit integer, a string or a time is required");
     if (value.is_null()) return Value();
-    DOHLE_ASSIGN(const std::int64_t ms, ms_of(schema, value));
+    DOHLE_ASSIGN(const absl::Time time, time_of(schema, value));
+    DOHLE_ASSIGN(const std::int64_t ms, units_since_epoch(time, absl::Milliseconds(1)));
     switch (target_) {
       case Form::kText:
-        return format_->format(ms);
+        return is_lenient_ ? format_->format(ms) : format_->format_with_fraction(time);
       case Form::kUnix:
-        return precision_ < 0 ? ms / -precision_ : times(ms, precision_);
+        return units_since_epoch(time, unit_);
       // Without a schema that says that it counts days, a date is a moment.
       case Form::kDate:
         return schema == nullptr ? floor_to_day(ms) : floor_to_day(ms) / kDayMs;
@@ -137,23 +132,35 @@ class TimestampConverter final : public PartTransform {
     }
   }
 
-  [[nodiscard]] Result<std::int64_t> ms_of(const Schema* schema, const Value& value) const {
-    if (const auto moment = moment_of(schema, value)) return *moment;
+  [[nodiscard]] Result<absl::Time> time_of(const Schema* schema, const Value& value) const {
+    if (const auto moment = moment_of(schema, value)) return absl::FromUnixMillis(*moment);
     const auto* number = value.as<std::int64_t>();
     if (number != nullptr && (schema == nullptr || schema->type == Type::kInt64)) {
-      return precision_ < 0 ? times(*number, -precision_) : *number / precision_;
+      const absl::Duration since_epoch = unit_ * *number;
+      return absl::UnixEpoch() + (is_lenient_ ? absl::Trunc(since_epoch, absl::Milliseconds(1)) : since_epoch);
     }
     const auto* text = value.as<std::string>();
     if (text == nullptr) return fail(Errc::kMalformed, "a 64-bit integer, a string or a time is required");
     if (!format_) return fail(Errc::kMalformed, "a string can only be parsed with a format");
+    if (const auto time = is_lenient_ ? std::nullopt : format_->parse_strictly(*text, now_ms_)) return *time;
     const auto ms = format_->parse(*text, now_ms_);
-    if (!ms) return fail(Errc::kMalformed, fmt::format("'{}' does not match the time format", *text));
-    return *ms;
+    if (ms && is_lenient_) return absl::FromUnixMillis(*ms);
+    return fail(Errc::kMalformed, fmt::format("'{}' does not match the time format{}", *text,
+                                              ms ? "; the transform's setting lenient=true accepts it" : ""));
+  }
+
+  // Saturates if the transform is lenient.
+  [[nodiscard]] Result<std::int64_t> units_since_epoch(absl::Time time, absl::Duration unit) const {
+    const absl::Duration since_epoch = time - absl::UnixEpoch();
+    if (is_lenient_) return since_epoch / unit;
+    const absl::Duration whole = absl::Floor(since_epoch, unit);
+    if (const std::int64_t count = whole / unit; unit * count == whole) return count;
+    return fail(Errc::kMalformed, "the time does not fit into 64 bits; check unix.precision");
   }
 
   std::string field_;
   Form target_ = Form::kTimestamp;
-  std::int64_t precision_ = 1;
+  absl::Duration unit_ = absl::Milliseconds(1);
   std::optional<SimpleDateFormat> format_;
   std::int64_t now_ms_ = 0;
 };
@@ -169,6 +176,7 @@ TransformPlugin timestamp_converter(Part part) {
        .otherwise = "milliseconds",
        .about = "The precision of Unix times.",
        .allowed = {"seconds", "milliseconds", "microseconds", "nanoseconds"}},
+      lenient_key("Whether S counts milliseconds, and invalid dates and trailing text are accepted, as in Kafka."),
       kWithDefaultsKey};
   return part_plugin<TimestampConverter>("TimestampConverter", part, keys);
 }

@@ -25,6 +25,7 @@ class PartTransform : public Transform {
     auto out = std::make_unique<T>();
     out->part_ = kPart;
     out->with_defaults_ = config.flag(kWithDefaults);
+    out->is_lenient_ = config.flag(kLenientSetting);
     DOHLE_TRY(out->configure(config));
     return out;
   }
@@ -49,6 +50,7 @@ class PartTransform : public Transform {
   }
 
   bool with_defaults_ = true;  // replace.null.with.default
+  bool is_lenient_ = false;
   SchemaCache schemas_;
 
  private:
