@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include <base/ascii.h>
 #include <base/collections.h>
 #include <connect/json_text.h>
 #include <fmt/format.h>
@@ -13,6 +14,15 @@ namespace {
 
 constexpr std::int64_t kTimesToUpdate = 5;  // while others change the same document
 
+// "[ID]: version conflict, current version [5] is higher than the one provided [3]"
+std::optional<std::int64_t> current_version_in(std::string_view reason) {
+  constexpr std::string_view kLead = "current version [";
+  const std::size_t at = reason.rfind(kLead);
+  if (at == std::string_view::npos) return std::nullopt;
+  reason.remove_prefix(at + kLead.size());
+  return parse_number<std::int64_t>(reason.substr(0, reason.find(']')));
+}
+
 ChangeOutcome outcome_of(const Value& item) {
   using enum ChangeOutcome::Kind;
   // {"index":{"status":201}}
@@ -23,7 +33,7 @@ ChangeOutcome outcome_of(const Value& item) {
   const std::string why = reason_in(result);
   if (status && *status < 300) return {};
   const bool is_update = map->front().key == Value("update");
-  if (status == 409) return is_update ? ChangeOutcome{kBusy, why} : ChangeOutcome{};
+  if (status == 409) return is_update ? ChangeOutcome{kBusy, why} : ChangeOutcome{kConflict, why, current_version_in(why)};
   if (status == 404 && map->front().key == Value("delete") && why.empty()) return {};
   // An index that was deleted is made again; one on a full disk is blocked for a while.
   const bool passes = why.starts_with("cluster_block_exception") || why.starts_with("index_not_found_exception") ||
@@ -40,7 +50,7 @@ void DocumentChange::append_to(std::string& body) const {
   if (id) about.push_back({"_id", *id});
   if (version) {
     about.push_back({"version", *version});
-    about.push_back({"version_type", "external"});
+    about.push_back({"version_type", has_offset_version ? "external_gte" : "external"});
   }
   if (kind == Kind::kUpdate) about.push_back({"retry_on_conflict", kTimesToUpdate});
   append_json(body, object({{kNames[static_cast<std::size_t>(kind)], std::move(about)}}));

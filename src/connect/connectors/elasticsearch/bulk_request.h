@@ -26,6 +26,9 @@ struct DocumentChange {
   std::optional<std::int64_t> version;  // an older one does not replace a newer one
   std::string document;                 // JSON
 
+  // The version is the record's offset, which orders only the changes of one partition. An equal version is replaced.
+  bool has_offset_version = false;
+
   // As it stands in a request: a line, or two.
   void append_to(std::string& body) const;
 };
@@ -33,13 +36,15 @@ struct DocumentChange {
 // How one change went.
 struct ChangeOutcome {
   enum class Kind : std::uint8_t {
-    kDone,       // or a newer version is there
+    kDone,
+    kConflict,   // the document has a higher version
     kBusy,       // the same may work later
     kMalformed,  // the document cannot be taken
     kRefused,
   };
   Kind kind = Kind::kDone;
   std::string why;
+  std::optional<std::int64_t> current_version = {};  // of a kConflict, if the server names it
 };
 // Of `count` changes, in their order.
 [[nodiscard]] Result<std::vector<ChangeOutcome>> read_outcomes(std::string_view answer, std::size_t count);

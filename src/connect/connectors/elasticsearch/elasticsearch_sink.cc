@@ -13,6 +13,7 @@
 #include "connectors/elasticsearch/record_indexer.h"
 #include "connectors/elasticsearch/search_server.h"
 #include "connectors/elasticsearch/search_settings.h"
+#include "connectors/elasticsearch/version_conflicts.h"
 
 namespace dohle::connect {
 namespace {
@@ -30,6 +31,7 @@ class ElasticsearchSinkTask final : public SinkTask {
   ElasticsearchSinkTask(const TaskContext& context, std::unique_ptr<SearchServer> server)
       : config_(context.config),
         interruption_(context.interruption),
+        clock_(context.clock),
         server_(std::move(server)),
         indexer_(config_),
         most_(most_documents(config_)),
@@ -43,28 +45,41 @@ class ElasticsearchSinkTask final : public SinkTask {
 
   void cancel() override { server_->cancel(); }
 
- private:
-  // A change, and the record that it comes from.
-  struct Change {
-    DocumentChange change;
-    const SinkRecord* record;
-  };
+  Result<> flush_due() override {
+    if (!awaits_ownership_check_) {
+      awaits_ownership_check_ = conflicts_.is_due(clock_.now());
+      return {};
+    }
+    awaits_ownership_check_ = false;
+    return send_all(conflicts_.held());
+  }
+  std::map<SinkPartition, std::int64_t> first_buffered_offsets() const override { return conflicts_.first_offsets(); }
+  bool awaits_ownership_check() const override { return awaits_ownership_check_; }
+  void close(const SinkPartition& partition) override { conflicts_.drop(partition); }
 
+ private:
   Result<> write(const std::vector<SinkRecord>& records) {
-    std::vector<Change> changes;
+    std::vector<RecordChange> changes;
     for (const SinkRecord& record : records) {
+      RecordChange one{{}, {std::string(record.original_topic), record.original_partition}, record.offset,
+                       record.timestamp_ms};
       auto change = indexer_.change_of(record);
       if (!change && change.error().code == Errc::kMalformed && config_.flag("drop.invalid.message") &&
           !has_dead_letters()) {
-        log::warn("connect", "{} is skipped: {}", place_of(record), change.error().message);
+        log::warn("connect", "{} is skipped: {}", place_of(one), change.error().message);
         continue;
       }
-      if (!change) return fail(change.error().code, place_of(record) + ": " + change.error().message);
+      if (!change) return fail(change.error().code, place_of(one) + ": " + change.error().message);
       if (!*change) continue;
       DOHLE_TRY(prepare((*change)->index, record));
-      changes.push_back({std::move(**change), &record});
+      one.change = std::move(**change);
+      changes.push_back(std::move(one));
     }
-    std::span<const Change> left(changes);
+    return send_all(std::move(changes));
+  }
+
+  Result<> send_all(std::vector<RecordChange> changes) {
+    std::span<RecordChange> left(changes);
     while (!left.empty()) {
       std::size_t count = 0;
       for (std::size_t bytes = 0; count < std::min(left.size(), most_); ++count) {
@@ -74,6 +89,7 @@ class ElasticsearchSinkTask final : public SinkTask {
       DOHLE_TRY(send(left.first(count)));
       left = left.subspan(count);
     }
+    conflicts_.update(std::move(changes), clock_.now());
     return {};
   }
 
@@ -130,7 +146,7 @@ class ElasticsearchSinkTask final : public SinkTask {
   }
 
   // Once more from the first document that the server had no time for: later changes of it follow then in their order.
-  Result<> send(std::span<const Change> changes) {
+  Result<> send(std::span<RecordChange> changes) {
     const std::chrono::milliseconds first_pause(config_.number("retry.backoff.ms"));
     Result<> sent = fail(Errc::kInternal);
     for (std::int64_t tries = 0; tries <= config_.number("max.retries"); ++tries) {
@@ -143,9 +159,9 @@ class ElasticsearchSinkTask final : public SinkTask {
   }
 
   // Removes the changes that are settled. kClosed if the server was too busy for the rest.
-  Result<> send_once(std::span<const Change>& changes) {
+  Result<> send_once(std::span<RecordChange>& changes) {
     std::string body;
-    for (const Change& change : changes) change.change.append_to(body);
+    for (const RecordChange& change : changes) change.change.append_to(body);
     DOHLE_ASSIGN(const http::ClientResponse answer,
                  server_->send("POST", "/_bulk?filter_path=items.*.status,items.*.error", std::move(body),
                                "application/x-ndjson"));
@@ -158,13 +174,25 @@ class ElasticsearchSinkTask final : public SinkTask {
     DOHLE_ASSIGN(const std::vector<ChangeOutcome> outcomes, read_outcomes(answer.body, changes.size()));
     for (const ChangeOutcome& outcome : outcomes) {
       if (outcome.kind == ChangeOutcome::Kind::kBusy) return fail(Errc::kClosed, outcome.why);
-      if (outcome.kind != ChangeOutcome::Kind::kDone) DOHLE_TRY(give_up(*changes.front().record, outcome));
+      DOHLE_TRY(settle(changes.front(), outcome));
       changes = changes.subspan(1);
     }
     return {};
   }
 
-  [[nodiscard]] Result<> give_up(const SinkRecord& record, const ChangeOutcome& outcome) const {
+  [[nodiscard]] Result<> settle(RecordChange& record, const ChangeOutcome& outcome) const {
+    const bool is_conflict = outcome.kind == ChangeOutcome::Kind::kConflict;
+    // A version from a header orders all changes of a document, and a data stream reports a duplicate.
+    record.has_conflict = is_conflict && record.change.has_offset_version;
+    if (record.has_conflict && outcome.current_version) {
+      record.change.version = outcome.current_version;
+      return {};
+    }
+    const bool is_done = outcome.kind == ChangeOutcome::Kind::kDone || (is_conflict && !record.has_conflict);
+    return is_done ? Result<>() : give_up(record, outcome);
+  }
+
+  [[nodiscard]] Result<> give_up(const RecordChange& record, const ChangeOutcome& outcome) const {
     const std::string why = fmt::format("{}: {}", place_of(record), outcome.why);
     const bool is_malformed = outcome.kind == ChangeOutcome::Kind::kMalformed;
     const bool warns = config_.is("behavior.on.malformed.documents", "warn");
@@ -181,19 +209,22 @@ class ElasticsearchSinkTask final : public SinkTask {
     return config_.is("errors.tolerance", "all") && !config_.text("errors.deadletterqueue.topic.name").empty();
   }
 
-  static std::string place_of(const SinkRecord& record) {
-    return fmt::format("the record at {}-{}, offset {}", record.topic, record.partition, record.offset);
+  static std::string place_of(const RecordChange& record) {
+    return fmt::format("the record at {}-{}, offset {}", record.partition.first, record.partition.second, record.offset);
   }
 
   static constexpr std::size_t kBytesBeside = 200;  // what a document's change has beside it
 
   const Config& config_;
   runtime::Cancellation& interruption_;
+  const runtime::Clock& clock_;
   std::unique_ptr<SearchServer> server_;
   RecordIndexer indexer_;
   std::size_t most_;
   std::size_t most_bytes_;
   std::set<std::string> indices_;  // that are there
+  VersionConflicts conflicts_;
+  bool awaits_ownership_check_ = false;
 };
 
 ConfigErrors check_sink(const Config& config) {

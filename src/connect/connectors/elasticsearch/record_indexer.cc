@@ -132,6 +132,7 @@ Result<std::optional<DocumentChange>> RecordIndexer::change_of(const SinkRecord&
   // The server counts the versions of documents that are updated by itself.
   if (id == Id::kKey && !updates_ && !writes_streams()) {
     DOHLE_ASSIGN(out.version, version_of(record));
+    out.has_offset_version = version_header_.empty();
   }
   if (is_deletion) return out;
   Value document = document_of(record.value, options_);

@@ -157,7 +157,7 @@ ConfigKeys own_opensearch_keys() {
        .about = "The maximum bytes in a request, unless one document is larger; -1: no limit.",
        .min = -1},
       {.name = "behavior.on.null.values",
-       .otherwise = "ignore",
+       .otherwise = "fail",
        .about = "Whether a record without a value is ignored, deletes its document, or fails the task.",
        .allowed = {"ignore", "delete", "fail"}},
       {.name = "behavior.on.malformed.documents",

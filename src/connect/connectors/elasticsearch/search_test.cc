@@ -8,6 +8,7 @@
 #include "connectors/elasticsearch/search_connection.h"
 #include "connectors/elasticsearch/search_server.h"
 #include "connectors/elasticsearch/search_settings.h"
+#include "connectors/elasticsearch/version_conflicts.h"
 
 namespace dohle::connect {
 namespace {
@@ -49,7 +50,7 @@ constexpr std::string_view kDocument = R"({"name":"a\"b","price":-0.10,"day":"19
 TEST(RecordIndexer, ReplacesADocumentByItsKeyUnlessANewerOneIsThere) {
   const auto change = RecordIndexer(settings({})).change_of(record());
   ASSERT_TRUE(change) << change.error().message;
-  EXPECT_EQ(text_of(**change), R"({"index":{"_index":"orders","_id":"42","version":7,"version_type":"external"}})"
+  EXPECT_EQ(text_of(**change), R"({"index":{"_index":"orders","_id":"42","version":7,"version_type":"external_gte"}})"
                                "\n" +
                                    std::string(kDocument) + "\n");
 }
@@ -62,7 +63,7 @@ TEST(RecordIndexer, DeletesIgnoresOrRefusesARecordWithoutAValue) {
         .change_of(deletion);
   };
   EXPECT_EQ(text_of(**change("DELETE")),
-            R"({"delete":{"_index":"orders","_id":"42","version":7,"version_type":"external"}})"
+            R"({"delete":{"_index":"orders","_id":"42","version":7,"version_type":"external_gte"}})"
             "\n");
   EXPECT_FALSE(*change("delete", "true"));
   EXPECT_FALSE(*change("ignore"));
@@ -221,13 +222,48 @@ TEST(BulkRequest, ReadsWhatBecameOfEachChange) {
       R"({"index":{"status":403,"error":{"type":"cluster_block_exception","reason":"disk"}}}]})",
       8);
   ASSERT_TRUE(outcomes) << outcomes.error().message;
-  EXPECT_THAT(*outcomes, ElementsAre(Field(&ChangeOutcome::kind, kDone), Field(&ChangeOutcome::kind, kDone),
+  EXPECT_THAT(*outcomes, ElementsAre(Field(&ChangeOutcome::kind, kDone), Field(&ChangeOutcome::kind, kConflict),
                                      Field(&ChangeOutcome::kind, kDone), Field(&ChangeOutcome::kind, kBusy),
                                      Field(&ChangeOutcome::why, "mapper_parsing_exception: no (a: b)"),
                                      Field(&ChangeOutcome::kind, kBusy), Field(&ChangeOutcome::kind, kRefused),
                                      Field(&ChangeOutcome::kind, kBusy)));
   EXPECT_FALSE(read_outcomes(R"({"items":[]})", 1));
   EXPECT_FALSE(read_outcomes("<html>", 1));
+}
+
+TEST(RecordIndexer, RejectsATombstoneByDefaultWithBothConnectors) {
+  SinkRecord tombstone = record();
+  tombstone.value = {};
+  for (const Plugin& plugin : {elasticsearch_sink(), opensearch_sink()}) {
+    EXPECT_FALSE(RecordIndexer(settings(plugin, {})).change_of(tombstone));
+  }
+}
+
+TEST(BulkRequest, ReadsTheVersionOfAConflict) {
+  const auto outcomes = read_outcomes(
+      R"({"items":[{"delete":{"status":409,"error":{"type":"t","reason":"[current version [1]]: version conflict, )"
+      R"json(current version [52] is higher than the one provided [3]"}}}]})json",
+      1);
+  EXPECT_EQ(outcomes.value().front().current_version, 52);
+}
+
+TEST(VersionConflicts, HoldOnlyTheLastChangeOfEachDocument) {
+  const auto sent = [](const char* id, std::int32_t partition, std::int64_t offset, bool has_conflict) {
+    return RecordChange{{.index = "i", .id = id}, {"t", partition}, offset, partition, has_conflict};
+  };
+  const runtime::MonotonicTime start;
+  VersionConflicts conflicts;
+  conflicts.update({sent("repeated", 0, 3, true), sent("moved", 1, 0, true), sent("moved", 1, 1, true)}, start);
+  EXPECT_EQ(conflicts.first_offsets().at({"t", 0}), 3);
+  // The second record is older than the held one.
+  conflicts.update({sent("repeated", 0, 9, false), sent("moved", 0, 10, false)}, start);
+  EXPECT_THAT(conflicts.first_offsets(), ElementsAre(testing::Pair(SinkPartition("t", 1), 1)));
+  EXPECT_FALSE(conflicts.is_due(start));
+  const runtime::MonotonicTime later = start + std::chrono::seconds(1);
+  conflicts.update({sent("moved", 1, 2, true)}, later);
+  EXPECT_TRUE(conflicts.is_due(later));
+  conflicts.drop({"t", 1});
+  EXPECT_THAT(conflicts.held(), testing::IsEmpty());
 }
 
 }  // namespace
