@@ -34,6 +34,7 @@ constexpr const char* kMirrorMakerUsage =
     "the same file share the work. LOG_LEVEL and LOG_FORMAT configure logging.\n";
 
 int run_mirror_workers(std::vector<connect::WorkerOptions> workers) {
+  for (connect::WorkerOptions& worker : workers) connect::keep_secrets_in_memory(worker);
   runtime::retain_free_memory(std::chrono::seconds(1));
   return connect::run_workers(std::move(workers), report_bound, report_ready);
 }
@@ -180,9 +181,7 @@ Checked<PropertyMap> cluster_options(const ParsedOptions& options, const std::st
   DOHLE_TRY(check_cluster_settings(settings));
   settings.erase("unused.settings");
   settings["bootstrap.servers"] = options.text(side, "");
-  if (side == "from") {
-    settings["consumer.isolation.level"] = "read_committed";
-  } else {
+  if (side == "to") {
     for (const char* key : {"max.request.size", "compression.type", "batch.size", "linger.ms", "buffer.memory"}) {
       if (auto plain = settings.extract(key)) settings.try_emplace("producer." + plain.key(), plain.mapped());
     }
@@ -208,16 +207,12 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
                    {"groups.exclude", options.text("exclude-groups", "")},
                    {"config.properties.exclude", options.text("exclude-configs", "")},
                    {"migration.enabled", "true"},
-                   {"sync.topic.configs.interval.seconds", "5"},
                    {"sync.topic.acls.enabled", options.has("exclude-acls") ? "false" : "true"},
-                   {"sync.topic.acls.interval.seconds", "5"},
                    {"tasks.max", options.text("tasks", "1")}};
   if (options.has("keep-offsets")) {
     file["offsets.preserved"] = "true";
     file["failback.enabled"] = options.has("allow-reverse") ? "true" : "false";
   }
-  for (const char* work : {"refresh.topics", "refresh.groups", "sync.group.offsets", "emit.checkpoints"})
-    file[fmt::format("{}.interval.seconds", work)] = "1";
   for (const char* topic :
        {"", "offset-syncs.topic.", "checkpoints.topic.", "offset.storage.", "status.storage.", "config.storage."}) {
     file[fmt::format("{}replication.factor", topic)] = options.text("replication-factor", "-1");
@@ -246,6 +241,11 @@ Checked<PropertyMap> file_of_options(const ParsedOptions& options) {
         "from. Choose other topics, or stop that mirror and delete the originals, and then add --allow-reverse. See "
         "\"Moving back\" in MIRRORING.md.");
   }
+  const std::int64_t round_s = mirror_round_seconds(source.topics.size());
+  for (const char* work : {"refresh.topics", "refresh.groups", "sync.group.offsets", "emit.checkpoints"})
+    file[fmt::format("{}.interval.seconds", work)] = std::to_string(round_s);
+  for (const char* work : {"sync.topic.configs", "sync.topic.acls"})
+    file[fmt::format("{}.interval.seconds", work)] = std::to_string(5 * round_s);
   file["clusters"] = aliases[0] + "," + aliases[1];
   file[aliases[0] + "->" + aliases[1] + ".enabled"] = "true";
   return file;
@@ -390,34 +390,20 @@ Checked<int> acknowledge(const PropertyMap& flow) {
 
 runtime::Task<runtime::Unit> verify_until_stopped(runtime::Shard& shard, runtime::StopSource& stopped,
                                                   connect::VerifierOptions options, MirrorProgress& progress) {
+  const std::chrono::seconds pause(connect::Config({}, options.flow).number("refresh.topics.interval.seconds"));
   const auto verifier = connect::MirrorVerifier::open(shard, std::move(options));
   if (!verifier) {
     log::error("mirror", "The clusters cannot be compared: {}", verifier.error().message);
     co_return runtime::Unit{};
   }
   auto on_stop = stopped.on_stop([&verifier] { (*verifier)->cancel(); });
-  while (co_await runtime::sleep_for(std::chrono::seconds(1), &stopped)) {
+  while (co_await runtime::sleep_for(pause, &stopped)) {
     progress.begin_verification();
     progress.end_verification(co_await (*verifier)->verify());
   }
   on_stop.reset();
   co_await (*verifier)->close();
   co_return runtime::Unit{};
-}
-
-// The worker stores the settings of its connectors on the target. They get references instead of the secrets.
-void keep_secrets_in_memory(connect::WorkerOptions& worker) {
-  PropertyMap secrets;
-  for (auto& [flow, settings] : worker.connectors) {
-    for (auto& [key, value] : settings) {
-      if (connect::shown({}, key, value) == value) continue;
-      const std::string reference = fmt::format("${{client-file:{}}}", key);
-      secrets[reference] = std::exchange(value, reference);
-    }
-  }
-  worker.look_up = [secrets](const std::string& /*key*/, const std::string& reference) -> Result<std::string> {
-    return find_or(secrets, reference, reference);
-  };
 }
 
 int run_migration(const ParsedOptions& options, const PropertyMap& file, connect::WorkerOptions worker) {
@@ -439,7 +425,6 @@ int run_migration(const ParsedOptions& options, const PropertyMap& file, connect
     if (const std::string line = progress.update(tasks); !line.empty()) fmt::print("{}\n", line);
     std::fflush(stdout);
   };
-  keep_secrets_in_memory(worker);
   return run_mirror_workers({std::move(worker)});
 }
 

@@ -25,6 +25,12 @@ std::string findings_of(const connect::Verification& result) {
 
 }  // namespace
 
+std::int64_t mirror_round_seconds(std::size_t source_topics) {
+  constexpr std::size_t kTopicsPerSecond = 150;
+  constexpr std::size_t kMaxSeconds = 8;
+  return static_cast<std::int64_t>(std::clamp<std::size_t>(source_topics / kTopicsPerSecond, 1, kMaxSeconds));
+}
+
 std::string plan_report(const connect::MigrationPlan& plan) {
   std::string text;
   for (const std::string& step : plan.steps) text += step + "\n";

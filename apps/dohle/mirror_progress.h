@@ -1,6 +1,7 @@
 // MirrorProgress: what `dohle mirror` prints. No I/O.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -38,6 +39,10 @@ class MirrorProgress {
   std::int64_t quiet_rounds_ = 0;  // those that have ended since the source became quiet
   std::string last_line_;
 };
+
+// The pause between two rounds over all topics and groups. It grows with their cost, so that an idle mirror of a large
+// cluster does not keep itself and both clusters busy. It is shorter than the time for which a verification is valid.
+[[nodiscard]] std::int64_t mirror_round_seconds(std::size_t source_topics);
 
 // The output of `dohle mirror --verify`, and of --promote before it promotes.
 [[nodiscard]] std::string verification_report(const connect::Verification& result);

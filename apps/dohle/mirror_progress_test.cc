@@ -69,5 +69,11 @@ TEST(MirrorProgressTest, IsSafeOnlyWithARecentCompleteVerification) {
   }
 }
 
+TEST(MirrorProgressTest, PausesLongerForMoreTopics) {
+  EXPECT_EQ(mirror_round_seconds(0), 1);
+  EXPECT_EQ(mirror_round_seconds(1'000), 6);
+  EXPECT_LT(mirror_round_seconds(100'000), 10) << "a verification would expire before the next one";
+}
+
 }  // namespace
 }  // namespace dohle::app

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include <base/ascii.h>
 #include <base/property_lists.h>
+#include <fmt/format.h>
+#include <security/secret_addresses.h>
 
 namespace dohle::connect {
 
@@ -59,6 +62,27 @@ ConfigErrors check_clients(const PropertyMap& worker, const PropertyMap& connect
     if (cause == own.end()) cause = std::ranges::find_if(own, is_invalid_alone);  // several are invalid
     const std::string key = prefix + (cause == own.end() ? own.begin() : cause)->first;
     out.push_back({key, key + ": " + why});
+  }
+  return out;
+}
+
+ConfigErrors check_inherited_logins(const PropertyMap& worker, const PropertyMap& connector) {
+  ConfigErrors out;
+  for (const std::string_view kind : {"producer", "consumer", "admin"}) {
+    const std::string prefix = std::string(kind) + ".override.";
+    const kafka::Settings inherited = client_settings(worker, kind);
+    const kafka::Settings effective = client_settings(worker, kind, connector);
+    const PropertyMap before(inherited.begin(), inherited.end());
+    const PropertyMap after(effective.begin(), effective.end());
+    const std::string protocol = ascii_upper(setting_text(after, "security.protocol"));
+    if (protocol == "PLAINTEXT" || protocol == "SSL") continue;
+    for (const auto& [key, value] : before) {
+      if (!key.starts_with("sasl.") || shown({}, key, value) == value || connector.contains(prefix + key)) continue;
+      const auto address = security::changed_address(key, before, after);
+      if (!address) continue;
+      out.push_back({prefix + *address, fmt::format("{0}{1} would send the worker's {2} to another address; set {0}{2}",
+                                                    prefix, *address, key)});
+    }
   }
   return out;
 }

@@ -21,6 +21,8 @@ namespace kafka = dohle::v1;
                                               const PropertyMap& connector = {});
 // Whether a connector's .override settings make sense to them. Those that refer to something are left alone.
 [[nodiscard]] ConfigErrors check_clients(const PropertyMap& worker, const PropertyMap& connector);
+// Finds .override settings that would send the worker's SASL credentials to another address.
+[[nodiscard]] ConfigErrors check_inherited_logins(const PropertyMap& worker, const PropertyMap& connector);
 [[nodiscard]] Error error_of(const kafka::Error& error);
 // The same of a record that was to be sent: kMalformed where the brokers will never take it.
 [[nodiscard]] Error error_of_record(const kafka::Error& error);

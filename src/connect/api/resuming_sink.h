@@ -2,7 +2,6 @@
 // committed offset. The runtime calls it on the task's thread; no call blocks.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -10,16 +9,10 @@
 
 namespace dohle::connect {
 
-struct SinkTopic {
-  std::string id;
-  // When the connector began to read this topic in place of another one with its name; otherwise 0.
-  std::int64_t replaced_ms = 0;
-};
-
 class ResumingSink : public SinkTask {
  public:
   // Precedes the first put() of a partition after each assignment. `metadata` was committed last, and is untrusted.
-  virtual void resume(const SinkPartition& partition, std::string_view metadata, const SinkTopic& topic) = 0;
+  virtual void resume(const SinkPartition& partition, std::string_view metadata, const std::string& topic_id) = 0;
   // Makes the partition's buffered records due, because retention may soon delete them.
   virtual void make_due(const SinkPartition& partition) = 0;
   // For a partition with buffered records. It is committed with their first offset before the next flush_due().

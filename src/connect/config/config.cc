@@ -7,6 +7,7 @@
 #include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
+#include <security/secret_addresses.h>
 
 #include "config/resolved_config.h"
 
@@ -116,6 +117,7 @@ ConfigErrors check(const ConfigKeys& keys, const PropertyMap& values) {
 }
 
 std::string shown(const ConfigKeys& keys, std::string_view key, const std::string& value) {
+  if (value.starts_with(kMemoryReference)) return std::string(kHidden);
   if (is_reference(value)) return value;
   const auto known = std::ranges::find(keys, key, &ConfigKey::name);
   if (known == keys.end() ? is_secret_name(key) : known->type == KeyType::kPassword) return std::string(kHidden);
@@ -133,13 +135,23 @@ PropertyMap shown(const ConfigKeys& keys, const PropertyMap& values) {
   return out;
 }
 
-void restore_hidden(const ConfigKeys& keys, const PropertyMap& before, PropertyMap& values) {
+Result<> restore_hidden(const ConfigKeys& keys, const PropertyMap& before, PropertyMap& values) {
+  std::vector<std::string> restored;
   for (auto& [key, value] : values) {
     const auto at = before.find(key);
     if (at != before.end() && value.find(kHidden) != std::string::npos && value == shown(keys, key, at->second)) {
       value = at->second;
+      if (!value.empty()) restored.push_back(key);
     }
   }
+  for (const std::string& key : restored) {
+    if (const auto address = security::changed_address(key, before, values)) {
+      return fail(
+          Errc::kInvalidConfig,
+          fmt::format("{} has changed, so the stored secret of {} is not reused; send it again", *address, key));
+    }
+  }
+  return {};
 }
 
 }  // namespace dohle::connect

@@ -41,9 +41,25 @@ TEST(Config, TakesBackWhatItHasHidden) {
   const PropertyMap before{
       {"connection.url", "http://a:geheim@host"}, {"x.password", "geheim"}, {"y.password", "geheim"}};
   PropertyMap after{{"connection.url", "http://a:[hidden]@host"}, {"x.password", "[hidden]"}, {"y.password", "other"}};
-  restore_hidden({}, before, after);
+  ASSERT_TRUE(restore_hidden({}, before, after));
   EXPECT_EQ(after, (PropertyMap{
                        {"connection.url", "http://a:geheim@host"}, {"x.password", "geheim"}, {"y.password", "other"}}));
+}
+
+TEST(Config, RestoresASecretOnlyForItsAddress) {
+  const PropertyMap before{{"connection.url", "jdbc:postgresql://db/shop"},
+                           {"connection.password", "p"},
+                           {"value.converter.schema.registry.url", "registry:8081"}};
+  const auto accepts = [&before](PropertyMap changes) {
+    changes.merge(shown({}, before));
+    return restore_hidden({}, before, changes).has_value();
+  };
+  for (const char* key : {"connection.url", "proxy.host", "database.port", "database.hostname", "connector.class",
+                          "source.cluster.bootstrap.servers", "contactPoints"}) {
+    EXPECT_FALSE(accepts({{key, "other"}})) << key;
+    EXPECT_TRUE(accepts({{key, "other"}, {"connection.password", "new"}})) << key;
+  }
+  EXPECT_TRUE(accepts({{"value.converter.schema.registry.url", "other"}, {"exactly.once.support", "required"}}));
 }
 
 }  // namespace

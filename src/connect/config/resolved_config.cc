@@ -38,6 +38,9 @@ Result<> check_provider_limits(const PropertyMap& settings, const PropertyMap& w
       !worker.contains("plugin.path") || setting_text(worker, "java.options").contains(kAutomaticProviders);
   const std::vector<std::string> providers = list_items(setting_text(worker, "config.providers"));
   for (const auto& [key, value] : settings) {
+    if (value.contains(kMemoryReference)) {
+      return fail(Errc::kInvalidConfig, key + " refers to a secret of the MirrorMaker file; send the value itself");
+    }
     if (!may_declare && key.ends_with("config.providers") && !trimmed(value).empty()) {
       return fail(Errc::kInvalidConfig,
                   fmt::format("{} could read any file of the worker; declare the provider in the worker's settings, or "

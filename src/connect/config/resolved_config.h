@@ -12,6 +12,9 @@
 
 namespace dohle::connect {
 
+// Begins a reference to a secret that MirrorMaker keeps in memory. The REST API treats it like the secret itself.
+inline constexpr std::string_view kMemoryReference = "${client-file:";
+
 class ResolvedConfig {
  public:
   ResolvedConfig() = default;
@@ -35,7 +38,8 @@ class ResolvedConfig {
 
 // For settings that a user of the REST API has sent; call it before any reference is looked up. kInvalidConfig if they
 // could read any file or variable of the worker: through one of Kafka's providers for which `worker` sets no limit, or
-// by declaring providers of their own, which Java plug-ins would instantiate (CVE-2024-31141).
+// by declaring providers of their own, which Java plug-ins would instantiate (CVE-2024-31141). The same applies to a
+// kMemoryReference.
 [[nodiscard]] Result<> check_provider_limits(const PropertyMap& settings, const PropertyMap& worker);
 
 // "${file:/etc/secrets.properties:password}" and nothing else, which is no secret.

@@ -55,6 +55,14 @@ PropertyMap settings_of_topic(const PropertyMap& worker, const std::string& what
   return out;
 }
 
+std::vector<std::string> worker_topics(const PropertyMap& worker) {
+  std::vector<std::string> out;
+  for (const char* key : {"config.storage.topic", "offset.storage.topic", "status.storage.topic"}) {
+    if (const std::string_view name = setting_text(worker, key); !name.empty()) out.emplace_back(name);
+  }
+  return out;
+}
+
 std::vector<std::string> worker_settings_without_effect(const PropertyMap& settings) {
   constexpr std::array<std::string_view, 10> kOthers{"listeners",
                                                      "plugin.path",

@@ -17,6 +17,8 @@ namespace dohle::connect {
 [[nodiscard]] std::chrono::milliseconds task_shutdown_timeout(const PropertyMap& worker);
 // Settings that the topic for `what` is made with: "config", "offset" or "status".
 [[nodiscard]] PropertyMap settings_of_topic(const PropertyMap& worker, const std::string& what);
+// The names of the worker's internal topics. They hold the secrets of connectors, so topics.regex never selects them.
+[[nodiscard]] std::vector<std::string> worker_topics(const PropertyMap& worker);
 // Those that do nothing here.
 [[nodiscard]] std::vector<std::string> worker_settings_without_effect(const PropertyMap& settings);
 

@@ -160,7 +160,8 @@ class Reader {
     for (std::size_t i = 0; i < pattern.pieces.size(); ++i) {
       const DatePattern::Piece& piece = pattern.pieces[i];
       const bool is_followed = i + 1 < pattern.pieces.size() && pattern.pieces[i + 1].letter != 0;
-      if (piece.letter == 0 ? !take(piece.text) : !take_field(piece.letter, piece.count, is_followed, out)) return false;
+      if (piece.letter == 0 ? !take(piece.text) : !take_field(piece.letter, piece.count, is_followed, out))
+        return false;
     }
     return true;
   }

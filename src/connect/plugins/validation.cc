@@ -11,6 +11,7 @@
 #include <connect/plugins.h>
 #include <fmt/ranges.h>
 
+#include "api/clients.h"
 #include "config/topic_creation.h"
 #include "config/worker_settings.h"
 #include "plugins/converter_plugins.h"
@@ -72,6 +73,22 @@ ConfigErrors check_converters(const PropertyMap& config) {
     if (name == config.end() || name->second.empty()) continue;
     if (const auto made = make_converter_for(key, name->second, config); !made)
       out.push_back({key, made.error().message});
+  }
+  return out;
+}
+
+ConfigErrors check_inherited_settings(const PropertyMap& config, const PropertyMap& worker) {
+  ConfigErrors out = check_inherited_logins(worker, config);
+  for (const std::string converter : {"key.converter", "value.converter", "header.converter"}) {
+    if (!setting_text(config, converter).empty()) continue;
+    for (const auto& [key, value] : config) {
+      if (!key.starts_with(converter + ".")) continue;
+      // A guess at one of the worker's secrets must not be confirmed.
+      if (trimmed(value) == setting_text(worker, key) && shown({}, key, value) == value) continue;
+      out.push_back({converter, fmt::format("{0} has no effect unless the connector also sets {1}; add {1} with all of "
+                                            "its settings, or remove {0}",
+                                            key, converter)});
+    }
   }
   return out;
 }

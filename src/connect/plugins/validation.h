@@ -23,4 +23,8 @@ namespace dohle::connect {
 // "mode is 'x'; it is one of ...; topic.prefix is missing"
 [[nodiscard]] std::string sentence(const ConfigErrors& errors);
 
+// For a new or edited connector, also one from a jar: converter settings that the worker's converter would ignore, and
+// client overrides that would redirect the worker's login. Stored connectors are not checked. No I/O.
+[[nodiscard]] ConfigErrors check_inherited_settings(const PropertyMap& config, const PropertyMap& worker);
+
 }  // namespace dohle::connect

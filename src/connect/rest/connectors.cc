@@ -73,6 +73,14 @@ Value status_of(const Herder& herder, const std::string& name, const RestartRequ
   return object({{"name", name}, {"connector", std::move(connector)}, {"tasks", std::move(tasks)}, {"type", type}});
 }
 
+// Checks what a request may not do with the worker's or the connector's secrets, and restores the hidden ones.
+Result<> accept_submitted(PropertyMap& config, const ConnectorState* stored, const PropertyMap& worker) {
+  DOHLE_TRY(check_provider_limits(config, worker));
+  if (stored != nullptr) DOHLE_TRY(restore_hidden(keys_of(stored->config), stored->config, config));
+  const ConfigErrors errors = check_inherited_settings(config, worker);
+  return errors.empty() ? Result<>() : fail(Errc::kInvalidConfig, sentence(errors));
+}
+
 bool is_valid_connector_name(const std::string& name) {
   return !trimmed(name).empty() && !name.contains('\t') && log::single_line(name) == name;
 }
@@ -114,12 +122,12 @@ std::optional<Reply> RestFace::store_config(const std::string& name, PropertyMap
   if (!before && !is_valid_connector_name(name)) {
     return refusal(400, "\"name\" is missing, or has control characters in it");
   }
-  if (before) restore_hidden(keys_of(before->config), before->config, config);
   if (const auto named = config.try_emplace("name", name); named.first->second != name) {
     return refusal(400, fmt::format("The settings name another connector, {}, than {}", named.first->second, name));
   }
-  if (const auto limited = check_provider_limits(config, herder_.options().worker); !limited) {
-    return refusal(400, "Connector configuration is invalid: " + limited.error().message);
+  if (const auto accepted = accept_submitted(config, before ? &*before : nullptr, herder_.options().worker);
+      !accepted) {
+    return refusal(400, "Connector configuration is invalid: " + accepted.error().message);
   }
   const Plugin* plugin = herder_.options().find_plugin(config["connector.class"]);
   const auto fallback = plugin == nullptr ? std::nullopt : fall_back_to_jar(*plugin, config, herder_.options().look_up);
@@ -223,7 +231,8 @@ Reply RestFace::patch_config(const http::Request& request) {
     const auto connector = find(name_of(request));
     if (!connector) return no_connector(name_of(request));
     if (!changes) return refusal(400, "The body cannot be read: " + changes.error().message);
-    PropertyMap config = connector->config;
+    // The secrets that the request omits are kept under the same conditions as those that a PUT sends back hidden.
+    PropertyMap config = shown(keys_of(connector->config), connector->config);
     for (const auto& [key, value] : *json->as<Value::Map>()) config.erase(*key.as<std::string>());
     for (const auto& [key, value] : *changes) config[key] = value;
     const auto is_unchanged = [&](const ConnectorState* now) {

@@ -7,6 +7,7 @@
 #include "config/resolved_config.h"
 #include "plugins/converter_plugins.h"
 #include "plugins/transform_chain.h"
+#include "plugins/validation.h"
 #include "rest/java_requests.h"
 #include "rest/rest_face.h"
 #include "runtime/jar_fallback.h"
@@ -124,12 +125,16 @@ Reply RestFace::validate_config(const http::Request& request) {
     return refusal(400, limited.error().message);
   }
   if (plugin != nullptr) fall_back_to_jar(*plugin, *config, herder_.options().look_up);
-  if (runs_in_java(*config, plugin)) return java_validation(name, *config, herder_.options().look_up);
+  const ConfigErrors inherited = check_inherited_settings(*config, herder_.options().worker);
+  if (runs_in_java(*config, plugin)) {
+    if (!inherited.empty()) return refusal(400, sentence(inherited));
+    return java_validation(name, *config, herder_.options().look_up);
+  }
   if (!allows(*plugin)) return refusal(404, disabled_plugin_text(*plugin));
   if (const std::string named = find_or(*config, "connector.class", name); find_plugin(named) != plugin) {
     return refusal(400, fmt::format("connector.class is '{}', and the request is about {}", named, name));
   }
-  auto errors = check(*plugin, *config);
+  auto errors = inherited.empty() ? check(*plugin, *config) : inherited;
   if (!errors) return not_validated(errors.error());
   if (!errors->empty()) errors->front().why += jar_advice(*plugin, *config, herder_.options().look_up);
   return {.body = validation(name, *plugin, *config, herder_.options().worker, *errors)};

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include <base/property_lists.h>
+#include <fmt/format.h>
 
 #include "api/source_identity.h"
+#include "config/worker_settings.h"
 #include "java/java_host.h"
 #include "java/record_codec.h"
 #include "runtime/java_connectors.h"
@@ -30,6 +32,16 @@ Result<> JavaTaskRun::run() {
     if (run_.interruption_.wait(std::chrono::milliseconds(250))) return {};
   }
   std::erase_if(config, [](const auto& setting) { return setting.first.starts_with(kJavaTaskPrefix); });
+  if (!is_source_ && !setting_text(task_config, "topics.regex").empty()) {
+    for (const std::string& topic : worker_topics(run_.services_.worker)) {
+      task_config["topics.regex"] = fmt::format(R"((?!\Q{}\E$)(?:{}))", topic, task_config["topics.regex"]);
+    }
+  }
+  if (found->name.ends_with(".MirrorSourceConnector")) {
+    const auto is_isolation_level = [](const auto& setting) { return setting.first.ends_with(".isolation.level"); };
+    if (std::ranges::none_of(task_config, is_isolation_level))
+      task_config["consumer.isolation.level"] = "read_committed";
+  }
   Value::Map args{
       {"config", settings_to_json(config)}, {"task_config", settings_to_json(task_config)}, {"tasks", run_.tasks_}};
   return run_in_jvm(run_.id_, std::move(args), run_.services_.worker, run_.interruption_,

@@ -13,12 +13,9 @@
 namespace dohle::connect {
 namespace {
 
-std::int64_t since_ms_of(const Value& entry) { return json_integer(entry, "since_ms").value_or(0); }
-
 // An entry has at most one note: "gap", "truncation" or "acknowledged".
 Value with_note(const Value& entry, std::string_view name, Value note) {
-  return object(
-      {{kSourceIdentity, entry.text_at(kSourceIdentity)}, {"since_ms", since_ms_of(entry)}, {name, std::move(note)}});
+  return object({{kSourceIdentity, entry.text_at(kSourceIdentity)}, {name, std::move(note)}});
 }
 
 }  // namespace
@@ -72,13 +69,11 @@ Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
 
 Result<> SinkPositions::verify_partition(const kafka::TopicPartition& partition, const std::string& topic_id,
                                          std::optional<std::int64_t> first, State& state) {
-  constexpr std::string_view kAdvice = "its offsets repeat, so a search index or S3 directory must be a new one";
+  constexpr std::string_view kAdvice = "its offsets repeat, so an S3 directory must be a new one";
   const std::string stored_id(state.entry.text_at(kSourceIdentity));
   if (stored_id.empty() && !first && state.next <= 0) return {};  // nothing has been read
   if (stored_id.empty() || state.entry.find("acknowledged") != nullptr) {
-    const bool continues = stored_id.empty() || stored_id == topic_id;
-    const std::int64_t since_ms = continues ? since_ms_of(state.entry) : services_.clock.wall_ms();
-    store(state, object({{kSourceIdentity, topic_id}, {"since_ms", since_ms}}));
+    store(state, object({{kSourceIdentity, topic_id}}));
   } else if (stored_id != topic_id) {
     return fail(source_changed(fmt::format("the topic {} was deleted and created again (its id was {}, and is {}); {}",
                                            partition.topic, stored_id, topic_id, kAdvice)));
@@ -100,9 +95,8 @@ void SinkPositions::store(State& state, Value entry) {
   services_.store_offset(connector_, state.key, state.entry);
 }
 
-SinkTopic SinkPositions::topic_of(const kafka::TopicPartition& partition) const {
-  const Value& entry = states_.at(partition).entry;
-  return {std::string(entry.text_at(kSourceIdentity)), since_ms_of(entry)};
+std::string SinkPositions::topic_id(const kafka::TopicPartition& partition) const {
+  return std::string(states_.at(partition).entry.text_at(kSourceIdentity));
 }
 
 std::string SinkPositions::gap() const {

@@ -39,7 +39,7 @@ class SinkPositions {
   [[nodiscard]] Result<> verify(const ConsumerLag& lag, RecordSpan records);
   void advance(const kafka::TopicPartition& partition, std::int64_t next) { states_[partition].next = next; }
   void forget(const kafka::TopicPartition& partition) { states_.erase(partition); }
-  [[nodiscard]] SinkTopic topic_of(const kafka::TopicPartition& partition) const;
+  [[nodiscard]] std::string topic_id(const kafka::TopicPartition& partition) const;
   // Describes records that were deleted before the task read them. Empty if there are none.
   [[nodiscard]] std::string gap() const;
   // Follows the delivery of each poll. Returns the partitions whose buffered records retention may soon delete.

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <serde/schema_tag.h>
 
+#include "config/worker_settings.h"
 #include "data/record_budget.h"
 #include "java/java_stage.h"
 
@@ -43,6 +44,7 @@ Result<> SinkRun::open() {
   kafka::Settings settings = run_.settings_for("consumer");
   settings.try_emplace("group.id", "connect-" + run_.id_.connector);
   settings.try_emplace("auto.offset.reset", "earliest");
+  settings.try_emplace("isolation.level", "read_committed");
   settings.try_emplace("max.poll.records", "3000");  // one batch for a database
   settings.try_emplace("client.id", fmt::format("connector-consumer-{}-{}", run_.id_.connector, run_.id_.task));
   settings["enable.auto.commit"] = "false";
@@ -79,8 +81,10 @@ Result<> SinkRun::subscribe() {
     done = consumer_->subscribe(run_.settings_.list("topics"), std::move(listener));
   } else {
     DOHLE_ASSIGN(const JavaRegex regex, JavaRegex::compile(expression));
-    done = consumer_->subscribe([regex](std::string_view topic) { return regex.matches_name(topic); },
-                                std::move(listener));
+    const auto matches = [regex, excluded = worker_topics(run_.services_.worker)](std::string_view topic) {
+      return regex.matches_name(topic) && std::ranges::count(excluded, topic) == 0;
+    };
+    done = consumer_->subscribe(matches, std::move(listener));
   }
   if (!done) return fail(Errc::kInvalidConfig, done.error().message);
   return {};
@@ -227,7 +231,7 @@ Result<> SinkRun::resume_partitions(RecordSpan records) {
   for (const kafka::TopicPartition& partition : partitions) {
     const std::string& metadata = (*committed)[partition].metadata;
     offsets_.set_metadata(partition, metadata);
-    resuming_->resume({partition.topic, partition.partition}, metadata, positions_->topic_of(partition));
+    resuming_->resume({partition.topic, partition.partition}, metadata, positions_->topic_id(partition));
   }
   return {};
 }

@@ -72,7 +72,7 @@ class BufferingSink final : public SinkTask {
 class DeniedSink final : public ResumingSink {
  public:
   explicit DeniedSink(FakeKafka& kafka) : kafka_(kafka) {}
-  void resume(const SinkPartition& /*partition*/, std::string_view metadata, const SinkTopic& /*topic*/) override {
+  void resume(const SinkPartition& /*partition*/, std::string_view metadata, const std::string& /*id*/) override {
     metadata_ = metadata;
   }
   void make_due(const SinkPartition& /*partition*/) override {}

@@ -14,7 +14,7 @@ namespace {
 
 class AvroFormat final : public SchemaFormat {
  public:
-  explicit AvroFormat(AvroOptions options) : options_(options) {}
+  AvroFormat(AvroOptions options, bool is_key) : options_(options), is_key_(is_key) {}
 
   std::string_view type() const override { return "AVRO"; }
 
@@ -22,8 +22,7 @@ class AvroFormat final : public SchemaFormat {
     DOHLE_ASSIGN(const std::string text, to_avro_schema(schema.get(), options_));
     auto parsed = avro::parse(text, {}, false);
     if (parsed) return std::make_shared<const registry::AvroSchema>(std::move(*parsed));
-    return fail(Errc::kMalformed,
-                parsed.error().message + "; scrub.invalid.names=true replaces what Avro's names cannot have");
+    return fail(Errc::kMalformed, parsed.error().message + scrub_advice(is_key_));
   }
   Result<SchemaRef> from_format(const registry::ParsedSchema& schema, Bytes /*bytes*/, std::int32_t version) override {
     return from_avro_schema(avro_root(schema), version, options_);
@@ -37,6 +36,7 @@ class AvroFormat final : public SchemaFormat {
 
  private:
   AvroOptions options_;
+  bool is_key_;
 };
 
 }  // namespace
@@ -53,7 +53,7 @@ Result<std::unique_ptr<Converter>> make_avro_converter(const PropertyMap& settin
   DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
   options.replaces_nulls = !ignores_defaults;
   DOHLE_ASSIGN(SchemaStore store, SchemaStore::from(settings, is_key, keys));
-  return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<AvroFormat>(options));
+  return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<AvroFormat>(options, is_key));
 }
 
 }  // namespace dohle::connect

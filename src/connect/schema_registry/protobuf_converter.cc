@@ -45,7 +45,7 @@ Result<> charge_messages(const pb::Descriptor& type, pb::io::CodedInputStream& i
 
 class ProtobufFormat final : public SchemaFormat {
  public:
-  explicit ProtobufFormat(ProtobufOptions options) : options_(options) {}
+  ProtobufFormat(ProtobufOptions options, bool is_key) : options_(options), is_key_(is_key) {}
 
   std::string_view type() const override { return "PROTOBUF"; }
 
@@ -55,8 +55,7 @@ class ProtobufFormat final : public SchemaFormat {
     DOHLE_ASSIGN(const std::string text, to_proto_file(*schema, options_));
     auto parsed = ProtobufSchema::parse(text, {}, true);
     if (parsed) return parsed;
-    return fail(Errc::kMalformed,
-                parsed.error().message + "; scrub.invalid.names=true replaces what Protobuf's names cannot have");
+    return fail(Errc::kMalformed, parsed.error().message + scrub_advice(is_key_));
   }
 
   // A file may have several messages: the record says which.
@@ -108,6 +107,7 @@ class ProtobufFormat final : public SchemaFormat {
     return file.message_type_count() > 0 ? file.message_type(0) : nullptr;
   }
   ProtobufOptions options_;
+  bool is_key_;
 };
 
 }  // namespace
@@ -129,7 +129,7 @@ Result<std::unique_ptr<Converter>> make_protobuf_converter(const PropertyMap& se
   DOHLE_TRY(read_keys(settings, keys, kUntrimmed));
   options.replaces_nulls = !ignores_defaults;
   DOHLE_ASSIGN(SchemaStore store, SchemaStore::from(settings, is_key, keys));
-  return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<ProtobufFormat>(options));
+  return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<ProtobufFormat>(options, is_key));
 }
 
 }  // namespace dohle::connect

@@ -39,6 +39,12 @@ class SchemaFormat {
   [[nodiscard]] virtual Result<Value> read(const registry::ParsedSchema& as, const SchemaRef& schema, Bytes bytes) = 0;
 };
 
+// Follows the error about a schema that its format rejects.
+[[nodiscard]] inline std::string scrub_advice(bool is_key) {
+  return std::string(is_key ? "; key" : "; value") +
+         ".converter.scrub.invalid.names=true replaces the characters that a name cannot have";
+}
+
 class RegistryConverter final : public Converter {
  public:
   RegistryConverter(SchemaStore store, std::unique_ptr<SchemaFormat> format)

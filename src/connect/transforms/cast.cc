@@ -186,9 +186,10 @@ class Cast final : public PartTransform {
   [[nodiscard]] Result<Value> cast_value(const Schema* schema, const Value& value, Type to) const {
     DOHLE_ASSIGN(Value result, cast_as_java(schema, value, to));
     if (is_lenient_ || keeps_meaning(value, result, to)) return result;
-    return fail(Errc::kMalformed, fmt::format("'{}' is not a valid {}; the transform's setting lenient=true makes it {}",
-                                              to_text(SchemaAndValue{{}, value}), ascii_lower(to_string(to)),
-                                              to_text(SchemaAndValue{{}, result})));
+    return fail(Errc::kMalformed,
+                fmt::format("'{}' is not a valid {}; the transform's setting lenient=true makes it {}",
+                            to_text(SchemaAndValue{{}, value}), ascii_lower(to_string(to)),
+                            to_text(SchemaAndValue{{}, result})));
   }
 
   [[nodiscard]] std::optional<Type> cast_of(std::string_view field) const {

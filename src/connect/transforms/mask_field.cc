@@ -41,8 +41,8 @@ bool has_field_anywhere(const Schema* schema, const Value& value, std::string_vi
            std::ranges::any_of(*map, [&](const auto& entry) { return has_field_anywhere(element, entry.value, name); });
   }
   const auto* row = value.as<Value::Struct>();
-  for (std::size_t i = 0; row != nullptr && schema != nullptr && i < std::min(row->fields.size(), schema->fields.size());
-       ++i) {
+  for (std::size_t i = 0;
+       row != nullptr && schema != nullptr && i < std::min(row->fields.size(), schema->fields.size()); ++i) {
     const Field& field = schema->fields[i];
     if (field.name == name || has_field_anywhere(field.schema.get(), row->fields[i], name)) return true;
   }
@@ -117,12 +117,13 @@ class MaskField final : public PartTransform {
 }  // namespace
 
 TransformPlugin mask_field(Part part) {
-  const ConfigKeys keys{{.name = "fields", .type = KeyType::kList, .about = "The names of the fields."},
-                        {.name = "replacement",
-                         .otherwise = "",
-                         .about = "A text or number for all of them; otherwise 0, false or nothing."},
-                        lenient_key("Whether a record passes unmasked if the fields are nested or missing, as in Kafka."),
-                        kWithDefaultsKey};
+  const ConfigKeys keys{
+      {.name = "fields", .type = KeyType::kList, .about = "The names of the fields."},
+      {.name = "replacement",
+       .otherwise = "",
+       .about = "A text or number for all of them; otherwise 0, false or nothing."},
+      lenient_key("Whether a record passes unmasked if the fields are nested or missing, as in Kafka."),
+      kWithDefaultsKey};
   return part_plugin<MaskField>("MaskField", part, keys);
 }
 

@@ -11,6 +11,7 @@
 #include <http/rest_options.h>
 #include <security/grants.h>
 
+#include "config/resolved_config.h"
 #include "connectors/mirror/mirror_connectors.h"
 #include "connectors/mirror/mirror_settings.h"
 #include "connectors/mirror/replication_policy.h"
@@ -242,6 +243,26 @@ Result<std::vector<WorkerOptions>> mirror_maker_workers(const PropertyMap& file,
     return fail(Errc::kInvalidConfig,
                 fmt::format("no flow is enabled; write for example {}->{}.enabled = true", clusters[0], clusters[1]));
   return workers;
+}
+
+void keep_secrets_in_memory(WorkerOptions& worker) {
+  PropertyMap secrets;
+  for (auto& [flow, settings] : worker.connectors) {
+    for (auto& [key, value] : settings) {
+      if (shown({}, key, value) == value) continue;
+      const std::string reference = fmt::format("{}{}}}", kMemoryReference, key);
+      secrets[reference] = std::exchange(value, reference);
+    }
+  }
+  worker.look_up = [secrets, providers = worker.look_up](const std::string& key,
+                                                         const std::string& reference) -> Result<std::string> {
+    const auto secret = secrets.find(reference);
+    if (secret == secrets.end()) return providers ? providers(key, reference) : reference;
+    // A JAAS configuration may contain references to config providers.
+    const ResolvedConfig resolved({{key, secret->second}}, providers);
+    if (!resolved.errors().empty()) return fail(Errc::kInvalidConfig, resolved.errors().front().why);
+    return resolved.values().at(key);
+  };
 }
 
 }  // namespace dohle::connect

@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "config/resolved_config.h"
 #include "connectors/mirror/copy_evidence.h"
 
 namespace dohle::connect {
@@ -49,6 +50,27 @@ TEST(MirrorMakerTest, NamesConverterSettingsThatReachNoFlow) {
 TEST(MirrorMakerTest, NamesSettingsThatKafka4Ignores) {
   EXPECT_THAT(mirror_file_warnings({{"a->b.topics.blacklist", "local.*"}}),
               testing::ElementsAre(testing::StartsWith("a->b.topics.blacklist applies as in Kafka 3")));
+}
+
+TEST(MirrorMakerTest, KeepsSecretsOutOfTheStoredSettings) {
+  const PropertyMap file{{"clusters", "a,b"},
+                         {"a.bootstrap.servers", "127.0.0.1:1"},
+                         {"b.bootstrap.servers", "127.0.0.1:2"},
+                         {"a.sasl.jaas.config", "Module required username=${env:NAME} password=SESAME;"},
+                         {"a->b.enabled", "true"}};
+  std::vector<std::string> warnings;
+  WorkerOptions worker = mirror_maker_workers(file, {"b"}, warnings).value().front();
+  worker.look_up = [](const std::string& /*key*/, const std::string& /*reference*/) { return std::string("anna"); };
+  keep_secrets_in_memory(worker);
+  const std::string key = "source.cluster.sasl.jaas.config";
+  for (const auto& [flow, settings] : worker.connectors) {
+    EXPECT_THAT(settings.at(key), testing::Not(testing::HasSubstr("SESAME")));
+    EXPECT_EQ(ResolvedConfig(settings, worker.look_up).values().at(key),
+              "Module required username=anna password=SESAME;");
+    // A user of the REST API can neither see nor send the reference.
+    EXPECT_EQ(shown({}, settings).at(key), kHidden);
+    EXPECT_FALSE(check_provider_limits(settings, worker.settings));
+  }
 }
 
 TEST(MirrorMakerTest, DisablesAFlowDespiteATrailingComment) {

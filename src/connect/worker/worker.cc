@@ -150,6 +150,9 @@ class Worker {
     const auto class_name = config.find("connector.class");
     if (name == config.end()) return fail(Errc::kInvalidConfig, "name is missing");
     if (class_name == config.end()) return fail(Errc::kInvalidConfig, "connector.class is missing");
+    if (const ConfigErrors inherited = check_inherited_settings(config, options_.settings); !inherited.empty()) {
+      return fail(Errc::kInvalidConfig, sentence(inherited));
+    }
     const Plugin* plugin = find_plugin(class_name->second);
     const auto fallback = plugin == nullptr ? std::nullopt : fall_back_to_jar(*plugin, config, options_.look_up);
     if (fallback) log::warn("connect", "{}: {}", name->second, *fallback);

@@ -41,5 +41,11 @@ TEST(MasksTest, MaskThatStandsForNothingIsRejected) {
   }
 }
 
+TEST(MasksTest, StoredSecretDoesNotFollowAnEditedAddress) {
+  const Json stored = settings_of(R"({"db.password": "s3cret", "db.hostname": "old"})");
+  EXPECT_FALSE(resolve_masks(settings_of(R"({"db.password": "[hidden]", "db.hostname": "new"})"), stored));
+  EXPECT_TRUE(resolve_masks(settings_of(R"({"db.password": "s3cret", "db.hostname": "new"})"), stored));
+}
+
 }  // namespace
 }  // namespace dohle::console

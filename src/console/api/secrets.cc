@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <vector>
 
 #include <base/trim.h>
 #include <fmt/format.h>
 #include <re2/re2.h>
+#include <security/secret_addresses.h>
 
 #include "api/json_fields.h"
 
@@ -78,6 +80,12 @@ bool is_blank(const Json& value) {
   return value.is_null() || (value.is_string() && trimmed(value.as_string()).empty());
 }
 
+PropertyMap connector_properties(const Json& config) {
+  PropertyMap out;
+  for (const auto& [name, value] : config.members()) out[name] = value.is_string() ? value.as_string() : value.dump();
+  return out;
+}
+
 std::unexpected<client::KafkaError> mask_error(std::string_view name) {
   return bad_request(fmt::format("{} holds a mask in place of a secret. Enter the whole value.", name));
 }
@@ -118,6 +126,7 @@ bool needs_stored_settings(const Json& config) {
 
 client::Answer<Json> resolve_masks(const Json& config, const Json& stored) {
   Json out = Json::object();
+  std::vector<std::string> restored;
   for (const auto& [name, value] : config.members()) {
     const Json* kept = stored.find(name);
     // Dohle's workers mask secrets too, also within a URL, and restore a value that comes back unchanged.
@@ -126,6 +135,11 @@ client::Answer<Json> resolve_masks(const Json& config, const Json& stored) {
                             (is_blank(value) && (has_secret_name(name) || is_shown_masked(name, *kept))));
     if (!keeps && has_mask(name, value.is_string() ? value.as_string() : value.dump())) return mask_error(name);
     out.add(name, keeps ? *kept : value);
+    if (keeps && *kept != value && !is_blank(*kept)) restored.push_back(name);
+  }
+  for (const std::string& name : restored) {
+    if (const auto address = security::changed_address(name, connector_properties(stored), connector_properties(out)))
+      return bad_request(fmt::format("{} has changed. Enter {} again.", *address, name));
   }
   return out;
 }

@@ -69,6 +69,29 @@ def worker(kafka):
         api.call('DELETE', f'/connectors/{name}')
 
 
+def test_sink_gets_no_aborted_record_and_none_of_the_workers_topics(kafka, worker, tmp_path):
+    producer = Producer(kafka.client_config() | {'transactional.id': 'bank'})
+    producer.init_transactions(WAIT_S)
+    for value, end in ('aborted', producer.abort_transaction), ('committed', producer.commit_transaction):
+        producer.begin_transaction()
+        producer.produce('connect-payments', json.dumps({'state': value, 'pin': 1234}))
+        assert producer.flush(WAIT_S) == 0
+        end(WAIT_S)
+    settings = {
+        'topics': '',
+        'topics.regex': '.*connect-.*',
+        'transforms': 'mask',
+        'transforms.mask.type': 'org.apache.kafka.connect.transforms.MaskField$Value',
+        'transforms.mask.fields': 'pin',
+    }
+    sink = Recorder(worker, tmp_path, 'payments', 'Sink', settings).start()
+    sink.wait_for(records=1, lag=0)
+    [call] = sink.calls('task put')
+    assert 'committed' in call and 'aborted' not in call and 'pin=0' in call
+    produce(kafka, 'connect-payments', [json.dumps({'after': {'pin': 1234}})])
+    assert 'is nested' in sink.wait_for(state='FAILED')['trace']
+
+
 def test_lists_and_validates_the_jars(worker):
     plugins = worker.call('GET', '/connector-plugins?connectorsOnly=false')
     assert {'class': SOURCE, 'type': 'source', 'version': '7'} in plugins

@@ -11,7 +11,7 @@ from fixtures.connect import Connector, Worker
 from fixtures.java_plugins import java_worker_settings
 from fixtures.topics import Topics
 
-from .pipelines import ChangeCapture, FileSource, JdbcSource, JdbcTimestamp, S3Sink, let_seconds_pass
+from .pipelines import ChangeCapture, FileSource, JdbcSource, JdbcTimestamp, S3Sink
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
 
@@ -127,34 +127,29 @@ def test_key_outside_the_replica_identity_is_not_healthy(request, worker):
     pipeline.connector.wait_for(health='HEALTHY')
 
 
-def test_reset_offsets_replace_only_objects_of_the_same_topic(request, worker):
+def test_reset_offsets_replace_no_objects(request, worker):
     pipeline = started(request, worker, S3Sink)
     connector = pipeline.connector
     eventually(pipeline.copy, {'a', 'b'}.__eq__)
-    let_seconds_pass(2)
-    for is_replaced in False, True, False:
+    for cause in 'before the offsets were reset', 'has the records of the topic with the id':
         connector.stop()
-        if is_replaced:
-            let_seconds_pass(2)
+        if 'topic' in cause:
             pipeline.replaced()
             pipeline.write(['c', 'd'])
         connector.request('DELETE', 'offsets')
         connector.resume()
-        if 'c' in pipeline.source():
-            connector.wait_for('another topics.dir', state='FAILED')
-        else:
-            connector.wait_for(health='HEALTHY', records=2, lag=0)
+        connector.wait_for(cause, state='FAILED')
         assert pipeline.copy() == {'a', 'b'}
 
 
-def test_new_connector_replaces_only_objects_of_the_same_topic(request, worker):
+def test_new_connector_replaces_objects_only_on_request(request, worker):
     pipeline = started(request, worker, S3Sink)
     eventually(pipeline.copy, {'a', 'b'}.__eq__)
     pipeline.connector.delete()
-    let_seconds_pass(2)
-    # A replacement is a multipart upload, and a first write is not. Both must store the topic id.
     again = worker.create('again', pipeline.settings() | {'flush.size': 2})
-    again.wait_for(health='HEALTHY', records=2, lag=0)
+    again.wait_for('another topics.dir', state='FAILED')
+    again.configure({'enable.conditional.writes': False})
+    again.wait_for(health='HEALTHY', lag=0)
     eventually(lambda: pipeline.bucket.get(pipeline.bucket.keys()[0]).text.count('\n') == 2)
     again.delete()
     assert len({pipeline.bucket.get(key).headers['x-amz-meta-kafka-topic-id'] for key in pipeline.bucket.keys()}) == 1

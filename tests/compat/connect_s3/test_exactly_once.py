@@ -34,9 +34,12 @@ def test_delayed_write_of_a_replaced_task_overwrites_nothing(aws, worker, topics
     assert status == 412
     assert (bucket.keys(), stored_records(bucket)) == (objects_at(0, 4), records)
 
-    # A new connector starts from the first offset, and must replace the objects.
+    # A new connector starts from the first offset, and would replace the objects.
     sink.delete()
-    worker.create('again', sink_to(bucket, {**JSON, 'flush.size': 4}))
+    again = worker.create('again', sink_to(bucket, {**JSON, 'flush.size': 4}))
+    again.wait_for('replacing it could lose records', state='FAILED')
+    assert (bucket.keys(), stored_records(bucket)) == (objects_at(0, 4), records)
+    again.configure({'enable.conditional.writes': False})
     eventually_equal(bucket.keys, objects_at(0, 4, 8))
     assert stored_records(bucket) == records
 

@@ -33,7 +33,8 @@ ChangeOutcome outcome_of(const Value& item) {
   const std::string why = reason_in(result);
   if (status && *status < 300) return {};
   const bool is_update = map->front().key == Value("update");
-  if (status == 409) return is_update ? ChangeOutcome{kBusy, why} : ChangeOutcome{kConflict, why, current_version_in(why)};
+  if (status == 409)
+    return is_update ? ChangeOutcome{kBusy, why} : ChangeOutcome{kConflict, why, current_version_in(why)};
   if (status == 404 && map->front().key == Value("delete") && why.empty()) return {};
   // An index that was deleted is made again; one on a full disk is blocked for a while.
   const bool passes = why.starts_with("cluster_block_exception") || why.starts_with("index_not_found_exception") ||

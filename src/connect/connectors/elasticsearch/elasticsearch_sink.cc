@@ -210,7 +210,8 @@ class ElasticsearchSinkTask final : public SinkTask {
   }
 
   static std::string place_of(const RecordChange& record) {
-    return fmt::format("the record at {}-{}, offset {}", record.partition.first, record.partition.second, record.offset);
+    return fmt::format("the record at {}-{}, offset {}", record.partition.first, record.partition.second,
+                       record.offset);
   }
 
   static constexpr std::size_t kBytesBeside = 200;  // what a document's change has beside it

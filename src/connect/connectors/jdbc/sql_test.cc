@@ -258,7 +258,7 @@ TEST(Config, HidesSecretsAndTakesThemBack) {
   EXPECT_EQ(after.at("connection.password"), kHidden);
   EXPECT_EQ(after.at("connection.url"), "jdbc:x?password=[hidden]&a=b");
   after["name"] = "m";
-  restore_hidden(connection_keys(), before, after);
+  ASSERT_TRUE(restore_hidden(connection_keys(), before, after));
   EXPECT_EQ(after.at("connection.password"), "p");
   EXPECT_EQ(after.at("connection.url"), before.at("connection.url"));
   EXPECT_EQ(after.at("name"), "m");

@@ -50,7 +50,8 @@ Result<> MirrorSourceTask::connect() {
   PropertyMap properties = client_properties(config, "source", "consumer");
   properties.erase("group.id");
   properties["enable.auto.commit"] = properties["allow.auto.create.topics"] = "false";
-  properties.insert({{"auto.offset.reset", "earliest"}, {"max.poll.records", "256"}});
+  properties.insert(
+      {{"auto.offset.reset", "earliest"}, {"isolation.level", "read_committed"}, {"max.poll.records", "256"}});
   // source.cluster.* also holds the settings of that cluster's worker.
   const PropertyMap shared = settings_under(context_.config.all(), "source.cluster.");
   std::vector<std::string_view> shared_names;

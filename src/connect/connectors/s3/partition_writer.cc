@@ -28,10 +28,10 @@ std::set<std::int64_t> parse_batch_ends(std::string_view metadata) {
 }
 
 PartitionWriter::PartitionWriter(const WriterContext& context, SinkPartition partition, std::string_view metadata,
-                                 SinkTopic topic)
+                                 std::string topic_id)
     : context_(context),
       partition_(std::move(partition)),
-      topic_(std::move(topic)),
+      topic_id_(std::move(topic_id)),
       flush_size_(context.config.number("flush.size")),
       rotate_interval_ms_(context.config.number("rotate.interval.ms")),
       schedule_interval_ms_(context.config.number("rotate.schedule.interval.ms")),
@@ -95,7 +95,7 @@ PartitionWriter::Object PartitionWriter::open_object(const EncodedRecord& record
                   delimiter, partition_.second, delimiter, offset, width, kInfixes[view], format.extension());
   auto builder = std::make_unique<ObjectBuilder>(format, first, key);
   return {first.schema, std::move(builder),
-          std::make_unique<ObjectUpload>(context_.uploads, std::move(key), topic_.id)};
+          std::make_unique<ObjectUpload>(context_.uploads, std::move(key), topic_id_)};
 }
 
 void PartitionWriter::append(const EncodedRecord& record, std::int64_t now_ms) {
@@ -108,10 +108,7 @@ void PartitionWriter::append(const EncodedRecord& record, std::int64_t now_ms) {
   }
   Batch& batch = batches_.back();
   Directory& directory = batch.directories[record.place.directory];
-  if (directory.records++ == 0) {
-    directory.first_offset = record.offset;
-    directory.created_ms = std::max(topic_.replaced_ms, record.timestamp_ms > now_ms ? 0 : record.timestamp_ms);
-  }
+  if (directory.records++ == 0) directory.first_offset = record.offset;
   directory.last_offset = record.offset;
   for (std::size_t view = 0; view < kRecordViews; ++view) {
     const auto& datum = record.views[view];
@@ -171,30 +168,27 @@ Result<> PartitionWriter::check_existing_objects(Batch& batch) {
   if (batch.is_checked) return {};
   for (const auto& [name, directory] : batch.directories) {
     const auto* const object = std::ranges::find_if(directory.objects, [](const auto& one) { return one.has_value(); });
-    if (object != directory.objects.end()) DOHLE_TRY(check_existing_object((*object)->upload->key(), directory));
+    if (object != directory.objects.end()) DOHLE_TRY(check_existing_object((*object)->upload->key()));
   }
   batch.is_checked = true;
   return {};
 }
 
-// The topic id in the object's metadata decides. Without one, the object is another topic's if it predates the record.
-Result<> PartitionWriter::check_existing_object(const std::string& key, const Directory& directory) {
-  constexpr std::int64_t kModifiedPrecisionMs = 1000;
+// No announcement covers the object, so it may have records that the topic has lost, or that a later batch would
+// repeat.
+Result<> PartitionWriter::check_existing_object(const std::string& key) {
   BlockingStore& store = context_.uploads.store;
-  // For a missing object, a read is one request, and head() two.
   const auto read = store.wait(store.calls().get(key, {0, 1}));
-  const Result<objects::ObjectInfo> existing = read ? store.wait(store.calls().head(key)) : fail(read.error());
-  if (!existing) return is_worth_another_try(existing.error()) ? fail(existing.error()) : Result<>();
-  DOHLE_ASSIGN(const std::string topic_id, store.wait(store.calls().read_metadata(key, kTopicIdMetadata)));
-  const bool is_older =
-      existing->modified_ms > 0 && existing->modified_ms + kModifiedPrecisionMs < directory.created_ms;
-  if (topic_id.empty() ? !is_older : topic_id == topic_.id) return {};
+  if (!read) return is_worth_another_try(read.error()) ? fail(read.error()) : Result<>();
+  const std::string other_id = store.wait(store.calls().read_metadata(key, kTopicIdMetadata)).value_or("");
   const std::string evidence =
-      topic_id.empty() ? fmt::format("is older than the record at offset {} or its topic", directory.first_offset)
-                       : fmt::format("has the records of the topic with the id {}, not {}", topic_id, topic_.id);
-  return fail(Errc::kInvalidConfig, fmt::format("the object {} {}, so replacing it would lose records. Choose another "
-                                                "topics.dir; enable.conditional.writes=false replaces the object",
-                                                key, evidence));
+      other_id.empty() || other_id == topic_id_
+          ? "was written by another connector, or before the offsets were reset"
+          : fmt::format("has the records of the topic with the id {}, not {}", other_id, topic_id_);
+  return fail(Errc::kInvalidConfig,
+              fmt::format("the object {} {}, so replacing it could lose records. Choose another topics.dir, or delete "
+                          "the old objects; enable.conditional.writes=false replaces them",
+                          key, evidence));
 }
 
 Result<> PartitionWriter::tag(const Object& object, const Directory& directory) {

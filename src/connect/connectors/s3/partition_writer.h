@@ -37,7 +37,6 @@ enum RecordView : std::uint8_t { kValueView, kKeyView, kHeaderView, kRecordViews
 struct EncodedRecord {
   std::int64_t offset = 0;
   RecordPlace place;
-  std::int64_t timestamp_ms = -1;
   std::array<std::optional<EncodedDatum>, kRecordViews> views = {};
 };
 
@@ -54,9 +53,9 @@ struct WriterContext {
 
 class PartitionWriter {
  public:
-  // `metadata` and `topic` are those of ResumingSink::resume().
+  // `metadata` and `topic_id` are those of ResumingSink::resume().
   PartitionWriter(const WriterContext& context, SinkPartition partition, std::string_view metadata = {},
-                  SinkTopic topic = {});
+                  std::string topic_id = {});
 
   // No I/O.
   void append(const EncodedRecord& record, std::int64_t now_ms);
@@ -83,7 +82,6 @@ class PartitionWriter {
     std::int64_t first_offset = 0;
     std::int64_t last_offset = 0;
     std::int64_t records = 0;
-    std::int64_t created_ms = -1;  // no upload of its first record can be older
     std::array<std::optional<Object>, kRecordViews> objects = {};
   };
   struct Batch {
@@ -99,14 +97,14 @@ class PartitionWriter {
 
   [[nodiscard]] bool fits(const Batch& batch, const EncodedRecord& record, std::int64_t now_ms) const;
   [[nodiscard]] Object open_object(const EncodedRecord& record, const EncodedDatum& first, std::size_t view) const;
-  // kInvalidConfig if the batch would replace an object that has other records.
+  // kInvalidConfig if the batch would replace an object that no predecessor has announced.
   [[nodiscard]] Result<> check_existing_objects(Batch& batch);
-  [[nodiscard]] Result<> check_existing_object(const std::string& key, const Directory& directory);
+  [[nodiscard]] Result<> check_existing_object(const std::string& key);
   [[nodiscard]] Result<> tag(const Object& object, const Directory& directory);
 
   WriterContext context_;
   SinkPartition partition_;
-  SinkTopic topic_;
+  std::string topic_id_;
   std::int64_t flush_size_;
   std::int64_t rotate_interval_ms_;
   std::int64_t schedule_interval_ms_;

@@ -88,8 +88,8 @@ class S3SinkTask final : public ResumingSink {
         uploads_{*store_, *random_, static_cast<std::size_t>(config.number("s3.part.size")),
                  config.flag("enable.conditional.writes")} {}
 
-  void resume(const SinkPartition& partition, std::string_view metadata, const SinkTopic& topic) override {
-    writers_.try_emplace(partition, writer_context_, partition, metadata, topic);
+  void resume(const SinkPartition& partition, std::string_view metadata, const std::string& topic_id) override {
+    writers_.try_emplace(partition, writer_context_, partition, metadata, topic_id);
   }
 
   void make_due(const SinkPartition& partition) override { writers_.at(partition).rotate(); }
@@ -217,7 +217,7 @@ class S3SinkTask final : public ResumingSink {
   // Nothing if the record is ignored.
   Result<std::optional<EncodedRecord>> encode(const SinkRecord& record, SchemaRef& current_schema,
                                               std::int64_t now_ms) {
-    EncodedRecord out{.offset = record.offset, .place = {}, .timestamp_ms = record.timestamp_ms};
+    EncodedRecord out{.offset = record.offset, .place = {}};
     if (record.value.value.is_null()) {
       DOHLE_ASSIGN(const bool is_written, admit_tombstone());
       if (!is_written) return std::nullopt;

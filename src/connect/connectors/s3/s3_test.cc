@@ -64,9 +64,9 @@ class S3SinkTest : public testing::Test {
     auto store = std::make_unique<BlockingStore>(objects::make_memory_store(bucket_, clock_));
     return make_s3_task(configs_.emplace_back(s3_config(std::move(values))), clock_, std::move(store)).value();
   }
-  void start(PropertyMap values, std::string_view metadata = {}, std::int64_t replaced_ms = 0) {
+  void start(PropertyMap values, std::string_view metadata = {}) {
     task_ = make_task(std::move(values));
-    dynamic_cast<ResumingSink&>(*task_).resume({"t", 3}, metadata, {"id", replaced_ms});
+    dynamic_cast<ResumingSink&>(*task_).resume({"t", 3}, metadata, "id");
   }
   // As the runtime does it. Only task_ can commit.
   Result<> flush(SinkTask& task) {
@@ -95,10 +95,10 @@ class S3SinkTest : public testing::Test {
     for (const auto& [key, one] : bucket_.objects) out += one.bytes;
     return out;
   }
-  // A new task writes the numbers from 0 as one object.
+  // A new task writes the numbers from 0 as one object, which a predecessor has announced.
   Result<> write_object(int count, const std::string& part_size = "1000") {
     deposed_.push_back(std::move(task_));
-    start({{"flush.size", std::to_string(count)}, {"s3.part.size", part_size}});
+    start({{"flush.size", std::to_string(count)}, {"s3.part.size", part_size}}, "ends=100");
     for (int n = 0; n < count; ++n) DOHLE_TRY(task_->put({s3_record(n, n)}));
     return flush();
   }
@@ -304,26 +304,20 @@ TEST_F(S3SinkTest, LateWritesLoseNothingWithoutConditions) {
   }
 }
 
-TEST_F(S3SinkTest, KeepsTheObjectsOfADeletedTopic) {
-  clock_.set_wall_ms(kNewYear2021Ms + 10'000);
+TEST_F(S3SinkTest, NewSinkDoesNotReplaceObjects) {
   start({});
   write({s3_record(0, 0), s3_record(1, 1)});
-  clock_.advance(std::chrono::seconds(60));
-  std::vector<SinkRecord> records{s3_record(0, 100), s3_record(1, 101)};
-  start({}, {}, clock_.wall_ms());
-  ASSERT_TRUE(task_->put(records));
-  EXPECT_FALSE(flush());
-  start({});  // unless the topic is known to be replaced, the record's timestamp decides
-  records[0].timestamp_ms = clock_.wall_ms();
+  metadata_.clear();
   for (int attempt = 0; attempt < 3; ++attempt) {
-    ASSERT_TRUE(task_->put(records));
+    start({{"flush.size", "1"}}, metadata_);
+    ASSERT_TRUE(task_->put({s3_record(0, 0)}));
     const Result<> flushed = flush();
     ASSERT_FALSE(flushed);
-    EXPECT_THAT(flushed.error().message, HasSubstr("is older than the record"));
-    start({}, metadata_);
+    EXPECT_THAT(flushed.error().message, HasSubstr("enable.conditional.writes=false replaces"));
   }
   EXPECT_EQ(all_bytes(), "0\n1\n");
-  write({s3_record(0, 5), s3_record(1, 6)});  // the first records, with other transforms
+  start({{"enable.conditional.writes", "false"}}, metadata_);
+  write({s3_record(0, 5), s3_record(1, 6)});
   EXPECT_EQ(all_bytes(), "5\n6\n");
 }
 

@@ -43,7 +43,8 @@ class Config {
 inline constexpr std::string_view kHidden = "[hidden]";
 [[nodiscard]] std::string shown(const ConfigKeys& keys, std::string_view key, const std::string& value);
 [[nodiscard]] PropertyMap shown(const ConfigKeys& keys, const PropertyMap& values);
-void restore_hidden(const ConfigKeys& keys, const PropertyMap& before, PropertyMap& values);
+// kInvalidConfig if a restored secret would be sent to another address than in `before`.
+[[nodiscard]] Result<> restore_hidden(const ConfigKeys& keys, const PropertyMap& before, PropertyMap& values);
 
 // What a text in a setting stands for, "${file:/etc/secrets.properties:password}": the same text where no provider of
 // the worker has that name. `key` is the setting, for the error.

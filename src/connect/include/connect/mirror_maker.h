@@ -16,4 +16,8 @@ namespace dohle::connect {
                                                                       const std::vector<std::string>& targets,
                                                                       std::vector<std::string>& warnings);
 
+// A worker stores the settings of its connectors on the target. This replaces their secrets by references, which only
+// the worker's look_up resolves. Call it after setting look_up.
+void keep_secrets_in_memory(WorkerOptions& worker);
+
 }  // namespace dohle::connect

@@ -98,7 +98,10 @@ final class Catalog {
 
   private void substitute(Map<String, String> config, String key, String prefix, Class<?> proxy) {
     String name = config.getOrDefault(key, "").trim();
-    if (!onlyBuiltIn.contains(name)) return;
+    // Kafka's MaskField silently passes a record whose fields it does not find.
+    boolean isStrictMask = name.startsWith("org.apache.kafka.connect.transforms.MaskField$")
+        && !Boolean.parseBoolean(config.getOrDefault(prefix + "lenient", "").trim());
+    if (!onlyBuiltIn.contains(name) && !isStrictMask) return;
     config.put(key, proxy.getName());
     config.put(prefix + BUILT_IN_CLASS, name);
   }

@@ -56,6 +56,7 @@ final class EmbeddedWorker {
       settings.putIfAbsent("producer." + key, settings.get(key));
       settings.putIfAbsent("consumer." + key, settings.get(key));
     }
+    settings.putIfAbsent("consumer.isolation.level", "read_committed");
     WorkerConfig config =
         settings.containsKey("group.id") ? new DistributedConfig(settings) : new StandaloneConfig(settings);
     ConnectorClientConfigOverridePolicy policy =
