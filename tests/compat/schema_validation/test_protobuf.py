@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
-from fixtures import ROOT, eventually, python_with
+from fixtures import ROOT, python_with
 from fixtures.probes import request
 
 from .validated import INVALID, PAYLOADS, prefix, wait_for_leader
@@ -60,7 +60,7 @@ def test_a_message_beside_a_map_in_each_of_javas_forms(shared, round_trip):
     assert round_trip('lines', records) == [{'sku': 'a', 'count': 7}] * len(forms)
 
 
-def test_a_schema_of_release_1_1_keeps_its_id_and_its_records(shared, round_trip, proxy):
+def test_a_schema_of_release_1_1_keeps_its_id_and_rejects_an_ambiguous_record(shared, raw, round_trip):
     def id_of(route, body, **members):
         return shared.call_registry('POST', f'/subjects/{route}', schema_of(body + TWIN) | members)['id']
 
@@ -74,9 +74,10 @@ def test_a_schema_of_release_1_1_keeps_its_id_and_its_records(shared, round_trip
     exact = id_of('older-value/versions', ENTRY + LINE)
     assert exact != stored
 
-    records = [nested_record(schema, index) for schema in (stored, exact) for index in (1, 2)]
-    assert round_trip('older', records) == [{'sku': 'a', 'count': 7}, {'name': 'a', 'size': 7, 'open': False}] * 2
-    eventually(lambda: 'as Order.Line, but it may be a Order.Twin' in proxy.log)
+    records = [nested_record(stored, 2), nested_record(exact, 1), nested_record(exact, 2)]
+    twin = {'name': 'a', 'size': 7, 'open': False}
+    assert round_trip('older', records) == [twin, {'sku': 'a', 'count': 7}, twin]
+    assert 'DOHLE_GUESS_PROTOBUF_MESSAGE' in raw.produce('older', [nested_record(stored, 1)]).record_errors[0]
 
 
 def test_an_ambiguous_record_is_rejected_until_the_messages_come_first(shared, raw, round_trip):
