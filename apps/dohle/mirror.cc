@@ -390,16 +390,17 @@ Checked<int> acknowledge(const PropertyMap& flow) {
 
 runtime::Task<runtime::Unit> verify_until_stopped(runtime::Shard& shard, runtime::StopSource& stopped,
                                                   connect::VerifierOptions options, MirrorProgress& progress) {
-  const std::chrono::seconds pause(connect::Config({}, options.flow).number("refresh.topics.interval.seconds"));
+  // A verification costs several rounds of copying, so its pause grows faster: from 1 to 22 seconds.
+  const std::int64_t pause_s = 3 * connect::Config({}, options.flow).number("refresh.topics.interval.seconds") - 2;
   const auto verifier = connect::MirrorVerifier::open(shard, std::move(options));
   if (!verifier) {
     log::error("mirror", "The clusters cannot be compared: {}", verifier.error().message);
     co_return runtime::Unit{};
   }
   auto on_stop = stopped.on_stop([&verifier] { (*verifier)->cancel(); });
-  while (co_await runtime::sleep_for(pause, &stopped)) {
+  while (co_await runtime::sleep_for(std::chrono::seconds(pause_s), &stopped)) {
     progress.begin_verification();
-    progress.end_verification(co_await (*verifier)->verify());
+    progress.end_verification(co_await (*verifier)->verify(), pause_s);
   }
   on_stop.reset();
   co_await (*verifier)->close();

@@ -55,13 +55,14 @@ std::string verification_report(const connect::Verification& result) {
                             result.deferred.empty() ? "no difference" : "only the settings that --promote sets differ");
 }
 
-void MirrorProgress::end_verification(connect::Verification result) {
-  constexpr std::int64_t kMinValidSeconds = 10;
+void MirrorProgress::end_verification(connect::Verification result, std::int64_t pause_s) {
+  constexpr std::int64_t kMinValidSeconds = 9;  // beyond the pause
   // After a long pass, the next one reads only what is new.
   constexpr std::int64_t kMaxValidSeconds = 60;
   verified_ = std::move(result);
   verified_from_ = verification_began_;
-  verified_until_ = seconds_ + std::min(kMinValidSeconds + 2 * (seconds_ - verified_from_), kMaxValidSeconds);
+  verified_until_ =
+      seconds_ + std::min(pause_s + kMinValidSeconds + 2 * (seconds_ - verified_from_), kMaxValidSeconds);
 }
 
 std::string MirrorProgress::verdict(const std::string& warning) const {

@@ -20,7 +20,8 @@ class MirrorProgress {
   [[nodiscard]] std::string update(const std::vector<connect::TaskReport>& tasks);
   // A verification begins, and ends. Only one that began after the mirror became idle allows "safe to switch".
   void begin_verification() { verification_began_ = seconds_; }
-  void end_verification(connect::Verification result);
+  // The next one begins after `pause_s`.
+  void end_verification(connect::Verification result, std::int64_t pause_s = 1);
 
  private:
   [[nodiscard]] std::string verdict(const std::string& warning) const;
@@ -41,7 +42,7 @@ class MirrorProgress {
 };
 
 // The pause between two rounds over all topics and groups. It grows with their cost, so that an idle mirror of a large
-// cluster does not keep itself and both clusters busy. It is shorter than the time for which a verification is valid.
+// cluster does not keep itself and both clusters busy.
 [[nodiscard]] std::int64_t mirror_round_seconds(std::size_t source_topics);
 
 // The output of `dohle mirror --verify`, and of --promote before it promotes.

@@ -59,6 +59,9 @@ TEST(MirrorProgressTest, IsSafeOnlyWithARecentCompleteVerification) {
   EXPECT_FALSE(is_safe_after(1)) << "it began before the mirror was idle";
   EXPECT_TRUE(is_safe_with(complete));
   EXPECT_FALSE(is_safe_after(20)) << "it is too old";
+  progress.begin_verification();
+  progress.end_verification(complete, 22);
+  EXPECT_TRUE(is_safe_after(25)) << "the next one cannot have ended";
   EXPECT_FALSE(is_safe_with({}));
   for (auto findings : {&connect::Verification::differences, &connect::Verification::unknowns,
                         &connect::Verification::warnings, &connect::Verification::deferred}) {
@@ -72,7 +75,7 @@ TEST(MirrorProgressTest, IsSafeOnlyWithARecentCompleteVerification) {
 TEST(MirrorProgressTest, PausesLongerForMoreTopics) {
   EXPECT_EQ(mirror_round_seconds(0), 1);
   EXPECT_EQ(mirror_round_seconds(1'000), 6);
-  EXPECT_LT(mirror_round_seconds(100'000), 10) << "a verification would expire before the next one";
+  EXPECT_EQ(mirror_round_seconds(100'000), 8);
 }
 
 }  // namespace

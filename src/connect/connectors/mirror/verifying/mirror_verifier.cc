@@ -164,7 +164,10 @@ Task<void> ClusterVerifier::read_groups(client::Admin& admin, ClusterState& stat
 Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std::string> topics, ClusterState& state) {
   std::erase_if(topics,
                 [&admin](const std::string& name) { return admin.cluster().metadata().topic(name) == nullptr; });
-  auto settings = co_await mirror::describe_settings(admin, mirror::ConfigResource::kTopic, topics);
+  // A migration reads and compares all settings at the end of the verification.
+  std::vector<Text> keys;
+  if (is_migration_) keys = {"cleanup.policy", "retention.ms", "retention.bytes"};
+  auto settings = co_await mirror::describe_settings(admin, mirror::ConfigResource::kTopic, topics, {}, keys);
   if (!settings)
     co_return failed_to(fmt::format("read the settings of topics on {}", side_of(admin)), settings.error());
   state.settings = std::move(*settings);
