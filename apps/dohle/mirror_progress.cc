@@ -25,6 +25,12 @@ std::string findings_of(const connect::Verification& result) {
 
 }  // namespace
 
+std::int64_t mirror_round_seconds(std::size_t source_topics) {
+  constexpr std::size_t kTopicsPerSecond = 150;
+  constexpr std::size_t kMaxSeconds = 8;
+  return static_cast<std::int64_t>(std::clamp<std::size_t>(source_topics / kTopicsPerSecond, 1, kMaxSeconds));
+}
+
 std::string plan_report(const connect::MigrationPlan& plan) {
   std::string text;
   for (const std::string& step : plan.steps) text += step + "\n";
@@ -49,13 +55,14 @@ std::string verification_report(const connect::Verification& result) {
                             result.deferred.empty() ? "no difference" : "only the settings that --promote sets differ");
 }
 
-void MirrorProgress::end_verification(connect::Verification result) {
-  constexpr std::int64_t kMinValidSeconds = 10;
+void MirrorProgress::end_verification(connect::Verification result, std::int64_t pause_s) {
+  constexpr std::int64_t kMinValidSeconds = 9;  // beyond the pause
   // After a long pass, the next one reads only what is new.
   constexpr std::int64_t kMaxValidSeconds = 60;
   verified_ = std::move(result);
   verified_from_ = verification_began_;
-  verified_until_ = seconds_ + std::min(kMinValidSeconds + 2 * (seconds_ - verified_from_), kMaxValidSeconds);
+  verified_until_ =
+      seconds_ + std::min(pause_s + kMinValidSeconds + 2 * (seconds_ - verified_from_), kMaxValidSeconds);
 }
 
 std::string MirrorProgress::verdict(const std::string& warning) const {

@@ -45,7 +45,7 @@ Result<> charge_messages(const pb::Descriptor& type, pb::io::CodedInputStream& i
 
 class ProtobufFormat final : public SchemaFormat {
  public:
-  explicit ProtobufFormat(ProtobufOptions options) : options_(options) {}
+  ProtobufFormat(ProtobufOptions options, bool is_key) : options_(options), is_key_(is_key) {}
 
   std::string_view type() const override { return "PROTOBUF"; }
 
@@ -90,14 +90,13 @@ class ProtobufFormat final : public SchemaFormat {
   }
 
  private:
-  static Result<Parsed> to_file(const SchemaRef& schema, const ProtobufOptions& options) {
+  [[nodiscard]] Result<Parsed> to_file(const SchemaRef& schema, const ProtobufOptions& options) const {
     if (!schema)
       return fail(Errc::kMalformed, "ProtobufConverter requires values with a schema, and this one has none");
     DOHLE_ASSIGN(const std::string text, to_proto_file(*schema, options));
     auto parsed = ProtobufSchema::parse(text, {}, true);
     if (parsed) return parsed;
-    return fail(Errc::kMalformed,
-                parsed.error().message + "; scrub.invalid.names=true replaces what Protobuf's names cannot have");
+    return fail(Errc::kMalformed, parsed.error().message + scrub_advice(is_key_));
   }
 
   static const ProtobufSchema& as_protobuf(const registry::ParsedSchema& schema) {
@@ -115,6 +114,7 @@ class ProtobufFormat final : public SchemaFormat {
     return file.message_type_count() > 0 ? file.message_type(0) : nullptr;
   }
   ProtobufOptions options_;
+  bool is_key_;
 };
 
 }  // namespace
@@ -138,7 +138,7 @@ Result<std::unique_ptr<Converter>> make_protobuf_converter(const PropertyMap& se
   options.keeps_type_names = true;
   options.keeps_nulls = !settings.contains("optional.for.nullables") && !options.wraps_nullables;
   DOHLE_ASSIGN(SchemaStore store, SchemaStore::from(settings, is_key, keys));
-  return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<ProtobufFormat>(options));
+  return std::make_unique<RegistryConverter>(std::move(store), std::make_unique<ProtobufFormat>(options, is_key));
 }
 
 }  // namespace dohle::connect
