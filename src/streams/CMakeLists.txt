@@ -17,4 +17,5 @@ if(DOHLE_TESTS)
   dohle_optimize_for_size(testing/case_*.cc)
 endif()
 dohle_optimize_for_size(runtime/streams_config.cc runtime/group_member.cc runtime/instance.cc runtime/state_directory.cc runtime/task_offsets.cc
-                        runtime/membership.cc runtime/classic_member.cc runtime/topology_upgrade.cc runtime/task_metrics.cc)
+                        runtime/membership.cc runtime/classic_member.cc runtime/topology_upgrade.cc runtime/task_metrics.cc
+                        runtime/stream_thread_time.cc runtime/upstream_tasks.cc)

@@ -11,6 +11,7 @@
 #include <base/check.h>
 #include <base/log.h>
 #include <base/properties.h>
+#include <base/streams_late_records.h>
 #include <dohle/streams/builder.h>
 #include <dohle/streams/json.h>
 
@@ -115,6 +116,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size < 2 || size - 2 < data[1]) return 0;
   const std::string_view bytes(reinterpret_cast<const char*>(data) + 2, size - 2);
   const std::string_view value = bytes.substr(data[1]);
+  (void)dohle::StreamsLateRecords::parse(value);
   const detail::CommitMetadata metadata = detail::CommitMetadata::decode(value);
   const std::string encoded = metadata.encode();
   DOHLE_CHECK(encoded.size() <= detail::CommitMetadata::kMaxBytes);

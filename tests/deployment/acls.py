@@ -102,7 +102,7 @@ def streams(application_id, source, sink):
     return [
         *consumer(source, application_id),
         *producer(sink, f'{application_id}-*'),
-        ('topic', f'{application_id}-*', 'CREATE READ WRITE DELETE DESCRIBE_CONFIGS'),
+        ('topic', f'{application_id}-*', 'CREATE READ WRITE DELETE DESCRIBE_CONFIGS ALTER_CONFIGS'),
     ]
 
 

@@ -4,7 +4,6 @@
 #include <string_view>
 
 #include <dohle/json.h>
-#include <dohle/streams/decimal.h>
 #include <dohle/streams/serde.h>
 #include <dohle/version.h>
 

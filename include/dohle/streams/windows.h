@@ -103,7 +103,7 @@ struct JoinWindows {
 // When a windowed aggregation forwards its results.
 enum class EmitStrategy : std::uint8_t {
   kOnWindowUpdate,  // every new result, as far as the cache does not merge them
-  kOnWindowClose,   // only the final result; checked when a record arrives
+  kOnWindowClose,   // only the final result, when stream time closes the window
 };
 
 // The limits of the suppression buffer of one task, which is held in memory and has one record for each key. A negative
@@ -127,9 +127,7 @@ struct Suppressed {
   BufferConfig buffer = {};
   std::string name = {};  // see with_name(); empty for a generated name
 
-  // Holds each window's result until the window closes. A window that was deleted by then is not emitted. As in Java,
-  // a sliding window or session is emitted 1 ms before it closes, so a record that arrives at exactly that stream time
-  // can cause a second result; EmitStrategy::kOnWindowClose does not.
+  // Holds each window's result until the window closes. A window that was deleted by then is not emitted.
   [[nodiscard]] static Suppressed until_window_closes(BufferConfig limits = {}) { return {{}, std::move(limits)}; }
   // Emits a key's latest update once stream time has advanced by `limit` since its first buffered update. Later updates
   // do not restart the wait.

@@ -27,6 +27,8 @@ class OperatorTimes {
   // By the CRC-32C of the name.
   using Values = std::map<std::uint32_t, std::int64_t>;
 
+  [[nodiscard]] static std::uint32_t key_of(std::string_view name) { return crc32c(as_bytes(name)); }
+
   // For each input, before any claim(). They differ if an input was committed by an earlier topology.
   void restore(const Values& committed) { merge_latest(committed_, committed); }
 
@@ -34,7 +36,7 @@ class OperatorTimes {
   // after a commit by Java. `name` should be that of a store, which survives a change of the topology. Operators that
   // use the same name get separate times, by the order of their calls.
   [[nodiscard]] std::int64_t& claim(std::string_view name, std::int64_t default_ms) {
-    std::uint32_t key = crc32c(as_bytes(name));
+    std::uint32_t key = key_of(name);
     while (claimed_.contains(key)) ++key;
     return claimed_[key] = find_or(committed_, key, default_ms);
   }

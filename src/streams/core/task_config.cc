@@ -69,6 +69,10 @@ ConfigKeys task_keys(TaskConfig& config) {
   return {
       config_key("max.task.idle.ms", config.max_task_idle_ms, -1, INT64_MAX, "Wait for an empty input."),
       config_key("stream.time.idle.ms", config.stream_time_idle_ms, -1, INT64_MAX, "Idle time that closes windows."),
+      config_key("stream.time.max.lag.ms", config.max_lag_ms, -1, INT64_MAX, "How far windows wait for other tasks."),
+      config_key("stream.time.max.skew.ms", config.max_skew_ms, -1, INT64_MAX, "Tolerated lead of a timestamp."),
+      config_key("late.records.topic.name", config.late_topic, "The topic for late records."),
+      config_key("__repeat.java.faults__", config.repeats_java_faults, "For the comparison with Java."),
       config_key("__emit.interval.ms.kstreams.windowed.aggregation__", config.window_emit_interval_ms, 0, INT64_MAX,
                  "Time between scans for closed windows."),
       config_key("__emit.interval.ms.kstreams.outer.join.spurious.results.fix__", config.join_emit_interval_ms, 0,
@@ -99,6 +103,8 @@ Result<TaskConfig> TaskConfig::parse_for_cluster(const Settings& settings) {
   TaskConfig defaults;
   defaults.window_emit_interval_ms = defaults.join_emit_interval_ms = 0;
   defaults.has_compacted_changelogs = true;
+  defaults.max_lag_ms = -1;
+  defaults.max_skew_ms = 10'000;
   Result<TaskConfig> config = parse_task_config(settings, std::move(defaults));
   if (config) config->emits_unmatched_on_close = config->join_emit_interval_ms == 0;
   return config;

@@ -19,6 +19,14 @@ enum class DefaultTimestamp : std::uint8_t { kFailOnInvalid, kSkipInvalid, kPart
 struct TaskConfig {
   std::int64_t max_task_idle_ms = 0;      // max.task.idle.ms; -1: never wait for an empty input
   std::int64_t stream_time_idle_ms = -1;  // stream.time.idle.ms; -1: windows close only by records
+  // stream.time.max.lag.ms: how far the watermark may trail the newest input; -1: any distance; 0: as in Java.
+  std::int64_t max_lag_ms = 0;
+  // stream.time.max.skew.ms: a timestamp that is further ahead of its neighbors or the wall clock does not advance
+  // stream time; -1: all do, as in Java.
+  std::int64_t max_skew_ms = -1;
+  std::string late_topic = {};  // late.records.topic.name
+  // For the comparison with Java, which has wrong results in a few edge cases.
+  bool repeats_java_faults = false;
   // Java's limits on the rate of scans, by the wall clock. They make results depend on timing, so an instance uses 0.
   std::int64_t window_emit_interval_ms = 1000;
   std::int64_t join_emit_interval_ms = 1000;
@@ -29,6 +37,8 @@ struct TaskConfig {
   HandlerResponse on_production_error = HandlerResponse::kFail;           // production.exception.handler
   std::string dead_letter_topic;                                          // errors.dead.letter.queue.topic.name
   DefaultTimestamp default_timestamp = DefaultTimestamp::kFailOnInvalid;  // default.timestamp.extractor
+
+  [[nodiscard]] bool has_watermarks() const { return max_lag_ms != 0 || max_skew_ms >= 0; }
 
   // Ignores the settings that are not its own. The defaults are those of the test driver.
   [[nodiscard]] static Result<TaskConfig> parse(const Settings& settings);

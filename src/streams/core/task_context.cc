@@ -4,6 +4,7 @@
 #include <vector>
 
 #include <base/log.h>
+#include <base/streams_late_records.h>
 #include <fmt/format.h>
 
 namespace dohle::v1::streams::detail {
@@ -40,6 +41,18 @@ void TaskContext::drop(const DropReason& reason, std::string_view where) {
   dohle::log::at(reason.level, "streams", "Task {} skips {}{} in {}: {}{}", name(),
                  origin.topic == nullptr ? "a record from " : "", describe_origin(origin), where, reason.cause,
                  details);
+}
+
+void TaskContext::report_late(std::string_view cause) {
+  const Origin last = std::exchange(last_late_, origin);
+  if (origin.topic != nullptr && origin.topic == last.topic && origin.offset == last.offset) return;
+  if (!config.late_topic.empty() && collector != nullptr) {
+    send_dead_letter(config.late_topic, "LateRecord", cause);
+    return;
+  }
+  std::int64_t& count = processor_times_ms[std::string(StreamsLateRecords::kCountName)];
+  count = add_ms(count, 1);
+  processor_times_ms[std::string(StreamsLateRecords::kTimeName)] = now_ms;
 }
 
 void TaskContext::send(const OutputRecord& output) {
@@ -82,7 +95,9 @@ void TaskContext::handle_error(std::string_view node, std::string_view cause) {
 void TaskContext::decide(ExceptionHandler ExceptionHandlers::* handler, HandlerResponse policy, std::string_view stage,
                          FailedRecord failed, const Error& error) {
   ++metrics.failed_records;
-  if (!config.dead_letter_topic.empty() && collector != nullptr) send_dead_letter(stage, failed.cause);
+  if (!config.dead_letter_topic.empty() && collector != nullptr) {
+    send_dead_letter(config.dead_letter_topic, stage, failed.cause);
+  }
   if (handlers != nullptr && handlers->*handler) {
     failed.task_id = id;
     failed.headers = origin.input != nullptr ? origin.input->headers : record->headers;
@@ -104,7 +119,7 @@ void TaskContext::decide(ExceptionHandler ExceptionHandlers::* handler, HandlerR
 }
 
 // The original bytes, with the headers of KIP-1034.
-void TaskContext::send_dead_letter(std::string_view stage, std::string_view cause) const {
+void TaskContext::send_dead_letter(std::string_view topic, std::string_view stage, std::string_view cause) const {
   constexpr std::size_t kMaxCauseBytes = 8 << 10;  // it may quote the record
   const ConsumerRecord* input = origin.input;
   const std::span<const Header> original = input != nullptr ? input->headers : record->headers;
@@ -118,7 +133,7 @@ void TaskContext::send_dead_letter(std::string_view stage, std::string_view caus
                                  {"__streams.errors.offset", offset}});
   const Bytes key = input != nullptr ? input->key : Bytes();
   OutputRecord letter{
-      .topic = config.dead_letter_topic,
+      .topic = topic,
       .timestamp_ms = std::max(kNoTimeMs, input != nullptr ? input->timestamp_ms : record->timestamp_ms),
       .key = key,
       .value = input != nullptr ? input->value : Bytes(),

@@ -1,6 +1,7 @@
 // What the nodes and stores of one task share.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <exception>
@@ -10,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <base/log.h>
 #include <base/scoped_value.h>
@@ -43,7 +45,8 @@ inline constexpr DropReason kLate{5, "its window has closed"};
 inline constexpr DropReason kExpired{6, "it is older than the store's retention"};
 inline constexpr DropReason kOutOfOrder{7, "the versioned table has a newer record for its key", log::Level::kInfo};
 inline constexpr DropReason kStaleResponse{8, "the row has changed since this foreign-key lookup", log::Level::kTrace};
-inline constexpr std::size_t kReasonCount = kStaleResponse.index + 1;
+inline constexpr DropReason kLateForJoin{9, "its join window has closed, so it misses the matches that have expired"};
+inline constexpr std::size_t kReasonCount = kLateForJoin.index + 1;
 }  // namespace dropped
 
 // Totals since the task was opened.
@@ -68,6 +71,19 @@ struct Origin {
   const ConsumerRecord* input = nullptr;  // null once the record has waited in a cache or buffer
 };
 
+class StateStore;
+
+// An update of a table while the nodes downstream process it. A join of two tables with a common origin receives it on
+// both sides, one after the other, and must see the old value on the side that has not received it yet.
+struct TableUpdate {
+  const StateStore* store = nullptr;
+  std::string_view key;
+  Window window = {};
+  Bytes old_value = {};
+  TableUpdate* cause = nullptr;                    // the update that led to this one
+  std::vector<const std::string*> receivers = {};  // sides of joins, from TaskContext::intern()
+};
+
 class TaskContext {
  public:
   TaskContext(TaskId task_id, std::string application, TaskConfig task_config, RecordCollector* output,
@@ -80,6 +96,9 @@ class TaskContext {
 
   // For messages.
   [[nodiscard]] std::string name() const { return id.subtopology < 0 ? "global" : id.to_string(); }
+
+  // The stream time of punctuators.
+  [[nodiscard]] std::int64_t settled_time_ms() const { return std::min(stream_time_ms, watermark_ms); }
 
   // Both throw TaskFailure. A result that is too large goes to the production handler.
   void send(const OutputRecord& output);
@@ -101,6 +120,10 @@ class TaskContext {
   // Counts the current record as dropped by `where`, a node or store, and logs it. The log is rate-limited by reason.
   void drop(const DropReason& reason, std::string_view where);
 
+  // For a late record that the application does not handle itself: writes its input record to the topic for late
+  // records, or else counts it in the commit metadata, where the console finds it. Once for each input record.
+  void report_late(std::string_view cause);
+
   // A copy that lives as long as the task.
   [[nodiscard]] const std::string* intern(std::string_view topic);
 
@@ -114,7 +137,11 @@ class TaskContext {
   Origin origin;
   const RawRecord* record = &kNoRecord;  // as the current node received it
   std::int64_t now_ms = 0;
-  std::int64_t stream_time_ms = kNoTimeMs;
+  std::int64_t stream_time_ms = kNoTimeMs;                 // the latest timestamp of the input, without outliers
+  std::int64_t watermark_ms = kEndOfTimeMs;                // no operator's time passes it; see task/task_time.cc
+  std::int64_t retention_time_ms = kEndOfTimeMs;           // the initial StateStore::limit_time()
+  TableUpdate* table_update = nullptr;                     // the innermost one of a store that a self-join reads
+  const std::string* joined_side = nullptr;                // the side of a self-join that is being looked up
   std::map<std::string, std::int64_t> processor_times_ms;  // committed with the offsets, under Java's names
   OperatorTimes operator_times;
   std::int64_t cache_bytes = 0;
@@ -128,7 +155,7 @@ class TaskContext {
   // Applies `handler`, or else `policy`, as described at handle_error().
   void decide(ExceptionHandler ExceptionHandlers::* handler, HandlerResponse policy, std::string_view stage,
               FailedRecord failed, const Error& error);
-  void send_dead_letter(std::string_view stage, std::string_view cause) const;
+  void send_dead_letter(std::string_view topic, std::string_view stage, std::string_view cause) const;
 
   struct DropLogWindow {
     std::int64_t start_ms = 0;
@@ -136,6 +163,7 @@ class TaskContext {
   };
 
   std::set<std::string, std::less<>> topics_;
+  Origin last_late_;
   std::array<DropLogWindow, dropped::kReasonCount> drop_log_windows_ = {};
 };
 

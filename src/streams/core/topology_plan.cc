@@ -65,7 +65,8 @@ void add_topics_of(const NodeDefinition& node, const TopicDefaults& defaults, To
   for (const std::string& name : node.stores) {
     const StoreDefinition& store = plan.graph.stores().at(name);
     if (add_once(into.stores, name) && store.has_changelog()) {
-      into.changelog_topics.push_back({plan.changelog_topic(name), 0, changelog_config(store, defaults)});
+      const bool is_explicit = defaults.overrides.contains("retention.ms") || store.log_config.contains("retention.ms");
+      into.changelog_topics.push_back({plan.changelog_topic(name), 0, changelog_config(store, defaults), is_explicit});
     }
   }
 }
@@ -101,6 +102,14 @@ bool TopologyPlan::reads(const std::string& topic) const {
   return std::ranges::any_of(subtopologies, [&](const Subtopology& subtopology) {
     return std::ranges::count(input_topics_of(subtopology), topic) > 0;
   });
+}
+
+bool Subtopology::writes(const std::string& topic) const {
+  return std::ranges::count(repartition_sink_topics, topic) + std::ranges::count(sink_topics, topic) > 0;
+}
+
+bool TopologyPlan::writes(const std::string& topic) const {
+  return std::ranges::any_of(subtopologies, [&](const Subtopology& one) { return one.writes(topic); });
 }
 
 bool TopologyPlan::is_internal_name(std::string_view topic) const {

@@ -17,6 +17,7 @@ struct InternalTopic {
   std::string name;
   std::int32_t partitions = 0;  // 0: derived from the topics upstream
   Settings config = {};         // Java's defaults, then the application's `topic.*` settings, then the store's
+  bool has_explicit_retention = false;
 };
 
 struct Subtopology {
@@ -29,6 +30,8 @@ struct Subtopology {
   std::vector<std::string> repartition_sink_topics;
   std::vector<std::string> sink_topics;         // without repartition topics and those chosen per record
   std::vector<InternalTopic> changelog_topics;  // as in Java, with the source topics that serve as changelogs
+
+  [[nodiscard]] bool writes(const std::string& topic) const;
 };
 
 struct TopologyPlan {
@@ -43,6 +46,8 @@ struct TopologyPlan {
   [[nodiscard]] std::string changelog_topic(const std::string& store) const;
   // Whether a sub-topology has `topic` among its inputs.
   [[nodiscard]] bool reads(const std::string& topic) const;
+  // Whether a sub-topology has `topic` among its outputs.
+  [[nodiscard]] bool writes(const std::string& topic) const;
   // Whether the name is that of a changelog or repartition topic of this application, now or in an earlier version.
   [[nodiscard]] bool is_internal_name(std::string_view topic) const;
   // The source node that reads `topic` because of its pattern. Fails if there are several.
@@ -51,6 +56,9 @@ struct TopologyPlan {
 
 // The full names of all topics that `subtopology` reads.
 [[nodiscard]] std::vector<std::string> input_topics_of(const Subtopology& subtopology);
+
+// Whether stream time decides what the store keeps or emits.
+[[nodiscard]] inline bool is_timed(const StoreDefinition& store) { return store.kind != StoreKind::kKeyValue; }
 
 // Reads `application.id`, `topic.*` and `windowstore.changelog.additional.retention.ms`.
 [[nodiscard]] Result<std::shared_ptr<const TopologyPlan>> plan_topology(const Topology& topology,

@@ -58,6 +58,7 @@ TableNode& new_aggregate(const Flow& input, const Windowing& windows, Materializ
     table.key = {windows.access->id,
                  windowed_codec(store.key.codec, *windows.access, is_session ? -1 : windows.size_ms)};
     table.window_grace_ms = add_ms(windows.grace_ms, is_session ? windows.size_ms : 0);
+    table.window_includes_end = windows.kind != Windowing::Kind::kTime;
   } else {
     dsl.reject_retention(options);
   }

@@ -51,6 +51,7 @@ struct Flow {
   DataType value;
   std::set<std::string> sources;      // the source nodes that a join must co-partition
   std::int64_t window_grace_ms = -1;  // of the nearest windowed aggregations upstream
+  bool window_includes_end = false;   // they have sliding windows or sessions
 };
 
 struct StreamNode : Flow {

@@ -31,6 +31,7 @@ Flow join_output(const Flow& left, const Flow* right, Step* step, const Join& jo
   if (right != nullptr) {
     output.sources = sources_of_both(left, *right);
     output.window_grace_ms = std::max(left.window_grace_ms, right->window_grace_ms);
+    output.window_includes_end = left.window_includes_end || right->window_includes_end;
     left.dsl->copartition(output.sources);
   }
   return output;
@@ -75,6 +76,19 @@ void add_join_stores(const StreamJoinSide& side, const Flow& left, const Flow& r
   store.name = side.right_store;
   store.value = right.value;
   dsl.add_store(store);
+}
+
+void add_ancestors(const Step* step, std::set<std::size_t>& orders) {
+  if (!orders.insert(step->order).second) return;
+  for (const Step* parent : step->parents) add_ancestors(parent, orders);
+}
+
+bool have_common_origin(const Flow& left, const Flow& right) {
+  std::set<std::size_t> of_left;
+  std::set<std::size_t> of_right;
+  add_ancestors(left.step, of_left);
+  add_ancestors(right.step, of_right);
+  return std::ranges::any_of(of_left, [&](std::size_t order) { return of_right.contains(order); });
 }
 
 std::optional<std::int32_t> primary_partition(std::string_view /*topic*/, const RawRecord& response,
@@ -173,6 +187,7 @@ TableNode* add_table_join(TableNode& left, TableNode& right, const Join& join, M
   if (join.kind == kOuter) right.send_old_values(true);
   const TableView left_view = left.view();
   const TableView right_view = right.view();
+  const std::string self_name = have_common_origin(left, right) ? name : "";
 
   Step* step = dsl.add_step(name, {left.step, right.step}, {});
   TableNode& table = dsl.new_table(join_output(left, &right, step, join));
@@ -189,9 +204,9 @@ TableNode* add_table_join(TableNode& left, TableNode& right, const Join& join, M
   table.view = [=] { return store.name.empty() ? joined_view(join, left_view, right_view) : store_view(store); };
   step->write = [=, &left, &right, &table](TopologyGraph& graph, const Step& /*step*/) {
     const bool sends_old = table.output.sends_old_values;
-    graph.add_processor(left_name, table_join(join, true, right_view, {"", sends_old, left.is_versioned}), {left.name},
-                        right_view.stores);
-    graph.add_processor(right_name, table_join(join, false, left_view, {"", sends_old, right.is_versioned}),
+    graph.add_processor(left_name, table_join(join, true, right_view, {"", sends_old, left.is_versioned}, self_name),
+                        {left.name}, right_view.stores);
+    graph.add_processor(right_name, table_join(join, false, left_view, {"", sends_old, right.is_versioned}, self_name),
                         {right.name}, left_view.stores);
     const auto write = [](const TableWriter& writer, const RawRecord& update) { writer.write(update); };
     graph.add_processor(name, table_updater(table.output, write), {left_name, right_name});

@@ -142,8 +142,8 @@ TableNode* add_suppress(TableNode& input, const Suppressed& suppressed, const Wi
   }
   input.send_old_values(true);
 
-  const ProcessorFactory factory =
-      suppress_operator(store.name, limits, wait_ms, suppressed.time_limit ? nullptr : access);
+  const ProcessorFactory factory = suppress_operator(
+      store.name, limits, wait_ms, suppressed.time_limit ? nullptr : access, input.window_includes_end);
   TableNode& table = dsl.new_table(after(input, dsl.add_processor(name, {input.step}, factory, {store.name})));
   table.sources = {input.name};  // as in Java, whose co-partition groups ours must equal
   table.prepare_old_values = [](bool /*force*/) { return true; };

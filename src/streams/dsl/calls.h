@@ -67,6 +67,21 @@ struct TableView {
 // Keys are Windowed if `access` is given.
 [[nodiscard]] TableView store_view(const StoreDefinition& store, const WindowedAccess* access = nullptr);
 
+// Makes an update of `store` the task's innermost TableUpdate while it lives.
+class AnnouncedUpdate {
+ public:
+  AnnouncedUpdate(TaskContext& task, const StateStore& store, std::string_view key, Window window, Bytes old_value)
+      : update_{&store, key, window, old_value, task.table_update}, scope_(task.table_update, &update_) {}
+
+ private:
+  TableUpdate update_;
+  ScopedValue<TableUpdate*> scope_;
+};
+
+// The update of this row, if the side of the self-join that is being looked up has yet to receive it.
+[[nodiscard]] const TableUpdate* pending_update(const TaskContext& task, const StateStore& store, std::string_view key,
+                                                Window at = {});
+
 // A value read from a store.
 class Loaded {
  public:
@@ -109,6 +124,7 @@ class TableWriter {
   void forward_stored(const StoreUpdate& update, std::int64_t timestamp_ms) const;
 
  private:
+  void write_and_forward(std::string_view key, Window window, RawRecord& update) const;
   void forward(RawRecord update, Window window) const;
 
   TaskNode* node_ = nullptr;

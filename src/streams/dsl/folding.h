@@ -31,8 +31,9 @@ inline void add_to_aggregate(const Aggregation& aggregation, const TableWriter& 
                              std::string_view key, Window window, const void* before, std::int64_t before_ms) {
   Computed initial;
   Computed added;
-  if (before == nullptr) before = initial_aggregate(aggregation, initial);
-  const void* after = fold(aggregation, *aggregation.adder, record.key, record.value, before, added);
+  const void* base = before != nullptr ? before : initial_aggregate(aggregation, initial);
+  const void* after = fold(aggregation, *aggregation.adder, record.key, record.value, base, added);
+  if (writer.node().task().config.repeats_java_faults) before = base;
   writer.write(key, window, {record.key, after, std::max(record.timestamp_ms, before_ms), record.headers, before});
 }
 

@@ -2,7 +2,9 @@
 // has the right row stores the subscription under: foreign key with its size, primary key. It responds through a second
 // topic, now and whenever the right row changes. A response counts only if the left value still has the same hash.
 #include <algorithm>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "dsl/internal_formats.h"
 #include "dsl/operators.h"
@@ -11,6 +13,9 @@ namespace dohle::v1::streams::detail {
 namespace {
 
 using Instruction = Subscription::Instruction;
+
+// The last header of a response whose right value has no bytes, which the format cannot tell from null.
+constexpr std::string_view kEmptyValueHeader = "__streams.empty.value";
 
 // One node of the join.
 class ForeignKeyOperator final : public Operator {
@@ -61,7 +66,14 @@ class ForeignKeyOperator final : public Operator {
     const Scratch encoded;
     SubscriptionResponse{subscription.hash, value}.encode(*encoded);
     const RoutedBytes response{*encoded, subscription.primary_partition};
-    forward({key.get(), &response, timestamp_ms, task().record->headers});
+    std::span<const Header> headers = task().record->headers;
+    std::vector<Header> marked;
+    if (!value.is_null() && value.size() == 0 && !task().config.repeats_java_faults) {
+      marked.assign(headers.begin(), headers.end());
+      marked.push_back({kEmptyValueHeader, Bytes()});
+      headers = marked;
+    }
+    forward({key.get(), &response, timestamp_ms, headers});
   }
 
   void subscribe(const RawRecord& update) const {
@@ -89,8 +101,9 @@ class ForeignKeyOperator final : public Operator {
       return;
     }
     if (has_moved) send(old_key.get(), Instruction::kDelete);
-    send(new_key.get(),
-         has_moved || join_.join.kind == kLeft ? Instruction::kRespondAlways : Instruction::kRespondIfFound);
+    // This change makes all earlier responses stale, including one that would have deleted the row's result.
+    const bool needs_response = !task().config.repeats_java_faults || has_moved || join_.join.kind == kLeft;
+    send(new_key.get(), needs_response ? Instruction::kRespondAlways : Instruction::kRespondIfFound);
   }
 
   void store_subscription(const RawRecord& record) const {
@@ -132,7 +145,12 @@ class ForeignKeyOperator final : public Operator {
 
   void resolve_response(const RawRecord& record) const {
     if (record.key == nullptr) return drop(dropped::kNullKey);
-    const SubscriptionResponse response = SubscriptionResponse::decode(bytes_of(record));
+    SubscriptionResponse response = SubscriptionResponse::decode(bytes_of(record));
+    std::span<const Header> headers = record.headers;
+    if (!headers.empty() && headers.back().key == kEmptyValueHeader) {
+      headers = headers.first(headers.size() - 1);
+      if (response.value.is_null()) response.value = std::string_view("");
+    }
     lookup_(record.key, kEndOfTimeMs, [&](const void* left, std::int64_t /*timestamp_ms*/) {
       const Scratch hash;
       append_hash(*hash, left);
@@ -142,7 +160,7 @@ class ForeignKeyOperator final : public Operator {
       if (left != nullptr && (right.get() != nullptr || join_.join.kind == kLeft)) {
         joined.compute(*join_.join.joiner, record.key, left, right.get());
       }
-      forward({record.key, joined.get(), record.timestamp_ms, record.headers});
+      forward({record.key, joined.get(), record.timestamp_ms, headers});
     });
   }
 

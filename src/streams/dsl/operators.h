@@ -33,8 +33,9 @@ struct RowOperation {
 [[nodiscard]] ProcessorFactory table_regrouping(const FunctionPtr& selector, KeyEquality equal,
                                                 bool is_input_versioned);
 // `wait_ms` counts from the window's end if `access` is given, otherwise from the timestamp of a key's first update.
+// With `includes_end`, a window still accepts records at the time that this gives.
 [[nodiscard]] ProcessorFactory suppress_operator(const std::string& store, const BufferConfig& limits,
-                                                 std::int64_t wait_ms, const WindowedAccess* access);
+                                                 std::int64_t wait_ms, const WindowedAccess* access, bool includes_end);
 [[nodiscard]] TableView suppressed_view(const std::string& store, const TableView& input);
 
 // aggregate_operators.cc and window_operators.cc. The types are those of the input.
@@ -68,8 +69,9 @@ struct LookupJoin {
   std::int64_t grace_ms = 0;
 };
 [[nodiscard]] ProcessorFactory lookup_join(const LookupJoin& join);
+// `self_join` is the name of the join if its tables have a common origin, and otherwise empty.
 [[nodiscard]] ProcessorFactory table_join(const Join& join, bool is_left, const TableView& other,
-                                          const TableOutput& output);
+                                          const TableOutput& output, const std::string& self_join);
 [[nodiscard]] TableView joined_view(const Join& join, const TableView& left, const TableView& right);
 
 // foreign_key_operators.cc. Subscriptions and responses travel as RoutedBytes, and arrive as std::string_view.

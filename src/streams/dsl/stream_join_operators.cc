@@ -28,15 +28,28 @@ class JoinWindowWriter final : public Operator {
   StateStore* store_ = nullptr;
 };
 
+// For a record whose window has closed, and begins `before_ms` earlier. It is still joined with what `other` has.
+void report_if_late(const TaskNode& node, const StateStore& other, std::int64_t time_ms, std::int64_t before_ms) {
+  if (subtract_ms(time_ms, before_ms) > subtract_ms(other.observed_ms(), other.definition().retention_ms)) return;
+  node.drop(dropped::kLateForJoin);
+  ++node.task().metrics.late_records;
+  node.task().report_late(dropped::kLateForJoin.cause);
+}
+
 // Shared by both sides.
 struct JoinClock {
-  std::int64_t& stream_time_ms;
+  OperatorClock stream_time;
   std::int64_t& check_from_ms;    // the store is checked again when the window of this time closes
   std::int64_t oldest_ms = 0;     // no unmatched record is older
   std::int64_t next_emit_ms = 0;  // wall clock
   std::array<std::int64_t, 2> idle_time_ms = {kNoTimeMs, kNoTimeMs};  // as each side has been told
   std::array<std::int64_t, 2> side_oldest_ms = {0, 0};  // the same as oldest_ms for each side; for emit_closed()
+  std::array<const TaskNode*, 2> sides = {};
   bool is_emit_deferred = false;
+
+  [[nodiscard]] std::int64_t watermark_ms() const {
+    return std::min(sides[0]->watermark_ms(), sides[1]->watermark_ms());
+  }
 };
 
 class StreamJoin final : public Operator {
@@ -49,16 +62,18 @@ class StreamJoin final : public Operator {
     std::shared_ptr<void>& shared = node().resources().shared[side_.left_store];
     if (!shared) shared = restore_clock();
     clock_ = static_cast<JoinClock*>(shared.get());
+    clock_->sides[side_.is_left ? 1 : 0] = &node();
   }
 
   void process_raw(const RawRecord& record) override {
     const std::int64_t time_ms = record.timestamp_ms;
-    clock_->stream_time_ms = std::max(clock_->stream_time_ms, time_ms);
+    clock_->stream_time.observe(time_ms, clock_->watermark_ms());
     if (emits_on_close()) emit_closed();
     if (record.value == nullptr) return drop(dropped::kNullValue);
     if (record.key == nullptr && !is_outer()) return drop(dropped::kNullKey);
     if (record.key == nullptr) return emit(nullptr, side_.is_left, record.value, nullptr, time_ms);
-    if (!emits_on_close() && time_ms == clock_->stream_time_ms && is_check_due()) emit_unmatched();
+    if (!emits_on_close() && time_ms == stream_time_ms() && is_check_due()) emit_unmatched();
+    if (is_closed(time_ms, side_.is_left)) report_if_late(node(), *other_, time_ms, reach_ms(!side_.is_left));
 
     const Serialized key = other_->key_bytes(record.key);
     const std::int64_t to_ms = std::max<std::int64_t>(0, add_ms(time_ms, reach_ms(side_.is_left)));
@@ -72,13 +87,14 @@ class StreamJoin final : public Operator {
       emit(record.key, side_.is_left, record.value, other.get(), std::max(time_ms, other_ms));
     }
     if (has_match || !is_outer()) return;
-    to_ms < clock_->stream_time_ms ? emit(record.key, side_.is_left, record.value, nullptr, time_ms) : hold(record);
+    to_ms < stream_time_ms() ? emit(record.key, side_.is_left, record.value, nullptr, time_ms) : hold(record);
   }
 
   void advance_time(std::int64_t time_ms) override {
     clock_->idle_time_ms[side_.is_left ? 1 : 0] = time_ms;
-    if (std::ranges::min(clock_->idle_time_ms) <= clock_->stream_time_ms) return;
-    clock_->stream_time_ms = std::ranges::min(clock_->idle_time_ms);
+    const std::int64_t before_ms = stream_time_ms();
+    clock_->stream_time.advance(std::ranges::min(clock_->idle_time_ms), clock_->watermark_ms());
+    if (stream_time_ms() == before_ms) return;
     emits_on_close() ? emit_closed() : emit_unmatched();
   }
 
@@ -98,16 +114,18 @@ class StreamJoin final : public Operator {
   [[nodiscard]] std::shared_ptr<JoinClock> restore_clock() const {
     const std::int64_t stored_ms =
         std::max(node().store(side_.left_store).observed_ms(), node().store(side_.right_store).observed_ms());
-    std::int64_t& stream_time_ms = task().operator_times.claim(side_.left_store, stored_ms);
+    OperatorClock stream_time;
+    stream_time.open(task(), side_.left_store, stored_ms);
     std::int64_t& check_from_ms = task().operator_times.claim(side_.left_store + " check", kNoTimeMs);
     const bool has_unmatched = unmatched_ != nullptr && Cursor(*unmatched_, {}).next();
     if (has_unmatched && check_from_ms == kNoTimeMs) check_from_ms = 0;
     return std::make_shared<JoinClock>(
-        JoinClock{.stream_time_ms = stream_time_ms,
+        JoinClock{.stream_time = stream_time,
                   .check_from_ms = check_from_ms,
                   .is_emit_deferred = has_unmatched && task().config.join_emit_interval_ms > 0});
   }
 
+  [[nodiscard]] std::int64_t stream_time_ms() const { return clock_->stream_time.time_ms(); }
   [[nodiscard]] bool emits_on_close() const { return unmatched_ != nullptr && task().config.emits_unmatched_on_close; }
   [[nodiscard]] bool is_outer() const { return side_.is_left ? side_.join.kind != kInner : side_.join.kind == kOuter; }
   // How much later than a record of that side a match can be.
@@ -115,11 +133,11 @@ class StreamJoin final : public Operator {
     return (is_left ? side_.windows.max_after : side_.windows.max_before).count();
   }
   [[nodiscard]] bool is_closed(std::int64_t time_ms, bool is_left) const {
-    return add_ms(add_ms(time_ms, reach_ms(is_left)), side_.windows.grace.count()) < clock_->stream_time_ms;
+    return add_ms(add_ms(time_ms, reach_ms(is_left)), side_.windows.grace.count()) < stream_time_ms();
   }
   // The earliest time of that side whose window is open.
   [[nodiscard]] std::int64_t open_from_ms(bool is_left) const {
-    return subtract_ms(subtract_ms(clock_->stream_time_ms, side_.windows.grace.count()), reach_ms(is_left));
+    return subtract_ms(subtract_ms(stream_time_ms(), side_.windows.grace.count()), reach_ms(is_left));
   }
   // Java also checks an empty store, unless windows close at once. That matters, since checks are rate-limited.
   [[nodiscard]] bool is_check_due() const {
@@ -203,7 +221,7 @@ class StreamJoin final : public Operator {
     clock_->next_emit_ms = add_ms(task().now_ms, task().config.join_emit_interval_ms);
     clock_->check_from_ms = kNoTimeMs;
     const Scratch from;
-    append_number(*from, std::exchange(clock_->oldest_ms, clock_->stream_time_ms));
+    append_number(*from, std::exchange(clock_->oldest_ms, stream_time_ms()));
     bool is_open[2] = {false, false};
     for (Cursor entry(*unmatched_, {.from_key = *from}); entry.next();) {
       FieldReader key(entry.key());
@@ -249,14 +267,18 @@ class SelfJoin final : public Operator {
   explicit SelfJoin(StreamJoinSide side) : side_(std::move(side)) {}
   void init() override {
     store_ = &node().store(side_.left_store);
-    stream_time_ms_ = &task().operator_times.claim(side_.left_store, store_->observed_ms());
+    clock_.open(task(), side_.left_store, store_->observed_ms());
   }
 
   void process_raw(const RawRecord& record) override {
     if (record.key == nullptr || record.value == nullptr) return node().drop_null(record);
     const std::int64_t time_ms = record.timestamp_ms;
-    *stream_time_ms_ = std::max(*stream_time_ms_, time_ms);
-    bool owes_own_match = time_ms > add_ms(subtract_ms(*stream_time_ms_, store_->definition().retention_ms), 1);
+    clock_.observe(time_ms, node().watermark_ms());
+    const std::int64_t reach_ms = std::max(side_.windows.max_before, side_.windows.max_after).count();
+    if (add_ms(time_ms, side_.windows.grace.count()) < clock_.time_ms()) {
+      report_if_late(node(), *store_, time_ms, reach_ms);
+    }
+    bool owes_own_match = time_ms > add_ms(subtract_ms(clock_.time_ms(), store_->definition().retention_ms), 1);
     const Serialized key = store_->key_bytes(record.key);
     for (const bool is_left : {true, false}) {
       const std::int64_t before_ms = (is_left ? side_.windows.max_before : side_.windows.max_after).count();
@@ -284,7 +306,7 @@ class SelfJoin final : public Operator {
 
   StreamJoinSide side_;
   StateStore* store_ = nullptr;
-  std::int64_t* stream_time_ms_ = nullptr;
+  OperatorClock clock_;
 };
 
 }  // namespace

@@ -25,19 +25,20 @@ class StreamTableJoin final : public Operator {
       newest_ms = std::max(newest_ms, key.time_ms);
       sequence_ = std::max(sequence_, key.sequence);
     }
-    observed_ms_ = &task().operator_times.claim(join_.buffer_store, newest_ms);
+    clock_.open(task(), join_.buffer_store, newest_ms);
   }
 
   void process_raw(const RawRecord& record) override {
     if (record.value == nullptr) return drop(dropped::kNullValue);
     if (buffer_ == nullptr || record.key == nullptr || record.timestamp_ms < due_ms()) return join(record);
     hold(record);
-    advance_time(record.timestamp_ms);
+    clock_.observe(record.timestamp_ms, node().watermark_ms());
+    advance_time(kNoTimeMs);
   }
 
   void advance_time(std::int64_t time_ms) override {
     if (buffer_ == nullptr) return;
-    *observed_ms_ = std::max(*observed_ms_, time_ms);
+    clock_.advance(time_ms, node().watermark_ms());
     if (oldest_ms_ > due_ms()) return;
     const Scratch from;
     append_number(from->assign(1, '\0'), std::exchange(oldest_ms_, kEndOfTimeMs));
@@ -67,7 +68,7 @@ class StreamTableJoin final : public Operator {
     return {fields.number<std::int64_t>(), fields.last_number<std::uint32_t>(), fields.rest()};
   }
 
-  [[nodiscard]] std::int64_t due_ms() const { return subtract_ms(*observed_ms_, join_.grace_ms); }
+  [[nodiscard]] std::int64_t due_ms() const { return subtract_ms(clock_.time_ms(), join_.grace_ms); }
 
   // The changelog has wall-clock timestamps.
   void write_buffer(std::string_view key, Bytes value) {
@@ -116,7 +117,7 @@ class StreamTableJoin final : public Operator {
   LookupJoin join_;
   TableLookup lookup_;
   StateStore* buffer_ = nullptr;
-  std::int64_t* observed_ms_ = nullptr;    // only with a buffer
+  OperatorClock clock_;                    // only with a buffer
   std::int64_t oldest_ms_ = kEndOfTimeMs;  // in the buffer
   std::uint32_t sequence_ = 0;
 };
@@ -132,14 +133,31 @@ const void* join_rows(const Join& join, const void* key, const void* left, const
 // One side of the join of two tables.
 class TableJoin final : public Operator {
  public:
-  TableJoin(Join join, bool is_left, TableView other, TableOutput output)
-      : join_(std::move(join)), is_left_(is_left), other_(std::move(other)), output_(std::move(output)) {}
-  void init() override { lookup_ = other_.open(node(), Reading::kPublished); }
+  TableJoin(Join join, bool is_left, TableView other, TableOutput output, std::string self_join)
+      : join_(std::move(join)),
+        is_left_(is_left),
+        other_(std::move(other)),
+        output_(std::move(output)),
+        self_join_(std::move(self_join)) {}
+
+  void init() override {
+    lookup_ = other_.open(node(), Reading::kPublished);
+    if (self_join_.empty() || task().config.repeats_java_faults) return;
+    side_ = task().intern(self_join_ + (is_left_ ? " left" : " right"));
+    other_side_ = task().intern(self_join_ + (is_left_ ? " right" : " left"));
+    for (const std::string& store : other_.stores) node().store(store).track_updates();
+  }
 
   void process_raw(const RawRecord& update) override {
     if (update.key == nullptr) return drop(dropped::kNullKey);
     if (output_.is_input_versioned && !update.is_latest) return drop(dropped::kOutOfOrder);
+    // The update of one key can make a suppression emit another.
+    for (TableUpdate* cause = task().table_update; side_ != nullptr && cause != nullptr; cause = cause->cause) {
+      if (task().table_update->key == cause->key) cause->receivers.push_back(side_);
+    }
+    const ScopedValue reading(task().joined_side, other_side_);
     lookup_(update.key, kEndOfTimeMs, [&](const void* other, std::int64_t other_ms) {
+      const ScopedValue read(task().joined_side, static_cast<const std::string*>(nullptr));
       const bool needs_other = is_left_ ? join_.kind == kInner : join_.kind != kOuter;
       if (other == nullptr && (needs_other || (update.value == nullptr && update.old_value == nullptr))) return;
       const auto joined = [&](const void* own, Computed& out) {
@@ -157,6 +175,9 @@ class TableJoin final : public Operator {
   bool is_left_;
   TableView other_;
   TableOutput output_;
+  std::string self_join_;
+  const std::string* side_ = nullptr;  // only in a self-join
+  const std::string* other_side_ = nullptr;
   TableLookup lookup_;
 };
 
@@ -164,8 +185,9 @@ class TableJoin final : public Operator {
 
 ProcessorFactory lookup_join(const LookupJoin& join) { return factory_of<StreamTableJoin>(join); }
 
-ProcessorFactory table_join(const Join& join, bool is_left, const TableView& other, const TableOutput& output) {
-  return factory_of<TableJoin>(join, is_left, other, output);
+ProcessorFactory table_join(const Join& join, bool is_left, const TableView& other, const TableOutput& output,
+                            const std::string& self_join) {
+  return factory_of<TableJoin>(join, is_left, other, output, self_join);
 }
 
 TableView joined_view(const Join& join, const TableView& left, const TableView& right) {

@@ -87,11 +87,17 @@ void select_group(const Function& selector, const void* key, const void* value, 
 
 class Suppress final : public Operator {
  public:
-  Suppress(std::string store, BufferConfig limits, std::int64_t wait_ms, const WindowedAccess* access)
-      : store_name_(std::move(store)), limits_(std::move(limits)), wait_ms_(wait_ms), access_(access) {}
+  Suppress(std::string store, BufferConfig limits, std::int64_t wait_ms, const WindowedAccess* access,
+           bool includes_end)
+      : store_name_(std::move(store)),
+        limits_(std::move(limits)),
+        wait_ms_(wait_ms),
+        access_(access),
+        includes_end_(access != nullptr && includes_end) {}
   void init() override {
     buffer_ = &static_cast<SuppressionBuffer&>(node().store(store_name_));
-    observed_ms_ = &task().operator_times.claim(store_name_, kNoTimeMs);
+    clock_.open(task(), store_name_, kNoTimeMs);
+    if (includes_end_ && !task().config.repeats_java_faults) wait_ms_ = add_ms(wait_ms_, 1);
   }
 
   void process_raw(const RawRecord& update) override {
@@ -103,7 +109,8 @@ class Suppress final : public Operator {
     record.buffer_time_ms = access_ != nullptr ? access_->window(update.key).end_ms : update.timestamp_ms;
     buffer_->add(buffer_->key_bytes(update.key).text(), std::move(record));
 
-    advance_time(update.timestamp_ms);
+    clock_.observe(update.timestamp_ms, node().watermark_ms());
+    advance_time(kNoTimeMs);
     if (is_full() && (limits_.shut_down_when_full || access_ != nullptr)) {
       throw TaskFailure{{ErrorCode::kPolicyViolation,
                          fmt::format("The buffer of {} exceeds its limit, with {} records and {} bytes", node().name(),
@@ -113,8 +120,8 @@ class Suppress final : public Operator {
   }
 
   void advance_time(std::int64_t time_ms) override {
-    *observed_ms_ = std::max(*observed_ms_, time_ms);
-    while (buffer_->has_entry_until(subtract_ms(*observed_ms_, wait_ms_))) emit_oldest();
+    clock_.advance(time_ms, node().watermark_ms());
+    while (buffer_->has_entry_until(subtract_ms(clock_.time_ms(), wait_ms_))) emit_oldest();
   }
 
   [[nodiscard]] std::int64_t held_time_ms() const override { return buffer_->oldest_timestamp_ms(); }
@@ -132,7 +139,10 @@ class Suppress final : public Operator {
     if (record.new_value.is_null() && access_ != nullptr) return;
     const Deserialized key = buffer_->key_from(key_bytes);
     const Deserialized value = buffer_->value_from(record.new_value);
-    const Deserialized old_value = buffer_->value_from(record.old_value);
+    // The nodes downstream have seen none of the updates since the key entered the buffer.
+    const Bytes old_bytes = task().config.repeats_java_faults ? record.old_value : record.prior_value;
+    const Deserialized old_value = buffer_->value_from(old_bytes);
+    const AnnouncedUpdate announced(task(), *buffer_, key_bytes, {}, old_bytes);
     const ScopedValue origin(task().origin, record.origin(task()));
     forward({key.get(), value.get(), record.timestamp_ms, record.headers, old_value.get()});
   }
@@ -141,8 +151,9 @@ class Suppress final : public Operator {
   BufferConfig limits_;
   std::int64_t wait_ms_;
   const WindowedAccess* access_;
+  bool includes_end_;
   SuppressionBuffer* buffer_ = nullptr;
-  std::int64_t* observed_ms_ = nullptr;
+  OperatorClock clock_;
 };
 
 }  // namespace
@@ -196,16 +207,21 @@ ProcessorFactory table_regrouping(const FunctionPtr& selector, KeyEquality equal
 }
 
 ProcessorFactory suppress_operator(const std::string& store, const BufferConfig& limits, std::int64_t wait_ms,
-                                   const WindowedAccess* access) {
-  return factory_of<Suppress>(store, limits, wait_ms, access);
+                                   const WindowedAccess* access, bool includes_end) {
+  return factory_of<Suppress>(store, limits, wait_ms, access, includes_end);
 }
 
 // A key that is held back still has the value it had before.
 TableView suppressed_view(const std::string& store, const TableView& input) {
   const auto open = [store, open_input = input.open](TaskNode& node, Reading reading) -> TableLookup {
     const auto& buffer = static_cast<SuppressionBuffer&>(node.store(store));
-    return [&buffer, lookup = open_input(node, reading)](const void* key, std::int64_t, ValueReceiver receive) {
-      const std::optional<BufferedRecord> held = buffer.find(buffer.key_bytes(key).text());
+    return [&buffer, &task = node.task(), lookup = open_input(node, reading)](const void* key, std::int64_t,
+                                                                              ValueReceiver receive) {
+      const Serialized bytes = buffer.key_bytes(key);
+      if (const TableUpdate* pending = pending_update(task, buffer, bytes.text())) {
+        return receive(buffer.value_from(pending->old_value).get(), kNoTimeMs);
+      }
+      const std::optional<BufferedRecord> held = buffer.find(bytes.text());
       if (!held) return lookup(key, kEndOfTimeMs, receive);
       receive(buffer.value_from(held->prior_value).get(), kNoTimeMs);
     };

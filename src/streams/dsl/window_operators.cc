@@ -77,8 +77,8 @@ class WindowAggregate : public Operator {
       is_emit_deferred_ = task().config.window_emit_interval_ms > 0;
       store().retain_from(first_unemitted_ms());
     }
-    observed_ms_ = &task().operator_times.claim(name, known_ms);
-    *close_ms_ = std::max(*close_ms_, subtract_ms(*observed_ms_, close_delay_ms_));
+    clock_.open(task(), name, known_ms);
+    update_close_time();
   }
 
   void emit_deferred() override {
@@ -92,7 +92,8 @@ class WindowAggregate : public Operator {
   }
 
   void advance_time(std::int64_t time_ms) override {
-    observe(time_ms);
+    clock_.advance(time_ms, node().watermark_ms());
+    observe(kNoTimeMs);
     emit_closed_windows();
   }
 
@@ -104,8 +105,8 @@ class WindowAggregate : public Operator {
   [[nodiscard]] std::int64_t close_ms() const { return *close_ms_; }
   // A window that the store no longer retains is closed too. The store can be ahead if a cogroup shares it.
   void observe(std::int64_t time_ms) {
-    *observed_ms_ = std::max({*observed_ms_, time_ms, subtract_ms(store().observed_ms(), spare_retention_ms_)});
-    *close_ms_ = std::max(*close_ms_, subtract_ms(*observed_ms_, close_delay_ms_));
+    clock_.observe(std::max(time_ms, subtract_ms(store().observed_ms(), spare_retention_ms_)), node().watermark_ms());
+    update_close_time();
   }
 
   [[nodiscard]] bool can_aggregate(const RawRecord& record) const {
@@ -115,6 +116,7 @@ class WindowAggregate : public Operator {
   void report_late(const RawRecord& record) const {
     drop(dropped::kLate);
     ++task().metrics.late_records;
+    if (!windows().on_late && windows().late_topic.empty()) task().report_late(dropped::kLate.cause);
     if (windows().on_late) windows().on_late(record);
     if (const std::string& topic = windows().late_topic; !topic.empty()) {
       const Serialized key(*settings_.input_key, topic, record.key);
@@ -142,6 +144,7 @@ class WindowAggregate : public Operator {
   }
 
  private:
+  void update_close_time() { *close_ms_ = std::max(*close_ms_, subtract_ms(clock_.time_ms(), close_delay_ms_)); }
   [[nodiscard]] bool emits_on_close() const { return windows().emit == EmitStrategy::kOnWindowClose; }
   [[nodiscard]] std::int64_t first_unemitted_ms() const {
     return std::max<std::int64_t>(0, add_ms(subtract_ms(*emitted_close_ms_, closing_lag_ms_), 1));
@@ -158,7 +161,7 @@ class WindowAggregate : public Operator {
   std::int64_t close_delay_ms_;
   std::int64_t closing_lag_ms_;
   std::int64_t spare_retention_ms_ = 0;  // beyond what open windows need
-  std::int64_t* observed_ms_ = nullptr;
+  OperatorClock clock_;
   std::int64_t* close_ms_ = nullptr;          // never moves back, not even when an upgrade extends the grace period
   std::int64_t* emitted_close_ms_ = nullptr;  // only if it emits on close
   std::int64_t next_emit_ms_ = 0;             // wall clock

@@ -137,7 +137,8 @@ Result<> GlobalThread::open_task() {
   const bool is_new = state_ == nullptr;
   if (is_new) state_ = std::make_shared<SharedState>(instance_.directory.acquire(kGlobalTask, fingerprint_));
   TaskConfig config = instance_.config.task;
-  config.max_task_idle_ms = 0;
+  config.max_task_idle_ms = config.max_lag_ms = 0;
+  config.max_skew_ms = -1;
   STREAMS_ASSIGN(task_, Task::open(instance_.plan, {-1, -1}, subtopologies_, config,
                                    {.backend = state_.get(), .budget = &instance_.budget}));
   metric_history_ = {};

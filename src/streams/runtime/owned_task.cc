@@ -9,6 +9,8 @@
 #include <base/log.h>
 #include <fmt/format.h>
 
+#include "task/commit_metadata.h"
+
 namespace dohle::v1::streams::detail {
 namespace {
 
@@ -118,8 +120,14 @@ Result<> OwnedTask::open(Instance& instance) {
   state = instance.directory.acquire(id.to_string(), known.fingerprint);
   if (!state) return {};
   STREAMS_TRY(clear_outdated_stores(*this, instance));
-  STREAMS_ASSIGN(task, Task::open(known.plan, id, std::span(&id.subtopology, 1), instance.config.task,
-                                  {state.get(), instance.global_backend, nullptr, &instance.budget}));
+  // A standby learns the time later, from the commits of the active task.
+  const TaskEnvironment environment{
+      .backend = state.get(),
+      .global_backend = instance.global_backend,
+      .budget = &instance.budget,
+      .has_upstream = !upstream_of(*known.plan, id.subtopology).empty(),
+      .retention_time_ms = is_active ? retention_time_of(known.committed).value_or(kEndOfTimeMs) : kNoTimeMs};
+  STREAMS_ASSIGN(task, Task::open(known.plan, id, std::span(&id.subtopology, 1), instance.config.task, environment));
   const auto start_again = [&] {
     Result<> deleted = close(instance, StateDirectory::Release::kInvalid);
     phase = Phase::kLookingUp;

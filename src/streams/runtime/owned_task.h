@@ -10,6 +10,7 @@
 #include "runtime/instance.h"
 #include "runtime/task_metrics.h"
 #include "runtime/task_offsets.h"
+#include "runtime/upstream_tasks.h"
 #include "task/task.h"
 
 namespace dohle::v1::streams::detail {
@@ -45,6 +46,7 @@ struct OwnedTask {
   bool must_commit = false;            // even without having processed anything
   std::int64_t committed_records = 0;  // of those that `task` has processed
   MetricHistory metric_history;
+  Alignment alignment = {};
 
   // Moves on to kRestoring, unless another thread still has the state. Rebuilds stores that do not fit their changelog.
   [[nodiscard]] Result<> open(Instance& instance);

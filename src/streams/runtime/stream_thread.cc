@@ -62,9 +62,8 @@ runtime::Task<void> StreamThread::run() {
   runtime::spawn(follow_topics());
   runtime::spawn(await_sink_topics());
   if (instance_.plan->graph.is_optimized) runtime::spawn(follow_commits());
-  for (const Subtopology& subtopology : instance_.plan->subtopologies) {
-    if (config_.task.stream_time_idle_ms >= 0) runtime::spawn(follow_input_ends(subtopology.id));
-  }
+  runtime::spawn(follow_retention());
+  for (const Subtopology& subtopology : instance_.plan->subtopologies) runtime::spawn(follow_upstream(subtopology.id));
   while (instance_.has_global_stores() && instance_.global_backend == nullptr && !instance_.is_closing) {
     co_await runtime::sleep_for(std::chrono::milliseconds(20));
   }
@@ -157,10 +156,15 @@ Result<> StreamThread::process() {
   constexpr std::int64_t kSliceMs = 10;
   constexpr std::int64_t kMaxSliceMs = 100;
   const std::int64_t began_ms = now_ms();
+  has_paused_task_ = false;
   for (const auto& [id, owned] : tasks_) {
     if (owned->phase != Phase::kRunning) continue;
     const std::int64_t wall_ms = shard_.clock().wall_ms();
-    STREAMS_TRY(process_slice(*owned->task, wall_ms, began_ms + kMaxSliceMs));
+    if (is_too_far_ahead(*owned)) {
+      has_paused_task_ = true;
+    } else {
+      STREAMS_TRY(process_slice(*owned->task, wall_ms, began_ms + kMaxSliceMs));
+    }
     STREAMS_TRY(owned->task->punctuate(wall_ms));
     STREAMS_TRY(owned->task->emit_deferred(wall_ms));
   }
@@ -189,10 +193,13 @@ Result<> StreamThread::process_slice(Task& task, std::int64_t wall_ms, std::int6
 
 bool StreamThread::is_commit_due() const {
   if (now_ms() - committed_at_ms_ >= commit_interval_ms_ || output_->wants_commit()) return true;
-  return std::ranges::any_of(tasks_, [](const auto& entry) {
+  return std::ranges::any_of(tasks_, [this](const auto& entry) {
     const OwnedTask& owned = *entry.second;
-    return owned.phase == Phase::kRunning &&
-           (owned.must_commit || owned.task->is_commit_requested() || owned.state->wants_commit());
+    if (owned.phase != Phase::kRunning) return false;
+    // Windows downstream stay in memory until this task commits.
+    const std::int64_t uncommitted = owned.task->metrics().processed_records - owned.committed_records;
+    if (uncommitted >= Alignment::kMaxLeadRecords / 2 && slowest_ms_.contains(owned.id.subtopology)) return true;
+    return owned.must_commit || owned.task->is_commit_requested() || owned.state->wants_commit();
   });
 }
 

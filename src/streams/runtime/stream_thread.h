@@ -61,12 +61,19 @@ class StreamThread {
   runtime::Task<void> follow_topics();
   [[nodiscard]] bool has_outdated_topics(const OwnedTask& owned);
   runtime::Task<void> follow_commits();
-  runtime::Task<void> follow_input_ends(std::int32_t subtopology);
   [[nodiscard]] Result<> checkpoint();
   void publish_state();
   runtime::Task<void> await_sink_topics();
   void report_missing_outputs();
   void publish_metrics();
+
+  // Stream time, also in the background: stream_thread_time.cc.
+  runtime::Task<void> follow_upstream(std::int32_t subtopology);
+  void deliver(std::int32_t subtopology, const UpstreamMark& mark, const Progress& progress);
+  [[nodiscard]] bool is_too_far_ahead(OwnedTask& owned);
+  runtime::Task<void> follow_retention();
+  runtime::Task<Result<std::int64_t>> committed_retention_time(std::vector<Partition> partitions);
+  runtime::Task<void> extend_retention(std::shared_ptr<OwnedTask> owned, InternalTopic changelog);
 
   runtime::Shard& shard_;
   Instance& instance_;
@@ -89,6 +96,9 @@ class StreamThread {
   PartitionOffsets purgeable_;
   std::map<std::string, std::int64_t> missing_outputs_;  // for how many checks in a row
   std::vector<std::string> absent_sinks_;                // topics that have not existed since the start
+  // For each aligned sub-topology: WatermarkTracker::slowest_ms(), by the sub-topology that it feeds.
+  std::map<std::int32_t, std::map<std::int32_t, std::int64_t>> slowest_ms_;
+  std::map<std::string, std::int64_t> retention_ms_;  // of window changelogs; -1: unlimited, or not to be raised
 
   State state_ = State::kRebalancing;
   std::size_t slice_records_ = 16;
@@ -98,6 +108,7 @@ class StreamThread {
   std::int64_t failed_at_ms_ = 0;
   std::int64_t slow_until_ms_ = 0;  // the thread has recently been blocked for much of a transaction's timeout
   bool has_more_work_ = false;
+  bool has_paused_task_ = false;  // by its Alignment
   bool must_restart_tasks_ = false;
   std::int64_t commits_ = 0;
   std::int64_t commit_time_ms_ = 0;

@@ -12,7 +12,6 @@
 
 #include "runtime/stream_thread.h"
 #include "runtime/task_metrics.h"
-#include "runtime/upstream_tasks.h"
 
 namespace dohle::v1::streams::detail {
 
@@ -123,33 +122,6 @@ runtime::Task<void> StreamThread::follow_commits() {
   }
 }
 
-// The consumer's lag cannot measure idle time: it stays 0 while a partition is paused or its leader cannot be reached.
-runtime::Task<void> StreamThread::follow_input_ends(std::int32_t subtopology) {
-  constexpr std::chrono::milliseconds kInterval(500);
-  const auto pass = gate_.enter();
-  const auto is_followed = [subtopology](const auto& entry) {
-    return entry.first.subtopology == subtopology && entry.second->phase == Phase::kRunning;
-  };
-  while (co_await runtime::sleep_for(kInterval, &stop_)) {
-    if (std::ranges::none_of(tasks_, is_followed)) continue;
-    const std::int64_t requested_ms = shard_.clock().wall_ms();
-    const std::shared_ptr<const TopologyPlan> plan = plan_;
-    const Result<std::int64_t> held_ms = co_await await_upstream(admin_, instance_, *plan, subtopology, stop_);
-    if (!held_ms) continue;
-    const auto ends = co_await input_ends(admin_, instance_, *plan, subtopology);
-    if (!ends || plan != plan_) continue;
-    const client::Offsets positions = consumer_.positions();
-    const auto is_read = [&](const Partition& input) {
-      return !ends->contains(input) || (positions.contains(input) && positions.at(input).offset >= ends->at(input));
-    };
-    for (const auto& entry : tasks_) {
-      if (!is_followed(entry) || !std::ranges::all_of(entry.second->inputs, is_read)) continue;
-      entry.second->task->set_caught_up_ms(requested_ms, *held_ms);
-    }
-    consumer_.wakeup();
-  }
-}
-
 // Bounds what a crash has to replay. A running task has nothing uncommitted only right after a commit.
 Result<> StreamThread::checkpoint() {
   if (committed_at_ms_ - checkpoint_at_ms_ < config_.checkpoint_interval_ms) return {};
@@ -229,6 +201,7 @@ void StreamThread::publish_metrics() {
     add("process-total", counts.processed_records);
     add("dropped-records-total", counts.dropped_records);
     add("late-records-total", counts.late_records);
+    add("stream-time-lag-max", owned->task->uses_stream_time() ? owned->task->stream_time_lag_ms() : 0);
     add("failed-records-total", counts.failed_records);
     add("restore-total", counts.restored_records);
     add("punctuate-total", counts.punctuations);

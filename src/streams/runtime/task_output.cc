@@ -39,18 +39,6 @@ TaskOutput::TaskOutput(runtime::Shard& shard, const ClientSettings<client::Produ
   producer_.set_send_condition(context.may_send);
 }
 
-runtime::Task<Result<>> TaskOutput::find_coordinator(std::int64_t timeout_ms) {
-  const std::int64_t deadline_ms = runtime::deadline_ms(cluster_.now().ms(), timeout_ms);
-  while (true) {
-    const auto found = co_await cluster_.coordinator(client::CoordinatorType::kTransaction, *transactional_id_);
-    if (found) co_return Result<>();
-    if (!found.error().is_retriable() || is_closing_ || cluster_.now().ms() >= deadline_ms) {
-      co_return to_error(found.error());
-    }
-    co_await runtime::sleep_for(std::chrono::milliseconds(cluster_.config().retry_backoff_ms));
-  }
-}
-
 runtime::Task<Result<>> TaskOutput::open() {
   if (is_transactional()) {
     STREAMS_CO_TRY(co_await producer_.init_transactions());

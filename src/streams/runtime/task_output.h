@@ -23,7 +23,6 @@ namespace dohle::v1::streams::detail {
 struct OutputContext {
   std::set<std::string> partitioned_topics;  // whose partition counts have to be known before processing
   std::function<bool()> may_send;            // whether the thread is known to own its tasks
-  std::optional<bool> has_transactions;      // whether the brokers let at_least_once use them
   std::map<std::string, std::size_t, std::less<>> size_limits;  // max.message.bytes, once a broker has enforced one
 };
 
@@ -32,8 +31,6 @@ class TaskOutput final : public RecordCollector {
   // `context` outlives it.
   TaskOutput(runtime::Shard& shard, const ClientSettings<client::ProducerConfig>& settings, OutputContext& context);
 
-  // Of the transactional id. After `timeout_ms` it fails with the last error.
-  [[nodiscard]] runtime::Task<Result<>> find_coordinator(std::int64_t timeout_ms);
   // Fences the thread's previous producer, and ends the transaction that it left open.
   [[nodiscard]] runtime::Task<Result<>> open();
   // Must be awaited before destruction. May be called again, to wait for the first call.

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include <base/log.h>
 #include <fmt/format.h>
 
 #include "runtime/task_offsets.h"
@@ -16,11 +15,6 @@ namespace {
 constexpr std::size_t kStreamAfterBytes = std::size_t{1} << 20U;
 constexpr std::size_t kMaxHeldBytes = std::size_t{8} << 20U;
 
-bool means_no_transactions(ErrorCode code) {
-  return code == ErrorCode::kTransactionalIdAuthorizationFailed || code == ErrorCode::kClusterAuthorizationFailed ||
-         code == ErrorCode::kUnsupportedVersion || code == ErrorCode::kCoordinatorNotAvailable;
-}
-
 }  // namespace
 
 ThreadOutput::ThreadOutput(runtime::Shard& shard, const Instance& instance, std::size_t thread, OutputContext& context)
@@ -29,7 +23,7 @@ ThreadOutput::ThreadOutput(runtime::Shard& shard, const Instance& instance, std:
   main_ = make_producer(config.is_exactly_once, false);
   const auto has_changelog = [](const auto& store) { return store.second.logging; };
   if (config.is_exactly_once || std::ranges::none_of(instance.plan->graph.stores(), has_changelog)) return;
-  separate_ = make_producer(config.fences_changelogs && context.has_transactions.value_or(true), true);
+  separate_ = make_producer(config.fences_changelogs, true);
 }
 
 std::shared_ptr<TaskOutput> ThreadOutput::make_producer(bool is_transactional, bool is_for_changelogs) const {
@@ -50,28 +44,21 @@ std::shared_ptr<TaskOutput> ThreadOutput::make_producer(bool is_transactional, b
   return std::make_shared<TaskOutput>(shard_, settings, context_);
 }
 
-// at_least_once has to work without an ACL for transactions, and with too few brokers for their log.
 runtime::Task<Result<>> ThreadOutput::open() {
-  constexpr std::int64_t kCoordinatorWaitMs = 5000;
   STREAMS_CO_TRY(co_await main_->open());
   if (!separate_) co_return Result<>();
-  const bool is_first = separate_->is_transactional() && !context_.has_transactions;
-  Result<> opened;
-  if (is_first) opened = co_await separate_->find_coordinator(kCoordinatorWaitMs);
-  if (opened) opened = co_await separate_->open();
-  if (is_first && opened) context_.has_transactions = true;
-  if (opened || !is_first || !means_no_transactions(opened.error().code)) co_return opened;
-  log::warn(
-      "streams",
-      "Thread {} writes its changelogs without transactions, so a write that is delayed beyond the session timeout "
-      "can overwrite newer state. Allow transactional ids that start with '{}-', or set "
-      "state.changelog.fencing=false. The cause: {}",
-      thread_ + 1, instance_.plan->application_id, opened.error().message);
-  context_.has_transactions = false;
-  co_await separate_->close(0);
-  if (is_closing_) co_return Error{ErrorCode::kNetworkException, "The producer is closed"};
-  separate_ = make_producer(false, true);
-  co_return co_await separate_->open();
+  const Result<> opened = co_await separate_->open();
+  if (opened || !separate_->is_transactional() || is_closing_) co_return opened;
+  Error error = opened.error();
+  const std::string need =
+      error.code == ErrorCode::kTransactionalIdAuthorizationFailed
+          ? fmt::format("the ACL Write on the transactional ids with the prefix '{}-'", instance_.plan->application_id)
+          : "a transaction coordinator";
+  error.message = fmt::format(
+      "Writing changelogs in transactions needs {}. state.changelog.fencing=false writes them without, at the risk "
+      "that a delayed write overwrites newer state. The cause: {}",
+      need, error.message);
+  co_return error;
 }
 
 runtime::Task<void> ThreadOutput::close(std::int64_t timeout_ms) {

@@ -45,10 +45,16 @@ class ThreadParts : public ::testing::Test {
       response.active_tasks.emplace().push_back({.subtopology_id = "0", .partitions = {0}});
       return std::optional(response);
     });
+    configure("false");
+  }
+
+  void configure(const char* fencing) {
     StreamsBuilder builder;
     builder.stream<std::string, std::string>("t").group_by_key().count();
-    const Settings settings = {
-        {"application.id", "app"}, {"bootstrap.servers", "boot:9093"}, {"max.poll.interval.ms", "60000"}};
+    const Settings settings = {{"application.id", "app"},
+                               {"bootstrap.servers", "boot:9093"},
+                               {"max.poll.interval.ms", "60000"},
+                               {"state.changelog.fencing", fencing}};
     instance_.emplace(*plan_topology(builder.build(), settings), *StreamsConfig::parse(settings), Listeners(),
                       server_.files(), [](MemoryBudget&) { return StateOpener(); });
   }
@@ -75,13 +81,13 @@ class ThreadParts : public ::testing::Test {
     thread_.run_until([this] { return member_->target().has_value(); });
   }
 
-  void open_output() {
+  Result<> open_output() {
     {
       const auto scope = thread_.enter(0);
       context_.may_send = [this] { return has_lease_; };
       output_.emplace(thread_.at(0), *instance_, 0, context_);
     }
-    ASSERT_TRUE(thread_.run(0, [this] { return output_->open(); }));
+    return thread_.run(0, [this] { return output_->open(); });
   }
 
   // A result for partition 0, and a changelog record for partition 1.
@@ -140,7 +146,7 @@ TEST_F(ThreadParts, AThreadThatIsBlockedForTooLongLeavesTheGroup) {
 }
 
 TEST_F(ThreadParts, NothingIsSentWithoutTheLease) {
-  open_output();
+  ASSERT_TRUE(open_output());
   process_record();
   has_lease_ = false;
   server_.advance(seconds(5));
@@ -150,8 +156,16 @@ TEST_F(ThreadParts, NothingIsSentWithoutTheLease) {
   EXPECT_THAT(cluster_->partitions[0].values(), ::testing::ElementsAre("result"));
 }
 
+TEST_F(ThreadParts, DeniedTransactionsAreAnErrorThatNamesTheAcl) {
+  configure("true");
+  const Result<> opened = open_output();
+  ASSERT_FALSE(opened);
+  EXPECT_FALSE(is_recoverable(opened.error()));
+  EXPECT_THAT(opened.error().message, ::testing::HasSubstr("Write on the transactional ids with the prefix 'app-'"));
+}
+
 TEST_F(ThreadParts, WithoutTransactionsTheChangelogStillFollowsTheResults) {
-  open_output();
+  ASSERT_TRUE(open_output());
   EXPECT_FALSE(output_->changelogs().is_transactional());
   process_record();
   server_.advance(seconds(5));

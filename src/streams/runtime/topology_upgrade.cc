@@ -192,22 +192,6 @@ runtime::Task<Result<std::vector<UpgradeFinding>>> compare_with_commits(client::
   co_return findings;
 }
 
-// An existing changelog keeps its settings when an upgrade extends the retention of its store.
-runtime::Task<void> warn_about_short_retention(client::Admin& admin, const TopologyPlan& plan) {
-  std::map<std::string, std::int64_t> needed_ms;
-  for (const auto& [name, store] : plan.graph.stores()) {
-    if (!store.has_windows() || !store.logging) continue;
-    needed_ms[plan.changelog_topic(name)] = store.retention_ms;
-  }
-  for (const auto& [topic, retention_ms] : co_await topic_settings(admin, map_keys(needed_ms), "retention.ms")) {
-    if (retention_ms < 0 || retention_ms >= needed_ms[topic]) continue;
-    log::warn("streams",
-              "Changelog {} keeps records for {} ms, and its store for {} ms, so a restore can lose windows. Raise the "
-              "topic's retention.ms",
-              topic, retention_ms, needed_ms[topic]);
-  }
-}
-
 runtime::Task<Result<>> check_against(client::Admin& admin, Instance& instance, const TopologyPlan& plan,
                                       std::vector<Subtopology> described) {
   using Severity = UpgradeFinding::Severity;
@@ -231,7 +215,6 @@ runtime::Task<Result<>> check_against(client::Admin& admin, Instance& instance, 
     finding.severity == Severity::kWarning ? log::warn("streams", "{}", finding.message)
                                            : log::info("streams", "{}", finding.message);
   }
-  co_await warn_about_short_retention(admin, plan);
   co_return Result<>();
 }
 

@@ -34,5 +34,41 @@ TEST(UpstreamTasks, AForeignKeyJoinIsACycle) {
   EXPECT_THAT(upstream_of(*plan_for(builder), 0), ::testing::ElementsAre(Upstream{0, true}, Upstream{1, true}));
 }
 
+TEST(WatermarkTracker, FollowsTheSlowestPartitionThatHasInputLeft) {
+  StreamsBuilder builder;
+  builder.stream<std::string, std::string>("in").to("between");
+  builder.stream<std::string, std::string>("between").to("out");
+  WatermarkTracker tracker(*plan_for(builder), 1);
+  Progress progress = {{{"in", 0}, {5, 10, 500}}, {{"in", 1}, {2, 10, 200}}, {{"in", 2}, {}}};
+  EXPECT_EQ(tracker.update(progress, 900, 1).watermark_ms, 200);
+  progress[{"in", 1}] = {10, 12, 210};
+  EXPECT_EQ(tracker.update(progress, 950, 2).watermark_ms, 500) << "partition 1 has reached its earlier end";
+  progress[{"in", 0}] = {10, 10, 990, 800};
+  const UpstreamMark mark = tracker.update(progress, 990, 3);
+  EXPECT_EQ(mark.watermark_ms, 800) << "a buffer holds that time";
+  EXPECT_EQ(mark.drained_ms, 1);
+  progress[{"in", 0}] = {11, 11, 990, kEndOfTimeMs, 5000};
+  progress[{"in", 1}].offset = 12;
+  EXPECT_EQ(tracker.update(progress, 5000, 4).watermark_ms, 990) << "the stream time is that of an outlier";
+}
+
+TEST(WatermarkTracker, WaitsForTheTasksInBetween) {
+  StreamsBuilder builder;
+  builder.stream<std::string, std::string>("in").to("first");
+  builder.stream<std::string, std::string>("first").to("second");
+  builder.stream<std::string, std::string>("second").to("out");
+  WatermarkTracker tracker(*plan_for(builder), 2);
+  EXPECT_EQ(tracker.update({{{"in", 0}, {5, 20, 500}}, {{"first", 0}, {0, 5}}}, 900, 1).watermark_ms, kNoTimeMs);
+  EXPECT_EQ(tracker.update({{{"in", 0}, {9, 20, 700}}, {{"first", 0}, {6, 9}}}, 900, 2).watermark_ms, 500);
+}
+
+TEST(Alignment, PausesATaskUntilTheSlowestHasFollowed) {
+  Alignment alignment;
+  std::int64_t records = 0;
+  while (!alignment.is_too_far_ahead(30'000, records, records)) records += 1000;
+  EXPECT_NEAR(records, 30'000 + Alignment::kMaxLeadRecords, 5000);
+  EXPECT_FALSE(alignment.is_too_far_ahead(50'000, records, records));
+}
+
 }  // namespace
 }  // namespace dohle::v1::streams::detail

@@ -3,10 +3,11 @@
 //
 //   row         0, segment, ordered key, time, tail
 //   time index  1, time, ordered key, tail      (with a copy of the value)
-//   metadata    2                               (observed time, sequence number)
+//   metadata    2                               (newest time, sequence number, longest session since 2.0)
 //   changelog   key, start, 32-bit sequence number;  or key, end, start
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "state/state_store.h"
@@ -24,8 +25,10 @@ class SegmentedStore final : public StateStore {
         segment_ms_(std::max(definition.retention_ms / 2, kMinSegmentMs)) {
     if (std::string metadata; rows.get(kMetadataKey, metadata)) {
       FieldReader fields(metadata);
-      observed_ms_ = fields.number<std::int64_t>();
+      set_newest_ms(fields.number<std::int64_t>());
       sequence_ = fields.number<std::int32_t>();
+      longest_session_ms_ = fields.rest().empty() ? measure_longest_session() : fields.number<std::int64_t>();
+      find_segments();
     }
   }
 
@@ -40,10 +43,12 @@ class SegmentedStore final : public StateStore {
   PutResult write(std::string_view key, Window at, Bytes value, std::int64_t timestamp_ms) override {
     count_write(value);
     if (definition().retain_duplicates) next_sequence();
-    observe(time_of(at), retain_from_ms_);
+    is_restoring_ = false;
+    observe(time_of(at), at.start_ms);
     // store_row() discards it; as in Java, it still reaches the changelog.
     if (!value.is_null() && time_of(at) / segment_ms_ < first_segment_) {
       task().drop(dropped::kExpired, definition().name);
+      task().report_late(dropped::kExpired.cause);
     }
     const Scratch row;
     append_row(*row, key, time_of(at), is_session() ? at.start_ms : sequence_);
@@ -60,9 +65,7 @@ class SegmentedStore final : public StateStore {
       sequence_ = static_cast<std::int32_t>(tail);
       has_new_metadata_ = true;
     }
-    // What has been emitted is not known yet, so keep about as much as the changelog does.
-    constexpr std::int64_t kRestoreMarginMs = 24 * 60 * 60 * 1000;
-    observe(time_ms, live_from_ms() - kRestoreMarginMs);
+    observe(time_ms, tail);
     const Scratch row;
     append_row(*row, fields.rest(), time_ms, is_session() || definition().retain_duplicates ? tail : 0);
     store_row(*row, record.value, record.timestamp_ms);
@@ -72,13 +75,16 @@ class SegmentedStore final : public StateStore {
     StateStore::flush();
     if (!std::exchange(has_new_metadata_, false)) return;
     const Scratch metadata;
-    append_number(*metadata, observed_ms_);
+    append_number(*metadata, newest_ms());
     append_number(*metadata, sequence_);
+    append_number(*metadata, longest_session_ms_);
     rows().put(kMetadataKey, *metadata);
   }
 
-  [[nodiscard]] std::int64_t observed_ms() const override { return observed_ms_; }
-  void retain_from(std::int64_t time_ms) override { retain_from_ms_ = time_ms; }
+  void retain_from(std::int64_t time_ms) override {
+    retain_from_ms_ = time_ms;
+    is_restoring_ = false;
+  }
 
  private:
   static constexpr std::int64_t kMinSegmentMs = 60'000;
@@ -115,7 +121,9 @@ class SegmentedStore final : public StateStore {
   [[nodiscard]] bool is_session() const { return definition().kind == StoreKind::kSession; }
   [[nodiscard]] std::int64_t time_of(Window window) const { return is_session() ? window.end_ms : window.start_ms; }
   [[nodiscard]] std::int64_t live_from_ms() const {
-    return std::max<std::int64_t>(0, add_ms(subtract_ms(observed_ms_, definition().retention_ms), 1));
+    // A session is still open when its end is exactly the gap and the grace period behind.
+    const bool includes_bound = is_session() && !task().config.repeats_java_faults;
+    return std::max<std::int64_t>(0, add_ms(subtract_ms(observed_ms(), definition().retention_ms), !includes_bound));
   }
 
   void next_sequence() {
@@ -123,13 +131,53 @@ class SegmentedStore final : public StateStore {
     has_new_metadata_ = true;
   }
 
-  void observe(std::int64_t time_ms, std::int64_t retain_from_ms) {
-    if (time_ms <= observed_ms_) return;
-    observed_ms_ = time_ms;
+  [[nodiscard]] std::int64_t measure_longest_session() const {
+    std::int64_t longest_ms = 0;
+    if (!is_session()) return longest_ms;
+    rows().scan({std::string_view(&kRow, 1), std::string_view(&kIndex, 1)}, false, [&](auto row, auto /*value*/) {
+      const Fields fields = parse(row);
+      longest_ms = std::max(longest_ms, fields.time_ms - fields.tail);
+      return true;
+    });
+    return longest_ms;
+  }
+
+  void find_segments() {
+    for (std::string from(1, kRow);;) {
+      const std::vector<std::string> found = rows().first_keys({from, std::string_view(&kIndex, 1)}, 1);
+      if (found.empty()) return;
+      const std::int64_t segment = parse(found.front()).time_ms / segment_ms_;
+      segments_.insert(segment);
+      from.clear();
+      append_prefix(from, kRow, segment + 1);
+    }
+  }
+
+  // `start_ms` matters only for a session.
+  void observe(std::int64_t time_ms, std::int64_t start_ms) {
+    if (const std::int64_t segment = time_ms / segment_ms_; std::exchange(written_segment_, segment) != segment) {
+      if (segment >= first_segment_) segments_.insert(segment);
+    }
+    if (is_session() && time_ms - start_ms > longest_session_ms_) {
+      longest_session_ms_ = time_ms - start_ms;
+      has_new_metadata_ = true;
+    }
+    if (time_ms <= newest_ms()) return;
+    set_newest_ms(time_ms);
     has_new_metadata_ = true;
-    const std::int64_t needed_ms = definition().time_index ? std::min(live_from_ms(), retain_from_ms) : live_from_ms();
+    expire();
+  }
+
+  void expire() override {
+    // During a restore it is not known what has been emitted, so keep about as much as the changelog does.
+    constexpr std::int64_t kRestoreMarginMs = 24 * 60 * 60 * 1000;
+    std::int64_t needed_ms = live_from_ms();
+    if (definition().time_index) {
+      needed_ms = is_restoring_ ? needed_ms - kRestoreMarginMs : std::min(needed_ms, retain_from_ms_);
+    }
     if (needed_ms / segment_ms_ <= first_segment_) return;
     first_segment_ = needed_ms / segment_ms_;
+    segments_.erase(segments_.begin(), segments_.lower_bound(first_segment_));
     drop_before(kRow, first_segment_);
     if (definition().time_index) drop_before(kIndex, first_segment_ * segment_ms_);
   }
@@ -163,9 +211,16 @@ class SegmentedStore final : public StateStore {
 
   Segments segments(ByteQuery& query) const override {
     query.from_ms = std::max<std::int64_t>(query.from_ms, query.by_time ? 0 : live_from_ms());
-    query.to_ms = std::min(query.to_ms, observed_ms_);
+    query.to_ms = std::min(query.to_ms, newest_ms());
+    if (is_session()) query.to_ms = std::min(query.to_ms, add_ms(query.latest_start_ms, longest_session_ms_));
     if (query.from_ms > query.to_ms) return {1, 0};
     return query.by_time ? Segments{} : Segments{query.from_ms / segment_ms_, query.to_ms / segment_ms_};
+  }
+
+  [[nodiscard]] std::int64_t next_segment(std::int64_t segment, bool backward) const override {
+    const auto next = backward ? segments_.lower_bound(segment) : segments_.upper_bound(segment);
+    if (backward) return next == segments_.begin() ? -1 : *std::prev(next);
+    return next == segments_.end() ? kEndOfTimeMs : *next;
   }
 
   void bounds(const ByteQuery& query, std::int64_t segment, std::string& from, std::string& to) const override {
@@ -198,11 +253,14 @@ class SegmentedStore final : public StateStore {
   }
 
   const std::int64_t segment_ms_;
-  std::int64_t observed_ms_ = kNoTimeMs;
+  std::set<std::int64_t> segments_;  // that have rows. A watermark can leave them far apart
+  std::int64_t written_segment_ = -1;
+  std::int64_t longest_session_ms_ = 0;
   std::int64_t first_segment_ = 0;  // earlier ones have been dropped
   std::int64_t retain_from_ms_ = 0;
   std::int32_t sequence_ = 0;
   bool has_new_metadata_ = false;
+  bool is_restoring_ = true;
 };
 
 }  // namespace

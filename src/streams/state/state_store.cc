@@ -35,7 +35,11 @@ CacheEntry::Extra& extra_of(CacheEntry& entry) {
 
 StateStore::StateStore(const StoreDefinition& definition, std::string changelog_topic, ByteStore& rows,
                        TaskContext& task)
-    : definition_(definition), changelog_topic_(std::move(changelog_topic)), rows_(rows), task_(task) {}
+    : definition_(definition),
+      changelog_topic_(std::move(changelog_topic)),
+      rows_(rows),
+      task_(task),
+      time_limit_ms_(task.retention_time_ms) {}
 
 bool StateStore::matches(const StoreSignature& signature) const {
   return definition_.kind == signature.kind && *definition_.key.id == *signature.key &&
@@ -245,7 +249,11 @@ bool Cursor::load_page() {
     to_->clear();
     store_.bounds(query_, query_.backward ? segments_.last : segments_.first, *from_, *to_);
     has_segments_ = segments_.first < segments_.last;
-    if (has_segments_) query_.backward ? --segments_.last : ++segments_.first;
+    if (has_segments_) {
+      std::int64_t& segment = query_.backward ? segments_.last : segments_.first;
+      segment = store_.next_segment(segment, query_.backward);
+      has_segments_ = segments_.first <= segments_.last;
+    }
     if (!to_->empty() && *from_ >= *to_) return true;
   }
   constexpr std::size_t kMaxPageRows = 512;

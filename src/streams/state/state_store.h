@@ -2,6 +2,7 @@
 // other kinds derive from it and map their keys to rows. A row's value is its timestamp, then the serialized value.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -88,8 +89,13 @@ class StateStore : public RawStore {
   // Publishes all that is held back, and brings the backend up to date.
   virtual void flush();
 
-  // Of a window or session store: the latest start or end, respectively, from which it measures its retention.
-  [[nodiscard]] virtual std::int64_t observed_ms() const { return kNoTimeMs; }
+  // The time from which it measures its retention: the latest window start, session end or version, up to the limit.
+  [[nodiscard]] std::int64_t observed_ms() const { return std::min(newest_ms_, time_limit_ms_); }
+  // Sets that limit, and drops what has expired. A lower limit stops observed_ms(), but does not move it back.
+  void limit_time(std::int64_t limit_ms) {
+    time_limit_ms_ = std::max(limit_ms, observed_ms());
+    expire();
+  }
   // For a time index: keeps what has expired from `time_ms` on, because it has not been emitted.
   virtual void retain_from(std::int64_t /*time_ms*/) {}
   void make_read_only() { is_read_only_ = true; }
@@ -99,6 +105,9 @@ class StateStore : public RawStore {
   bool set_listener(std::function<void(const StoreUpdate&)> listener, bool needs_old_values);
   // Lets read_published() work. Before the first write.
   void keep_published_values() { needs_old_values_ = true; }
+  // Has its writer announce each update as a TableUpdate. Before the first write.
+  void track_updates() { tracks_updates_ = needs_old_values_ = true; }
+  [[nodiscard]] bool tracks_updates() const { return tracks_updates_; }
   // Like read(), but without the writes that the cache still holds back from the nodes downstream.
   [[nodiscard]] bool read_published(std::string_view key, Window at, StoredValue& out);
   [[nodiscard]] std::int64_t cache_bytes() const { return cache_ ? cache_->bytes() : 0; }
@@ -115,6 +124,10 @@ class StateStore : public RawStore {
 
   // How a query maps to rows: the segments it touches, its range in each, and whether a row found there matches.
   [[nodiscard]] virtual Segments segments(ByteQuery& /*query*/) const { return {}; }
+  // The nearest segment before or after this one that may have rows; -1 or kEndOfTimeMs if there is none.
+  [[nodiscard]] virtual std::int64_t next_segment(std::int64_t /*segment*/, bool backward) const {
+    return backward ? -1 : kEndOfTimeMs;
+  }
   virtual void bounds(const ByteQuery& query, std::int64_t segment, std::string& from, std::string& to) const;
   [[nodiscard]] virtual bool selects(const ByteQuery& /*query*/, const RowKey& /*key*/) const { return true; }
   // The result may view `buffer`.
@@ -122,6 +135,12 @@ class StateStore : public RawStore {
   virtual void log_row(std::string_view row, Bytes value, std::int64_t timestamp_ms) { log(row, value, timestamp_ms); }
   // Writes to the backend only.
   virtual void store_row(std::string_view row, Bytes value, std::int64_t timestamp_ms);
+
+  // Drops rows that have left the retention.
+  virtual void expire() {}
+
+  [[nodiscard]] std::int64_t newest_ms() const { return newest_ms_; }
+  void set_newest_ms(std::int64_t time_ms) { newest_ms_ = time_ms; }
 
   // Through the cache, if there is one.
   [[nodiscard]] bool read_row(std::string_view row, StoredValue& out);
@@ -146,7 +165,10 @@ class StateStore : public RawStore {
   std::unique_ptr<RecordCache> cache_;
   StoreCounts counts_;
   std::function<void(const StoreUpdate&)> listener_;
+  std::int64_t newest_ms_ = kNoTimeMs;
+  std::int64_t time_limit_ms_;
   bool needs_old_values_ = false;
+  bool tracks_updates_ = false;
   bool reads_published_ = false;
   bool is_read_only_ = false;
 };

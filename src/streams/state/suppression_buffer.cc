@@ -16,9 +16,17 @@ void SuppressionBuffer::account(const Entries::value_type& entry, int sign) {
   accounted_bytes_ += sign * entry.second.accounted_bytes;
   charged_bytes_ += bytes;
   if (bytes != 0) task().budget.charge(bytes);
-  if (task().config.stream_time_idle_ms < 0) return;
-  sign > 0 ? timestamps_.insert(entry.second.timestamp_ms)
-           : timestamps_.erase(timestamps_.find(entry.second.timestamp_ms));
+  if (!timestamps_) return;
+  sign > 0 ? timestamps_->insert(entry.second.timestamp_ms)
+           : timestamps_->erase(timestamps_->find(entry.second.timestamp_ms));
+}
+
+std::int64_t SuppressionBuffer::oldest_timestamp_ms() {
+  if (!timestamps_) {
+    timestamps_.emplace();
+    for (const auto& [key, entry] : entries_) timestamps_->insert(entry.timestamp_ms);
+  }
+  return timestamps_->empty() ? kEndOfTimeMs : *timestamps_->begin();
 }
 
 void SuppressionBuffer::mark_dirty(std::string_view key) {

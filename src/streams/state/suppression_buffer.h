@@ -31,10 +31,8 @@ class SuppressionBuffer final : public StateStore {
   [[nodiscard]] bool has_entry_until(std::int64_t time_ms) const {
     return !order_.empty() && order_.begin()->first <= time_ms;
   }
-  // Of the records, which need not be the time they are ordered by. Tracked only with stream.time.idle.ms.
-  [[nodiscard]] std::int64_t oldest_timestamp_ms() const {
-    return timestamps_.empty() ? kEndOfTimeMs : *timestamps_.begin();
-  }
+  // Of the records, which need not be the time they are ordered by. They are tracked from the first call on.
+  [[nodiscard]] std::int64_t oldest_timestamp_ms();
   [[nodiscard]] std::int64_t record_count() const { return static_cast<std::int64_t>(entries_.size()); }
   [[nodiscard]] std::int64_t accounted_bytes() const { return accounted_bytes_; }
 
@@ -57,7 +55,7 @@ class SuppressionBuffer final : public StateStore {
 
   Entries entries_;
   std::set<std::pair<std::int64_t, std::string_view>> order_;  // views the keys of entries_
-  std::multiset<std::int64_t> timestamps_;
+  std::optional<std::multiset<std::int64_t>> timestamps_;
   std::set<std::string, std::less<>> dirty_keys_;
   std::int64_t accounted_bytes_ = 0;
   std::int64_t charged_bytes_ = 0;

@@ -18,7 +18,8 @@ class VersionedStore final : public StateStore {
   VersionedStore(const StoreDefinition& definition, std::string topic, ByteStore& rows, TaskContext& task)
       : StateStore(definition, std::move(topic), rows, task) {
     if (std::string metadata; rows.get(kObservedKey, metadata)) {
-      stored_observed_ms_ = observed_ms_ = FieldReader(metadata).number<std::int64_t>();
+      stored_newest_ms_ = FieldReader(metadata).number<std::int64_t>();
+      set_newest_ms(stored_newest_ms_);
     }
   }
 
@@ -39,9 +40,10 @@ class VersionedStore final : public StateStore {
     // Nothing can be newer than a record that advances the observed time.
     StoredValue latest;
     const bool is_older =
-        timestamp_ms < observed_ms_ && find(key, kEndOfTimeMs, latest) && latest.timestamp_ms > timestamp_ms;
+        timestamp_ms < newest_ms() && find(key, kEndOfTimeMs, latest) && latest.timestamp_ms > timestamp_ms;
     if (!insert(key, value, timestamp_ms)) {
       task().drop(dropped::kExpired, definition().name);
+      task().report_late(dropped::kExpired.cause);
       return PutResult::kExpired;
     }
     if (is_older && is_compacted) {
@@ -53,13 +55,17 @@ class VersionedStore final : public StateStore {
 
   void restore(const ConsumerRecord& record) override {
     if (record.timestamp_ms < 0) fail_record("The record has no timestamp");
-    insert(record.key.text(), record.value, record.timestamp_ms);
+    if (insert(record.key.text(), record.value, record.timestamp_ms)) return;
+    // The writer accepted it under an earlier watermark, and it may be the key's latest version.
+    if (!task().config.has_compacted_changelogs) return;
+    put_version(record.key.text(), record.value, record.timestamp_ms);
+    drop_superseded(record.key.text(), record.timestamp_ms);
   }
 
   void flush() override {
-    if (std::exchange(stored_observed_ms_, observed_ms_) == observed_ms_) return;
+    if (std::exchange(stored_newest_ms_, newest_ms()) == newest_ms()) return;
     const Scratch metadata;
-    append_number(*metadata, observed_ms_);
+    append_number(*metadata, newest_ms());
     rows().put(kObservedKey, *metadata);
   }
 
@@ -79,7 +85,7 @@ class VersionedStore final : public StateStore {
     Scratch to;
   };
 
-  [[nodiscard]] std::int64_t history_from_ms() const { return subtract_ms(observed_ms_, definition().retention_ms); }
+  [[nodiscard]] std::int64_t history_from_ms() const { return subtract_ms(observed_ms(), definition().retention_ms); }
 
   bool find(std::string_view key, std::int64_t as_of_ms, StoredValue& out) {
     const Versions versions(key, as_of_ms);
@@ -93,23 +99,26 @@ class VersionedStore final : public StateStore {
     return is_found;
   }
 
-  bool insert(std::string_view key, Bytes value, std::int64_t timestamp_ms) {
-    if (timestamp_ms < history_from_ms()) return false;
-    observed_ms_ = std::max(observed_ms_, timestamp_ms);
+  void put_version(std::string_view key, Bytes value, std::int64_t timestamp_ms) {
     const Scratch bytes;
     bytes->assign(1, value.is_null() ? '\0' : '\1').append(value.text());
     rows().put(*Versions(key, timestamp_ms).from, *bytes);
-    append_number(bytes->assign(1, '\1'), timestamp_ms);
-    rows().put(bytes->append(key), {});
+  }
 
-    constexpr std::int64_t kMinExpiryIntervalMs = 1000;
-    if (history_from_ms() >= add_ms(expired_to_ms_, std::max(kMinExpiryIntervalMs, definition().retention_ms / 4))) {
-      expire();
-    }
+  bool insert(std::string_view key, Bytes value, std::int64_t timestamp_ms) {
+    if (timestamp_ms < history_from_ms()) return false;
+    set_newest_ms(std::max(newest_ms(), timestamp_ms));
+    put_version(key, value, timestamp_ms);
+    const Scratch entry;
+    append_number(entry->assign(1, '\1'), timestamp_ms);
+    rows().put(entry->append(key), {});
+    expire();
     return true;
   }
 
-  void expire() {
+  void expire() override {
+    constexpr std::int64_t kMinIntervalMs = 1000;
+    if (history_from_ms() < add_ms(expired_to_ms_, std::max(kMinIntervalMs, definition().retention_ms / 4))) return;
     std::string from(1, '\1');
     std::string to(1, '\1');
     append_number(from, expired_to_ms_);
@@ -135,8 +144,7 @@ class VersionedStore final : public StateStore {
     for (const std::string& row : rows().first_keys({*versions.from, *versions.to}, kKeysPerScan)) rows().remove(row);
   }
 
-  std::int64_t observed_ms_ = kNoTimeMs;
-  std::int64_t stored_observed_ms_ = kNoTimeMs;
+  std::int64_t stored_newest_ms_ = kNoTimeMs;
   std::int64_t expired_to_ms_ = 0;
 };
 

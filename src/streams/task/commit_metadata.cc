@@ -7,6 +7,7 @@
 
 #include <base/base64.h>
 
+#include "core/operator_times.h"
 #include "core/wire.h"
 
 namespace dohle::v1::streams::detail {
@@ -86,6 +87,24 @@ void decode_extension(FieldReader& fields, CommitMetadata& out) {
 }
 
 }  // namespace
+
+std::int64_t CommitMetadata::operator_time_ms(std::string_view name, std::int64_t default_ms) const {
+  return find_or(operator_times_ms, OperatorTimes::key_of(name), default_ms);
+}
+
+// Without a watermark, the changelog may by now have an outlier that this commit does not cover.
+std::int64_t CommitMetadata::retention_time_ms() const {
+  return std::min(partition_time_ms, operator_time_ms(kRetentionTime, kEndOfTimeMs));
+}
+
+std::optional<std::int64_t> retention_time_of(const Offsets& committed) {
+  std::optional<std::int64_t> time_ms;
+  for (const auto& [partition, offset] : committed) {
+    if (offset.metadata.empty()) continue;
+    time_ms = std::max(time_ms.value_or(-1), CommitMetadata::decode(offset.metadata).retention_time_ms());
+  }
+  return time_ms;
+}
 
 std::size_t CommitMetadata::max_operator_times() {
   constexpr std::size_t kFixedBytes = kJavaBytes + (1 + 16 + 8 + 2);

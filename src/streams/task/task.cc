@@ -37,6 +37,8 @@ Task::Task(std::shared_ptr<const TopologyPlan> plan, TaskId id, const TaskConfig
            const TaskEnvironment& environment)
     : plan_(std::move(plan)), context_(id, plan_->application_id, config, environment.collector, *environment.budget) {
   context_.handlers = &plan_->graph.handlers;
+  if (config.has_watermarks()) context_.retention_time_ms = environment.retention_time_ms;
+  has_upstream_ = environment.has_upstream && config.max_lag_ms != 0;
 }
 
 Task::~Task() { close(); }
@@ -73,6 +75,7 @@ std::size_t Task::add_input(std::size_t source, const std::string& topic) {
   Input& input = *inputs_.emplace_back(std::make_unique<Input>());
   input.topic = context_.intern(input_topics_.emplace_back(plan_->full_name(topic)));
   input.source = source;
+  input.is_own_topic = plan_->writes(*input.topic);
   if (!plan_->graph.nodes()[source].is_global && !plan_->graph.repartition_topics().contains(topic)) {
     input.default_timestamp = context_.config.default_timestamp;
   }
@@ -129,6 +132,12 @@ Result<> Task::restore(StateStore& store, std::span<const ConsumerRecord> record
   });
 }
 
+Result<> Task::limit_restore(std::int64_t retention_time_ms) {
+  return run([&] {
+    for (StateStore* store : stores_) store->limit_time(retention_time_ms);
+  });
+}
+
 void Task::create_nodes() {
   std::map<std::size_t, TaskNode*> by_index;
   for (const std::size_t index : node_indexes_) {
@@ -166,6 +175,7 @@ Result<> Task::start(std::int64_t now_ms, const Offsets& committed) {
       for (StateStore* store : stores_) store->enable_cache();
     }
     create_nodes();
+    start_time();
     const RawRecord initialization{.timestamp_ms = now_ms};
     const ScopedValue record(context_.record, &initialization);
     for (const auto& node : nodes_) {
@@ -219,6 +229,10 @@ void Task::add_records(std::size_t index, std::span<const ConsumerRecord> record
 void Task::set_position(std::size_t index, std::int64_t next_offset, std::int64_t lag) {
   Input& input = *inputs_[index];
   input.lag = lag;
+  if (lag == 0 && input.buffered == 0 && input.unconfirmed_ms != kNoTimeMs) {
+    advance_partition_time(input, std::exchange(input.unconfirmed_ms, kNoTimeMs));
+    context_.is_commit_needed = true;
+  }
   if (next_offset <= input.next_offset) return;
   // Transaction markers move the position without any record.
   if (input.next_offset >= 0 && input.buffered == 0) context_.is_commit_needed = true;
@@ -230,33 +244,41 @@ std::int64_t Task::next_offset(std::size_t index) const {
   return input.buffered > 0 ? input.batches.front().records.front().offset : input.next_offset;
 }
 
-// A failure is kept until it is the record's turn.
-void Task::read_head(Input& input) {
-  const ConsumerRecord& record = input.batches.front().records.front();
+// Returns the timestamp. `part` names what it was reading when it threw.
+std::int64_t Task::read_record(const Input& input, const ConsumerRecord& record, Box& key, Box& value,
+                               const char*& part) const {
   const SourceDefinition& source = plan_->graph.nodes()[input.source].source;
-  input.timestamp_ms = kNoTimeMs;
   const auto read = [&](const Codec& codec, bool is_key, Box& out) {
     if (!record.headers.empty() && read_with_schema_header(codec, record, is_key, out)) return;
     deserialize(codec, *input.topic, is_key ? record.key : record.value, out);
   };
-  const char* part = "key";
+  part = "key";
+  read(*source.key.codec, true, key);
+  part = "value";
+  read(*source.value.codec, false, value);
+  part = "timestamp";
+  if (source.timestamp_extractor) {
+    return source.timestamp_extractor({key.get(), value.get(), record.timestamp_ms, record.headers},
+                                      input.partition_time_ms);
+  }
+  if (input.default_timestamp == DefaultTimestamp::kWallClock) return context_.now_ms;
+  if (record.timestamp_ms >= 0) return record.timestamp_ms;
+  if (input.default_timestamp == DefaultTimestamp::kPartitionTimeOnInvalid && input.partition_time_ms >= 0) {
+    return input.partition_time_ms;
+  }
+  if (input.default_timestamp != DefaultTimestamp::kSkipInvalid) {
+    fail_record("It is negative; a timestamp extractor can replace it");
+  }
+  return kNoTimeMs;
+}
+
+// A failure is kept until it is the record's turn.
+void Task::read_head(Input& input) {
+  const ConsumerRecord& record = input.batches.front().records.front();
+  input.timestamp_ms = kNoTimeMs;
+  const char* part = "";
   try {
-    read(*source.key.codec, true, input.key);
-    part = "value";
-    read(*source.value.codec, false, input.value);
-    part = "timestamp";
-    if (source.timestamp_extractor) {
-      input.timestamp_ms = source.timestamp_extractor(
-          {input.key.get(), input.value.get(), record.timestamp_ms, record.headers}, input.partition_time_ms);
-    } else if (input.default_timestamp == DefaultTimestamp::kWallClock) {
-      input.timestamp_ms = context_.now_ms;
-    } else if (record.timestamp_ms >= 0) {
-      input.timestamp_ms = record.timestamp_ms;
-    } else if (input.default_timestamp == DefaultTimestamp::kPartitionTimeOnInvalid && input.partition_time_ms >= 0) {
-      input.timestamp_ms = input.partition_time_ms;
-    } else if (input.default_timestamp != DefaultTimestamp::kSkipInvalid) {
-      fail_record("It is negative; a timestamp extractor can replace it");
-    }
+    input.timestamp_ms = read_record(input, record, input.key, input.value, part);
   } catch (const TaskFailure& failure) {
     input.failure = failure.error;
     input.failure->message =
@@ -267,7 +289,10 @@ void Task::read_head(Input& input) {
   } catch (...) {
     input.error = fmt::format("invalid {}", part);
   }
-  ready_inputs_.push(input.timestamp_ms, &input);
+  // An outlier would hold up its input while the others run ahead.
+  const bool leaps = input.timestamp_ms > add_ms(input.partition_time_ms, context_.config.max_skew_ms);
+  input.verdict = leaps ? judge_head(input) : Verdict::kPlausible;
+  ready_inputs_.push(input.verdict == Verdict::kOutlier ? input.partition_time_ms : input.timestamp_ms, &input);
 }
 
 bool Task::is_ready() {
@@ -308,8 +333,7 @@ void Task::process_head(Input& input) {
       if (input.default_timestamp == DefaultTimestamp::kWallClock && !source.timestamp_extractor) {
         input.timestamp_ms = context_.now_ms;
       }
-      input.partition_time_ms = std::max(input.partition_time_ms, input.timestamp_ms);
-      context_.stream_time_ms = std::max(context_.stream_time_ms, input.timestamp_ms);
+      observe_head(input);
       std::vector<Header> buffer;
       auto headers = record.headers;
       if (!headers.empty()) headers = forwarded_headers(*source.key.codec, *source.value.codec, record, buffer);
@@ -334,7 +358,8 @@ Result<std::size_t> Task::process(std::int64_t now_ms, std::size_t max_records) 
       context_.is_commit_needed = true;
       process_head(*ready_inputs_.pop());
       ++count;
-      if (resources_.by_stream_time.is_due(stream_time_ms())) resources_.by_stream_time.run(context_, stream_time_ms());
+      if (context_.watermark_ms != kEndOfTimeMs && next_watermark_ms() == kEndOfTimeMs) apply_watermark();
+      punctuate_stream_time();
       if (context_.cache_bytes > cache_share_) shrink_caches();
     }
   });
@@ -349,6 +374,7 @@ Result<> Task::punctuate(std::int64_t now_ms) {
     if (!context_.is_running) return;
     context_.now_ms = now_ms;
     if (resources_.by_wall_clock.is_due(now_ms)) resources_.by_wall_clock.run(context_, now_ms);
+    if (is_watermark_due()) apply_watermark();
     if (context_.config.stream_time_idle_ms >= 0) advance_if_idle();
     cache_share_ = context_.budget.cache_share();
     shrink_caches();
@@ -363,32 +389,6 @@ Result<> Task::emit_deferred(std::int64_t now_ms) {
       if (node->built_in() != nullptr) context_.guard(node->name(), [&] { node->built_in()->emit_deferred(); });
     }
   });
-}
-
-// Idle means caught up, so a broker that cannot be reached does not close any window.
-void Task::advance_if_idle() {
-  if (!std::ranges::all_of(inputs_, [](const auto& input) { return input->buffered == 0 && input->lag == 0; })) {
-    last_input_ms_ = context_.now_ms;
-    return;
-  }
-  const std::int64_t idle_ms = subtract_ms(std::min(context_.now_ms, caught_up_ms_), last_input_ms_);
-  if (stream_time_ms() < 0 || idle_ms <= 0 || idle_ms < context_.config.stream_time_idle_ms) return;
-  const RawRecord tick{.timestamp_ms = std::min(add_ms(stream_time_ms(), idle_ms), held_upstream_ms_)};
-  const ScopedValue record(context_.record, &tick);
-  // Time does not overtake a record that waits in a buffer further up. Parents come before their children.
-  std::vector<std::int64_t> passed_ms(plan_->graph.nodes().size());  // the time that each node lets through
-  for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    std::int64_t time_ms = tick.timestamp_ms;
-    for (const std::size_t parent : plan_->graph.nodes()[node_indexes_[i]].parents) {
-      time_ms = std::min(time_ms, passed_ms[parent]);
-    }
-    if (Operator* built_in = nodes_[i]->built_in()) {
-      flush_caches();  // a window must not close downstream while its last update waits in a cache
-      context_.guard(nodes_[i]->name(), [&] { built_in->advance_time(time_ms); });
-      time_ms = std::min(time_ms, built_in->held_time_ms());
-    }
-    passed_ms[node_indexes_[i]] = time_ms;
-  }
 }
 
 void Task::shrink_caches() {
@@ -407,9 +407,10 @@ void Task::flush_caches() {
 
 Result<> Task::flush() {
   return run([&] {
+    if (context_.is_running && context_.watermark_ms != kEndOfTimeMs) apply_watermark();
     flush_caches();
     for (StateStore* store : stores_) store->flush();
-    if (context_.config.stream_time_idle_ms < 0) return;
+    if (!reports_held_time_) return;
     held_time_ms_ = kEndOfTimeMs;
     for (const auto& node : nodes_) {
       if (node->built_in() != nullptr) held_time_ms_ = std::min(held_time_ms_, node->built_in()->held_time_ms());

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -27,6 +28,8 @@ struct TaskEnvironment {
   StateBackend* global_backend = nullptr;  // the `backend` of the global task; needed if there are global stores
   RecordCollector* collector = nullptr;    // null for the global task; a standby may get it later
   MemoryBudget* budget = nullptr;
+  bool has_upstream = false;                      // it reads the results of other tasks, and needs add_watermark()
+  std::int64_t retention_time_ms = kEndOfTimeMs;  // see limit_restore()
 };
 
 class Task {
@@ -51,6 +54,8 @@ class Task {
 
   // Applies changelog records. Only before start().
   [[nodiscard]] Result<> restore(StateStore& store, std::span<const ConsumerRecord> records);
+  // Lets a restore drop what the stores no longer retain at this committed time. Only before start().
+  [[nodiscard]] Result<> limit_restore(std::int64_t retention_time_ms);
   // Adds times that were committed with other inputs than the present ones. Only before start().
   void restore_times(const OperatorTimes::Values& times_ms) { context_.operator_times.restore(times_ms); }
   // Creates the processors. `committed` may hold other partitions too.
@@ -68,6 +73,10 @@ class Task {
     caught_up_ms_ = time_ms;
     held_upstream_ms_ = held_time_ms;
   }
+  // From these offsets on, by input, no record is older than `time_ms` unless it was in its source partition too.
+  void add_watermark(std::int64_t time_ms, std::vector<std::int64_t> offsets);
+  // Whether a store or punctuator depends on stream time.
+  [[nodiscard]] bool uses_stream_time() const { return timed_nodes_end_ > 0 || has_punctuators(); }
   // Both are committed with the offsets.
   void set_topic_id(std::size_t input, dohle::Uuid id) { inputs_[input]->topic_id = id; }
   void set_summary(TopologySummary summary) { summary_ = std::move(summary); }
@@ -78,7 +87,8 @@ class Task {
   // Processes up to `max_records`, each followed by due stream-time punctuation, and returns how many. Stops early
   // if it has to wait for an input, or if a processor asks for a commit.
   [[nodiscard]] Result<std::size_t> process(std::int64_t now_ms, std::size_t max_records);
-  // Runs wall-clock punctuation, and closes windows if the task is idle. Call it regularly, also without input.
+  // Runs wall-clock punctuation, and closes windows if a watermark has been reached or the task is idle. Call it
+  // regularly, also without input.
   [[nodiscard]] Result<> punctuate(std::int64_t now_ms);
   // Emits closed windows and unmatched records that a limit on the rate of checks has kept back. Java, and so the test
   // driver, leave them until the next record, which may never come.
@@ -97,6 +107,10 @@ class Task {
   void close();
 
   [[nodiscard]] std::int64_t stream_time_ms() const { return context_.stream_time_ms; }
+  // How far the watermark trails it; 0 before the first one.
+  [[nodiscard]] std::int64_t stream_time_lag_ms() const {
+    return context_.watermark_ms < 0 ? 0 : stream_time_ms() - context_.settled_time_ms();
+  }
   [[nodiscard]] const TaskMetrics& metrics() const { return context_.metrics; }
 
  private:
@@ -104,6 +118,12 @@ class Task {
     std::span<const ConsumerRecord> records;
     std::shared_ptr<const void> owner;
   };
+  struct Watermark {
+    std::int64_t time_ms;
+    std::vector<std::int64_t> offsets;
+  };
+  // What the next records of its partition say about a timestamp.
+  enum class Verdict : std::uint8_t { kPlausible, kUnconfirmed, kOutlier };
   struct Input {
     const std::string* topic = nullptr;
     std::size_t source = 0;  // index of its node in the graph
@@ -115,11 +135,15 @@ class Task {
     Box key;
     Box value;
     std::int64_t timestamp_ms = kNoTimeMs;  // negative: to be skipped
+    Verdict verdict = Verdict::kPlausible;
     std::optional<std::string> error;
     std::optional<Error> failure;  // of a serde, for which the record is not at fault
 
     dohle::Uuid topic_id;
-    std::int64_t partition_time_ms = kNoTimeMs;
+    bool is_own_topic = false;                   // the application writes it, so its timestamps are in no order
+    std::int64_t partition_time_ms = kNoTimeMs;  // without outliers
+    std::int64_t unconfirmed_ms = kNoTimeMs;     // of the last record, if its successors had not been fetched
+    bool follows_future_record = false;
     std::int64_t next_offset = -1;
     std::int32_t leader_epoch = -1;
     std::int64_t lag = -1;
@@ -134,10 +158,28 @@ class Task {
   void create_nodes();
   void warn_about_commit_size() const;
   void read_head(Input& input);
+  [[nodiscard]] std::int64_t read_record(const Input& input, const ConsumerRecord& record, Box& key, Box& value,
+                                         const char*& part) const;
   [[nodiscard]] bool is_ready();
   void process_head(Input& input);
   void shrink_caches();
   void flush_caches();
+
+  // Stream time: task_time.cc.
+  void start_time();
+  [[nodiscard]] bool has_punctuators() const { return resources_.by_stream_time.next_ms() != kEndOfTimeMs; }
+  [[nodiscard]] bool is_future(std::int64_t time_ms) const;
+  [[nodiscard]] Verdict judge_head(const Input& input) const;
+  void observe_head(Input& input);
+  void advance_partition_time(Input& input, std::int64_t time_ms);
+  void hold_time();
+  [[nodiscard]] std::int64_t oldest_allowed_watermark_ms() const;
+  [[nodiscard]] std::int64_t next_watermark_ms() const;
+  [[nodiscard]] bool is_watermark_due();
+  void apply_watermark();
+  void propagate_time(std::int64_t time_ms, std::int64_t floor_ms,
+                      const std::function<void(TaskNode&, const NodeDefinition&, std::int64_t)>& apply);
+  void punctuate_stream_time();
   void advance_if_idle();
 
   std::shared_ptr<const TopologyPlan> plan_;
@@ -156,6 +198,17 @@ class Task {
   std::int64_t caught_up_ms_ = kEndOfTimeMs;
   std::int64_t held_upstream_ms_ = kEndOfTimeMs;
   std::int64_t held_time_ms_ = kEndOfTimeMs;  // as of the last flush()
+  bool reports_held_time_ = false;
+  bool has_upstream_ = false;
+  std::size_t timed_nodes_end_ = 0;   // after the last node with a timed store
+  std::deque<Watermark> watermarks_;  // not reached yet
+  std::int64_t upstream_time_ms_ = kEndOfTimeMs;
+  std::int64_t watermark_records_ = 0;   // processed when the watermark was last applied
+  std::int64_t outlier_warning_ms_ = 0;  // wall clock, before which none is logged
+  // Operator times, if the task has watermarks.
+  std::int64_t* outlier_ms_ = nullptr;
+  std::int64_t* committed_watermark_ms_ = nullptr;
+  std::int64_t* retention_time_ms_ = nullptr;
   std::optional<Error> failure_;
 };
 

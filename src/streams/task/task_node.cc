@@ -102,7 +102,7 @@ Cancellable TaskNode::add_schedule(std::int64_t interval_ms, PunctuationType typ
     fail_record("A punctuation needs an interval of at least 1 ms, and a start that is not negative");
   }
   const bool by_stream_time = type == PunctuationType::kStreamTime;
-  const std::int64_t time_ms = by_stream_time ? task_.stream_time_ms : task_.now_ms;
+  const std::int64_t time_ms = by_stream_time ? task_.settled_time_ms() : task_.now_ms;
   std::int64_t first_ms = start_ms.value_or(by_stream_time ? 0 : add_ms(time_ms, interval_ms));
   // A task that starts with a stream time has run the punctuations up to it before its last commit.
   const bool has_run = by_stream_time && !task_.is_running && first_ms <= time_ms;

@@ -1,6 +1,7 @@
 // A node of a running task, and the base class of the library's own processors.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -71,6 +72,10 @@ class TaskNode final : public RawContext {
   // A store that the topology has connected to this node.
   [[nodiscard]] StateStore& store(std::string_view name) const { return *resources_.stores.find(name)->second; }
 
+  // The task's watermark, or the oldest timestamp that a node upstream holds back if that is earlier.
+  [[nodiscard]] std::int64_t watermark_ms() const { return watermark_ms_; }
+  void set_watermark_ms(std::int64_t time_ms) { watermark_ms_ = time_ms; }
+
   void forward(const RawRecord& record) {
     if (!processor_) record_latency(record);
     const ScopedValue current(task_.record, &record);
@@ -116,8 +121,35 @@ class TaskNode final : public RawContext {
   TaskResources& resources_;
   RecentValues& latency_;
   std::vector<TaskNode*> children_;
+  std::int64_t watermark_ms_ = kEndOfTimeMs;
 };
 
+// The stream time of an operator: the latest timestamp that has reached it, as far as its watermark allows. It is
+// committed, and never moves back.
+class OperatorClock {
+ public:
+  // See OperatorTimes::claim().
+  void open(TaskContext& task, const std::string& name, std::int64_t default_ms) {
+    latest_ms_ = time_ms_ = &task.operator_times.claim(name, default_ms);
+    if (task.config.has_watermarks()) latest_ms_ = &task.operator_times.claim(name + " latest", *time_ms_);
+  }
+
+  [[nodiscard]] std::int64_t time_ms() const { return *time_ms_; }
+  void observe(std::int64_t timestamp_ms, std::int64_t watermark_ms) {
+    *latest_ms_ = std::max(*latest_ms_, timestamp_ms);
+    *time_ms_ = std::max(*time_ms_, std::min(*latest_ms_, watermark_ms));
+  }
+  // Catches up with the watermark, and moves on to `time_ms` regardless of it.
+  void advance(std::int64_t time_ms, std::int64_t watermark_ms) {
+    *time_ms_ = std::max({*time_ms_, time_ms, std::min(*latest_ms_, watermark_ms)});
+  }
+
+ private:
+  std::int64_t* time_ms_ = nullptr;
+  std::int64_t* latest_ms_ = nullptr;
+};
+
+// The task calls advance_time() with the idle time, or with kNoTimeMs when only the watermark has advanced.
 class Operator : public RawProcessor {
  public:
   void attach(RawContext& context) final {
@@ -125,7 +157,7 @@ class Operator : public RawProcessor {
     init();
     node_->built_in_ = this;
   }
-  // The oldest timestamp of what it holds back until time advances. Called only with stream.time.idle.ms.
+  // The oldest timestamp of what it holds back until time advances.
   [[nodiscard]] virtual std::int64_t held_time_ms() const { return kEndOfTimeMs; }
   // Emits what only a limit on the rate of checks has kept back, if that limit allows it now.
   virtual void emit_deferred() {}

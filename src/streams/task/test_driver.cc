@@ -11,6 +11,7 @@
 
 #include <base/collections.h>
 
+#include "task/commit_metadata.h"
 #include "task/task.h"
 
 namespace dohle::v1::streams {
@@ -61,7 +62,8 @@ class TestDriverCore final : public RecordCollector {
     const Offsets committed = task_ ? task_->committable_offsets() : Offsets();
     task_.reset();
     backend_ = make_memory_backend(budget_);
-    STREAMS_ASSIGN(task_, open_task(false, {backend_.get(), global_backend_.get(), this, &budget_}));
+    STREAMS_ASSIGN(task_, open_task(false, {backend_.get(), global_backend_.get(), this, &budget_, false,
+                                            retention_time_of(committed).value_or(kEndOfTimeMs)}));
     for (const std::string& topic : std::exchange(matched_topics_, {})) {
       STREAMS_TRY(match_patterns(topic));
     }

@@ -38,7 +38,6 @@ class Generator {
   struct Table {
     int id = 0;
     std::int64_t history_ms = -1;
-    bool has_exact_old_values = true;
   };
 
   int below(std::size_t bound) { return static_cast<int>(mix_hash(state_ += 0x632be59bd9b4e019ULL) % bound); }
@@ -166,10 +165,10 @@ class Generator {
     return true;
   }
 
-  void finish_aggregate(int id, bool is_cogroup, bool is_reduce) {
+  void finish_aggregate(int id, bool is_cogroup) {
     const bool is_windowed = put_windows(is_cogroup);
     const std::int64_t history_ms = materialize(!is_windowed);
-    if (!is_windowed) return tables_.push_back({id, history_ms, is_reduce});
+    if (!is_windowed) return tables_.push_back({id, history_ms});
     if (!is_convergent()) streams_.push_back(id);
   }
 
@@ -177,7 +176,7 @@ class Generator {
     const int group = add_group(any(streams_), false);
     for (int count = chance(20) ? 2 : 1; count > 0; --count) {
       const std::string word = one_of({"count", "reduce", "aggregate"});
-      finish_aggregate(begin(word, group), false, word == "reduce");
+      finish_aggregate(begin(word, group), false);
     }
   }
 
@@ -187,7 +186,7 @@ class Generator {
     const int second = add_group(other_stream(), true);
     const int id = begin("cogroup", first);
     put("other", second);
-    finish_aggregate(id, true, false);
+    finish_aggregate(id, true);
   }
 
   void add_table_operator() {
@@ -211,7 +210,6 @@ class Generator {
 
   void add_regrouping() {
     const Table table = any(tables_);
-    if (is_convergent() && !table.has_exact_old_values) return;
     const int group = begin("table_group_by", table.id);
     for (int count = chance(20) ? 2 : 1; count > 0; --count) {
       const char* word = is_convergent() ? "table_count" : one_of({"table_count", "table_reduce", "table_aggregate"});
@@ -222,15 +220,13 @@ class Generator {
     }
   }
 
-  // As in Java, two joins do not always converge: that of a table with itself, whose sides see each other's new value,
-  // and the inner foreign-key join, when a row's next change overtakes a response.
   void add_table_join(bool is_by_key) {
     const Table left = any(tables_);
-    const Table right = is_convergent() && is_by_key ? add_table() : other_table();
+    const Table right = other_table();
     const int id = begin(is_by_key ? "table_join" : "foreign_key_join", left.id);
     use("other", right.id);
-    put("kind", is_by_key ? one_of({"inner", "left", "outer"}) : one_of({is_convergent() ? "left" : "inner", "left"}));
-    tables_.push_back({id, materialize(true), !is_by_key || left.has_exact_old_values});
+    put("kind", is_by_key ? one_of({"inner", "left", "outer"}) : one_of({"inner", "left"}));
+    tables_.push_back({id, materialize(true)});
   }
 
   void add_stream_join() {

@@ -104,7 +104,8 @@ std::vector<Case> parse_cases(std::string_view text) {
 std::string transcript(const Case& lines) {
   std::string text = "case " + lines[0].text("seed") + "\n";
   const Topology topology = build_case(lines);
-  const Settings settings = settings_of(lines, 0);
+  Settings settings = settings_of(lines, 0);
+  settings["__repeat.java.faults__"] = "true";
   Result<TopologyTestDriver> driver = TopologyTestDriver::open(topology, settings);
   if (!driver) return text + "invalid\n";
   text += topology.describe() + internal_topics(topology, settings);

@@ -1,6 +1,7 @@
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Properties;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
@@ -10,7 +11,7 @@ import org.apache.kafka.streams.kstream.JoinWindows;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
 
-/** Peer BOOTSTRAP STATE_DIR APPLICATION_ID: the word count or join.cc in Java. Prints how many active tasks it has. */
+/** Peer BOOTSTRAP STATE_DIR APPLICATION_ID: the word count, join.cc or half of minutes.cc. Prints its number of active tasks. */
 public class Peer {
   public static void main(String[] arguments) throws InterruptedException {
     StreamsBuilder words = new StreamsBuilder();
@@ -27,7 +28,11 @@ public class Peer {
         .join(join.<String, String>table("notes"), (paid, note) -> paid + "+" + note)
         .to("paid-orders");
 
-    KafkaStreams streams = start(arguments[2].equals("join") ? join : words, arguments[2], arguments);
+    StreamsBuilder minutes = new StreamsBuilder();
+    minutes.<String, String>stream("clicks").selectKey((key, page) -> page).to("minutes-pages-repartition");
+
+    StreamsBuilder chosen = Map.of("join", join, "minutes", minutes).getOrDefault(arguments[2], words);
+    KafkaStreams streams = start(chosen, arguments[2], arguments);
     while (true) {
       System.out.println("tasks " + tasks(streams));
       Thread.sleep(500);

@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import re
 import threading
+import time
 
 from confluent_kafka import Producer
 from deployment.clients import Clients
@@ -42,6 +43,12 @@ class Applications(Clients):
             self._producer.produce(topic, value, key)
         assert self._producer.flush(WAIT_S) == 0
 
+    def write_timed(self, topic, records):
+        """Each record is a partition, a timestamp and a value."""
+        for partition, time_ms, value in records:
+            self._producer.produce(topic, value, 'key', partition, timestamp=time_ms)
+        assert self._producer.flush(WAIT_S) == 0
+
     def lines(self, topic):
         return [f'{record.key().decode()} {record.value().decode()}' for record in self.read(topic)]
 
@@ -53,6 +60,31 @@ class Applications(Clients):
 def wait_until_running(*instances):
     for instance in instances:
         instance.wait_until(lambda: re.findall(r'(?m)^[A-Z_]+$', instance.log)[-1:] == ['RUNNING'])
+
+
+class Clicks:
+    """The input of minutes.cc, a week old, and the counts that must result. The last of its partitions stays empty."""
+
+    DAY_MS = 86_400_000
+
+    def __init__(self, apps):
+        self._apps = apps
+        apps.create_topic('clicks', 4)
+        apps.create_topic('minutes')
+        self.start_ms = int(time.time()) // 60 * 60_000 - 7 * self.DAY_MS
+        self._expected = collections.Counter()
+
+    def feed(self, partition, seconds):
+        records = [(partition, self.start_ms + second * 1000, f'page{second % 7}') for second in seconds]
+        self._apps.write_timed('clicks', records)
+        self._expected.update(f'{page}@{time_ms // 60_000 * 60_000}' for _, time_ms, page in records)
+
+    def close_windows(self):
+        self._apps.write_timed('clicks', [(0, self.start_ms + self.DAY_MS, f'page{page}') for page in range(7)])
+
+    def wait_for_final_counts(self):
+        expected = sorted(f'{window} {count}' for window, count in self._expected.items())
+        eventually(lambda: sorted(self._apps.lines('minutes')), lambda lines: lines == expected)
 
 
 class Words:

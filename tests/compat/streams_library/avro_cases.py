@@ -70,7 +70,7 @@ class Generator(random.Random):
             return format(decimal.Decimal(f'{self.choice("+-")}{digits}e-{scale}'), 'f')
 
         schema = {**base, 'logicalType': 'decimal', 'precision': precision, 'scale': scale}
-        return leaf(schema, 'dohle::streams::Decimal', draw, decimal.Decimal)
+        return leaf(schema, 'dohle::Decimal', draw, decimal.Decimal)
 
     def enum(self):
         name, symbols = next(self.names), self.shuffled('ABCDE')

@@ -119,7 +119,8 @@ def through_connect(worker, records, source, target, file):
 def test_codecs_match_apache_avro(broker, worker, library, tmp_path, seed):
     generator = Generator(seed)
     case = generator.root(depth=seed % 4)
-    includes = [f'#include <{name}>' for name in ('iostream', 'stdexcept', 'dohle/streams/registry_serde.h')]
+    headers = ('iostream', 'stdexcept', 'dohle/decimal.h', 'dohle/streams/registry_serde.h')
+    includes = [f'#include <{name}>' for name in headers]
     source = tmp_path / f'avro{seed}.cc'
     source.write_text('\n'.join([*includes, *generator.declarations, f'using Root = {case.cpp};', MAIN]))
     writer, reader = (avro.schema.parse(json.dumps(schema)) for schema in (case.writer, case.reader))

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from fixtures import JAVA, eventually, jars
 
-from .applications import Words
+from .applications import Clicks, Words
 
 pytestmark = [pytest.mark.long, pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
@@ -40,6 +40,22 @@ def test_word_count_moves_to_java_and_back(apps):
         java.kill()
     words.wait_for_exact_counts()
     assert ours.stop() == 0
+
+
+def test_windows_wait_for_the_input_that_java_has_left(apps):
+    """Java repartitions a backlog in which one partition is far ahead. Only its commits show where the others are."""
+    clicks = Clicks(apps)
+    repartition = apps.create_topic('minutes-pages-repartition', 4)
+    clicks.feed(0, range(3600))
+    clicks.feed(1, range(600))
+    java = start_java(apps, 'minutes')
+    eventually(lambda: len(apps.read(repartition)) == 4200)
+    java.kill()
+    clicks.feed(1, range(600, 3600))
+    clicks.feed(2, range(3600))
+    clicks.close_windows()
+    apps.start('ours', 'minutes')
+    clicks.wait_for_final_counts()
 
 
 def test_joins_move_to_java_and_back(apps):

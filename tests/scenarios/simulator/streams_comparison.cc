@@ -57,12 +57,14 @@ class StreamsComparison final : public ClientProgram {
     applications_.push_back(make_application("disturbed", arguments().draw_int(random(), "instances", "2..3")));
     co_await create_topics(applications_[0].sources);
     for (const Application& application : applications_) co_await create_topics(application.outputs);
+    client::Producer producer(cluster, {});
+    co_await send(producer, workload_->backlog());
     runtime::Gate disturbing;
     for (const Application& application : applications_) {
       for (const auto& instance : application.instances) instance->start();
     }
     for (const auto& instance : applications_[1].instances) runtime::spawn(disturb(*instance, disturbing.enter()));
-    co_await feed(cluster);
+    co_await feed(producer);
     co_await disturbing.wait_empty();
     co_await await_processing();
     co_await runtime::sleep_for(from_seconds(workload_->settle_seconds));
@@ -124,9 +126,8 @@ class StreamsComparison final : public ClientProgram {
     DOHLE_CHECK((co_await admin_->call(std::move(request))).has_value());
   }
 
-  runtime::Task<void> feed(client::Cluster& cluster) {
+  runtime::Task<void> feed(client::Producer& producer) {
     constexpr std::int64_t kMinRecords = 200;
-    client::Producer producer(cluster, {});
     while (!finishing() || answers() < kMinRecords) {
       co_await send(producer, workload_->next_input(wall_ms()));
       if (workload_->is_lock_step) {
@@ -144,12 +145,12 @@ class StreamsComparison final : public ClientProgram {
       return text ? std::optional(as_bytes(*text)) : std::nullopt;
     };
     for (const StreamsInput& record : records) {
-      const auto taken =
-          co_await producer.send({record.topic, {}, record.timestamp_ms, view(record.key), view(record.value), {}},
-                                 [this](const auto& stored) {
-                                   DOHLE_CHECK(stored.has_value());
-                                   note_answer("fed", sim::Json().field("o", stored->offset));
-                                 });
+      const auto taken = co_await producer.send(
+          {record.topic, record.partition, record.timestamp_ms, view(record.key), view(record.value), {}},
+          [this](const auto& stored) {
+            DOHLE_CHECK(stored.has_value());
+            note_answer("fed", sim::Json().field("o", stored->offset));
+          });
       DOHLE_CHECK(taken.has_value());
     }
     co_await producer.flush();

@@ -39,6 +39,7 @@ class DrawnTopology final : public StreamsWorkload {
     comparison = is_cached ? "table" : "sequence";
     is_lock_step = true;
     settings = {{"processing.guarantee", "exactly_once_v2"}, {"statestore.cache.max.bytes", is_cached ? "3000" : "0"}};
+    settings["stream.time.max.lag.ms"] = "0";  // with a watermark, timing decides which records are late
   }
 
   [[nodiscard]] dsl::Topology topology(const std::string& prefix) const override {
@@ -115,10 +116,11 @@ class CountingTopology final : public StreamsWorkload {
     if (!is_idle && !holds && (emit_ == "table" || emit_ == "update")) partitions = 3;
     const bool is_exactly_once = random.below(is_idle ? 2 : 5) == 0;
     comparison = is_exactly_once ? "table" : "at_least";
-    settle_seconds = is_idle ? 25 : 4;
+    settle_seconds = is_idle ? 25 : 12;
     settings = {{"processing.guarantee", is_exactly_once ? "exactly_once_v2" : "at_least_once"},
                 {"commit.interval.ms", is_exactly_once ? "200" : one_of({"300", "2000"})},
                 {"statestore.cache.max.bytes", one_of({"0", "2000", "1000000"})}};
+    if (!is_idle) settings["stream.time.max.skew.ms"] = "-1";  // the last input is from the future
     if (is_idle) settings["stream.time.idle.ms"] = is_slow ? "1000" : one_of({"200", "1000"});
     description = fmt::format("steps [{}] of {} ms, emit {}, {} partitions, {}", fmt::join(steps_, " "), hold_.count(),
                               emit_, partitions, settings);
@@ -243,6 +245,7 @@ class LateRecords final : public StreamsWorkload {
     description = "late records";
     comparison = "sequence";
     settings = {{"processing.guarantee", "exactly_once_v2"}, {"statestore.cache.max.bytes", "0"}};
+    settings["stream.time.max.skew.ms"] = "-1";  // the late records would outvote the others
   }
 
   [[nodiscard]] dsl::Topology topology(const std::string& prefix) const override {
@@ -274,6 +277,7 @@ std::unique_ptr<StreamsWorkload> draw_streams_workload(const std::string& kind, 
                                                        std::int64_t wall_ms) {
   if (kind == "exact") return std::make_unique<DrawnTopology>(random, wall_ms);
   if (kind == "cached") return std::make_unique<CachedCount>(random);
+  if (kind == "ordered") return draw_ordered_workload(random, wall_ms);
   if (kind == "late") return std::make_unique<LateRecords>(random);
   return std::make_unique<CountingTopology>(random, kind == "idle" || kind == "held", kind == "held");
 }

@@ -19,6 +19,7 @@ struct StreamsInput {
   std::optional<std::string> key;
   std::optional<std::string> value;
   std::int64_t timestamp_ms = 0;
+  std::optional<std::int32_t> partition = {};  // by default that of the key
 };
 
 class StreamsWorkload {
@@ -29,6 +30,8 @@ class StreamsWorkload {
   [[nodiscard]] virtual v1::streams::Topology topology(const std::string& prefix) const = 0;
   // The next records, all for one topic.
   [[nodiscard]] virtual std::vector<StreamsInput> next_input(std::int64_t wall_ms) = 0;
+  // What the topics hold before the applications start.
+  [[nodiscard]] virtual std::vector<StreamsInput> backlog() { return {}; }
   // What follows all other input, to close its windows.
   [[nodiscard]] virtual std::vector<StreamsInput> last_input(std::int64_t /*wall_ms*/) { return {}; }
 
@@ -50,7 +53,10 @@ class StreamsWorkload {
 //   idle    the same, with windows that only stream.time.idle.ms closes
 //   cached  one count with a cache, with at_least_once
 //   late    one windowed count with many late records, with exactly_once_v2
+//   ordered joins and windows behind repartition topics, on partitions that are each in the order of time
 [[nodiscard]] std::unique_ptr<StreamsWorkload> draw_streams_workload(const std::string& kind, runtime::Random& random,
                                                                      std::int64_t wall_ms);
+// The kind `ordered`.
+[[nodiscard]] std::unique_ptr<StreamsWorkload> draw_ordered_workload(runtime::Random& random, std::int64_t wall_ms);
 
 }  // namespace dohle::scenarios
