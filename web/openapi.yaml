@@ -885,7 +885,7 @@ components:
       description: There is one for each kind and cause.
       type: object
       properties:
-        kind: { type: string, enum: [cluster_unreachable, broker_down, broker_unresponsive, log_dir_offline, node_unhealthy, node_degraded, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_min_isr_partitions, under_replicated_partitions, hanging_transactions, records_truncated, stuck_partitions, groups_behind, stopped_groups, offsets_beyond_end, failed_connectors, blocked_connectors, connectors_behind, connector_warnings, connect_unreachable, uploads_blocked, deletions_blocked, remote_reads_failing, registry_down, worker_down, mirror_unhealthy, backup_unhealthy, failing_clients, failing_logins, unread_records_deleted] }
+        kind: { type: string, enum: [cluster_unreachable, broker_down, broker_unresponsive, log_dir_offline, node_unhealthy, node_degraded, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_min_isr_partitions, under_replicated_partitions, hanging_transactions, records_truncated, stuck_partitions, groups_behind, stopped_groups, offsets_beyond_end, failed_connectors, blocked_connectors, connectors_behind, connector_warnings, connect_unreachable, uploads_blocked, deletions_blocked, remote_reads_failing, registry_down, worker_down, mirror_unhealthy, backup_unhealthy, failing_clients, failing_logins, unread_records_deleted, late_records_dropped] }
         cause: { type: [string, 'null'], description: 'Of a symptom, the kind of the problem that explains it. That problem has no cause.' }
         details: { type: array, items: { type: string } }
         critical: { type: boolean }

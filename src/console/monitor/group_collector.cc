@@ -133,7 +133,9 @@ void read_group(const GroupIn<protocol::OffsetFetchRequest>& fetched, GroupState
   for (const auto& topic : fetched.topics) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code != 0 || partition.committed_offset < 0) continue;
-      group.offsets[{topic.name.str(), partition.partition_index}].committed = partition.committed_offset;
+      GroupOffset& offset = group.offsets[{topic.name.str(), partition.partition_index}];
+      offset.committed = partition.committed_offset;
+      if (partition.metadata) offset.late = StreamsLateRecords::parse(partition.metadata->get());
     }
   }
 }

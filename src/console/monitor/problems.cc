@@ -214,6 +214,11 @@ class ProblemFinder {
       add("stopped_groups", commit_failure_, false, id);
     }
     for (const auto& [partition, offset] : group.offsets) {
+      constexpr std::int64_t kLateReportMs = 86'400'000;
+      if (offset.late.count > 0 && offset.late.last_drop_ms > snapshot_->time_ms - kLateReportMs) {
+        add("late_records_dropped", {}, false, id,
+            fmt::format("{}: {}-{}: {} records", id, partition.topic, partition.partition, offset.late.count));
+      }
       if (offset.deleted_unread == 0) continue;
       add("unread_records_deleted", {}, group.had_members, id,
           fmt::format("{}: {}-{}: {} offsets", id, partition.topic, partition.partition, offset.deleted_unread));

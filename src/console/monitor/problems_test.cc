@@ -213,6 +213,17 @@ TEST(ProblemsTest, GroupThatLostItsMembersIsReportedOnceRecordsWait) {
   EXPECT_THAT(with(false, kWarningMs + 1), IsEmpty());
 }
 
+TEST(ProblemsTest, LateRecordsOfStreamsAreReportedForADay) {
+  const auto dropped_ago = [](std::int64_t age_ms) {
+    return reported(observed(1, [=](Snapshot& snapshot, int /*sample*/) {
+      GroupOffset& offset = snapshot.groups["g"].offsets[{"loose", 0}] = {100, 0, 0};
+      offset.late = {3, snapshot.time_ms - age_ms};
+    }));
+  };
+  EXPECT_THAT(dropped_ago(1000), ElementsAre("late_records_dropped:g"));
+  EXPECT_THAT(dropped_ago(90'000'000), IsEmpty());
+}
+
 TEST(ProblemsTest, StoppedGroupIsStillReportedAfterItsCoordinatorWasAway) {
   const auto after_absence = [](int samples, bool is_broker_down) {
     return reported(observed(samples + 2, [=](Snapshot& snapshot, int sample) {

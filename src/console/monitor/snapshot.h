@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <base/ids.h>
+#include <base/streams_late_records.h>
 #include <base/uuid.h>
 #include <client/client_listing.h>
 #include <client/kafka_error.h>
@@ -137,6 +138,7 @@ struct GroupOffset {
   std::int64_t read_up_to = kUnknown;
   std::int64_t deleted_unread = 0;  // the offsets from there to the start of the log
   bool has_advanced = false;        // in this snapshot or an earlier one
+  StreamsLateRecords late = {};     // of the Streams task that reads the partition
 };
 
 // A position of a group in a partition that has not moved.

@@ -104,6 +104,10 @@ export const korean = {
   'Clients whose requests fail: {count}': '요청이 실패하는 클라이언트: {count}',
   'Clients that cannot log in: {count}': '로그인하지 못하는 클라이언트: {count}',
   'Check their passwords, certificates and security.protocol.': '비밀번호, 인증서, security.protocol을 확인하세요.',
+  'Partitions whose late records Streams dropped within a day: {count}':
+    '최근 하루 동안 Streams가 지연 레코드를 버린 파티션: {count}',
+  'Lengthen the grace period, or keep such records with late.records.topic.name.':
+    '유예 기간을 늘리거나 late.records.topic.name으로 지연 레코드를 보관하세요.',
   'Partitions whose records were deleted unread: {count}': '읽기 전에 레코드가 삭제된 파티션: {count}',
   'Restore the records if the group needs them, and lengthen the retention. Then restart or reset the group.':
     '그룹에 필요한 레코드라면 복원하고 보존 기간을 늘리세요. 그런 다음 그룹을 다시 시작하거나 오프셋을 재설정하세요.',

@@ -182,6 +182,11 @@ const ADVICE: Record<Problem['kind'], Advice> = {
       'Restore the records if the group needs them, and lengthen the retention. Then restart or reset the group.',
     section: 'groups',
   },
+  late_records_dropped: {
+    title: 'Partitions whose late records Streams dropped within a day: {count}',
+    nextStep: 'Lengthen the grace period, or keep such records with late.records.topic.name.',
+    section: 'groups',
+  },
   failed_connectors: {
     title: 'Failed connectors: {count}',
     nextStep: 'Read the error, correct its cause, and restart the connector.',
