@@ -61,8 +61,7 @@ void MirrorProgress::end_verification(connect::Verification result, std::int64_t
   constexpr std::int64_t kMaxValidSeconds = 60;
   verified_ = std::move(result);
   verified_from_ = verification_began_;
-  verified_until_ =
-      seconds_ + std::min(pause_s + kMinValidSeconds + 2 * (seconds_ - verified_from_), kMaxValidSeconds);
+  verified_until_ = seconds_ + std::min(pause_s + kMinValidSeconds + 2 * (seconds_ - verified_from_), kMaxValidSeconds);
 }
 
 std::string MirrorProgress::verdict(const std::string& warning) const {
