@@ -79,6 +79,18 @@ TEST(BrokerSession, APauseCountsBeforeAndAfterTheNextTimer) {
   EXPECT_FALSE(session.was_paused(start + from_ms(60'000)));
 }
 
+TEST(BrokerSession, AResetConnectionCountsUntilTheNextReportOrTheEndOfTheSession) {
+  BrokerSession session;
+  const runtime::MonotonicTime start{from_ms(100'000)};
+  session.set_timeout(from_ms(9000));
+  session.heard(start, start);
+  session.note_disconnected(start);
+  EXPECT_TRUE(session.may_be_taken_for_dead(start + from_ms(8000)));
+  EXPECT_FALSE(session.may_be_taken_for_dead(start + from_ms(10'000)));
+  session.reported(std::nullopt, start + from_ms(2000));
+  EXPECT_FALSE(session.may_be_taken_for_dead(start + from_ms(4000)));
+}
+
 TEST(FollowerPace, ExcludedFollowersLeaveOnlyIfEnoughOthersHaveTheRecord) {
   for (std::uint32_t seed = 0; seed < 2000; ++seed) {
     std::mt19937 random(seed);

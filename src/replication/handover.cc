@@ -33,12 +33,14 @@ void Handover::step(HandoverNeed need, Progress progress, runtime::MonotonicTime
       enter(kWaiting, progress.acknowledged, now);
     }
   }
-  if (state_ == kDraining && has_drained) {
+  // What was appended since the drain began has waited for the ISR.
+  if (state_ == kDraining && (has_drained || progress.replicated >= target_)) {
     state_ = kDrained;
   } else if (state_ == kDraining && !is_required && now - since_ >= kMaxAppendHold) {
     enter(kWaiting, progress.acknowledged, now);
   }
-  holds_appends_ = !allows_early_acks() && now - since_ < kMaxAppendHold;
+  // A held append with acks=0 would be dropped, and never retried.
+  holds_appends_ = !allows_early_acks() && now - since_ < kMaxAppendHold && now >= unanswered_until_;
 }
 
 void Handover::on_weak_append(bool expects_response, runtime::MonotonicTime now) {

@@ -76,6 +76,15 @@ TEST(Handover, OnlyARequiredHandoverInterruptsProducersWithoutAcks) {
   EXPECT_TRUE(handover.is_idle(progress, now + std::chrono::minutes(3)));
   handover.step(HandoverNeed::kRequired, progress, now);
   EXPECT_TRUE(handover.is_drained());
+  EXPECT_FALSE(handover.holds_appends());
+}
+
+TEST(Handover, ARequiredDrainEndsAlthoughTheFollowersNeverReachTheLogEnd) {
+  HandoverModel model;
+  for (int step = 0; step < 100; ++step) model.step(HandoverNeed::kNone, 0);
+  for (int step = 0; step < 101; ++step) model.step(HandoverNeed::kRequired, 1);
+  EXPECT_LT(model.replicated, model.appended);
+  EXPECT_TRUE(model.handover.is_drained());
 }
 
 TEST(EarlyAcks, APinAfterAnOfferWaitsForAVersionThatVoidsTheOffer) {

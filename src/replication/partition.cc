@@ -337,8 +337,8 @@ Circumstances Partition::circumstances() const {
 
 void Partition::review_isr(bool drop_laggards) {
   if (!is_leader() || failed_ || !in_sync_.has_followers()) return;
-  // After a drain, a follower that joins can be elected at once.
-  const Offset required = is_drained() ? std::max(high_watermark(), leader_acknowledged_end_) : high_watermark();
+  // Without a pin, a follower that joins can be elected at once.
+  const Offset required = pin_ ? high_watermark() : std::max(high_watermark(), leader_acknowledged_end_);
   if (auto proposal = in_sync_.propose(required, drop_laggards, circumstances())) {
     host_->propose_isr(*this, std::move(*proposal));
   }

@@ -85,6 +85,9 @@ runtime::Task<void> DelayReporter::send(metadata::DelayReport report) {
   auto sent = parts_.quorum.result_channel().send(request, {.api_version = request.kMaxVersion});
   const auto response = co_await std::move(sent);
   is_sending_ = false;
+  if (!response && response.error().code == Errc::kClosed) {
+    parts_.broker.broker().session().note_disconnected(parts_.clock.now());
+  }
   if (!response || is_stopped_) co_return;
   if (const auto verdicts = metadata::read_demotion_verdicts(response->unknown_tags)) {
     set_verdicts(&*verdicts, sent_at);

@@ -92,11 +92,11 @@ runtime::Task<AppendOutcome> answer_when_reached(PartitionRef partition, Offset 
   co_return out;
 }
 
-// For acks=1 and acks=0. After a pause, another broker may lead already, and would never get the record.
+// For acks=1 and acks=0. After a pause or a reset connection, another broker may lead already, and would never get the record.
 bool may_respond_early(BrokerShard& shard, replication::Partition& partition, bool expects_response) {
   if (!partition.may_acknowledge_early(expects_response)) return false;
   return partition.in_sync().isr_size() < 2 || !partition.has_enough_in_sync() ||
-         !shard.broker().session().was_paused(shard.shard().clock().now());
+         !shard.broker().session().may_be_taken_for_dead(shard.shard().clock().now());
 }
 
 // Responds to acks=1 once the ISR has the records, or once it may respond without that.

@@ -187,7 +187,9 @@ void Controller::note_brokers(const MetadataChanges& changes, const MetadataImag
       term_->heartbeats.remove(id);
       term_->registration_offsets[id] = offset;
     }
-    term_->heartbeats.register_broker(id, now->fenced);
+    // That would make the controlled shutdowns of other brokers wait for this one's next heartbeat.
+    const bool is_only_new_list = then != nullptr && then->epoch == now->epoch && then->fenced == now->fenced && then->early_ack_topics != now->early_ack_topics;
+    if (!is_only_new_list) term_->heartbeats.register_broker(id, now->fenced);
   }
 }
 

@@ -103,7 +103,7 @@ struct DelayReport {
 struct DemotionVerdicts {
   DemotionLimits limits;  // the most lenient of all brokers'
   Demotions demotions;
-  bool logs_early_acks = false;  // false from a controller of release 1.3
+  bool logs_early_acks = false;                    // false from a controller of release 1.3
   std::vector<TopicIdPartition> requested_offers;  // of the receiver, for preferred elections; sorted
   friend bool operator==(const DemotionVerdicts&, const DemotionVerdicts&) = default;
 };

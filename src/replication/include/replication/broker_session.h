@@ -21,7 +21,10 @@ class BrokerSession {
   // Likewise a delay report. The broker can be demoted for silence after `until`; never if that is empty.
   void reported(std::optional<runtime::MonotonicTime> until, runtime::MonotonicTime now) {
     reports_.renew(until, now + kAftermath, now);
+    connection_.renew(std::nullopt, now + kReconnectionAftermath, now);
   }
+  // The connection to the controller was reset or refused. If those of the peers were too, it takes this broker for dead.
+  void note_disconnected(runtime::MonotonicTime now) { connection_.renew(now, now, now); }
   // The process runs. If the next call comes after `until`, it was paused for long enough to be replaced.
   void note_awake(std::optional<runtime::MonotonicTime> until, runtime::MonotonicTime now) {
     process_.renew(until, now + kAftermath, now);
@@ -32,11 +35,16 @@ class BrokerSession {
     return heartbeats_.has_lapsed(now) || reports_.has_lapsed(now) || was_paused(now);
   }
   [[nodiscard]] bool has_expired(runtime::MonotonicTime now) const { return heartbeats_.has_ended(now); }
+  // Whether this broker may have been replaced without the chance to drain. Not for as long as the quorum may be down.
+  [[nodiscard]] bool may_be_taken_for_dead(runtime::MonotonicTime now) const {
+    return was_paused(now) || (connection_.has_lapsed(now) && !has_expired(now));
+  }
   // True from the first instant after a pause, because the requests that were queued meanwhile run before any timer.
   [[nodiscard]] bool was_paused(runtime::MonotonicTime now) const { return process_.has_lapsed(now); }
 
  private:
   static constexpr std::chrono::seconds kAftermath{5};
+  static constexpr std::chrono::seconds kReconnectionAftermath{1};
 
   // A lapse outlasts the next renewal, because the metadata may not have the new leaders yet.
   class Lease {
@@ -59,6 +67,7 @@ class BrokerSession {
   runtime::Duration timeout_{0};
   Lease heartbeats_;
   Lease reports_;
+  Lease connection_;
   Lease process_;
 };
 

@@ -1,6 +1,6 @@
 // Handover: how the leader of a partition gets ready to be replaced, without losing a record that it has acknowledged
-// early, that is with acks=1 before its followers had it. A demotion, a rebalance, an unusable disk and a shutdown all
-// use it. No I/O.
+// early, that is with acks=1 before its followers had it. A demotion, a preferred election, an unusable disk and a
+// shutdown all use it. No I/O.
 //
 //   kLeading -> kWaiting <-> kDraining -> kDrained, and from each back to kLeading when the need ends
 //
@@ -53,7 +53,7 @@ class Handover {
 
   State state_ = State::kLeading;
   bool holds_appends_ = false;
-  Offset target_ = kNoOffset;  // what was acknowledged when kWaiting began
+  Offset target_ = kNoOffset;  // what was acknowledged when kWaiting or kDraining began
   runtime::MonotonicTime since_;
   runtime::MonotonicTime busy_until_;
   runtime::MonotonicTime unanswered_until_;  // for this long, producers with acks=0 are assumed to be active
