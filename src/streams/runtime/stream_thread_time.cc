@@ -37,8 +37,8 @@ class StallWarning {
     has_warned_ = true;
     log::warn("streams",
               "The windows of sub-topology {} stay open, because the task that reads topic {}, partition {} has not "
-              "committed its input or holds records back. stream.time.idle.ms releases those; stream.time.max.lag.ms "
-              "limits the wait, at the risk of late records",
+              "committed its input, receives only old timestamps, or holds records back. stream.time.idle.ms releases "
+              "those; stream.time.max.lag.ms limits the wait, at the risk of late records",
               subtopology, blocker->topic, blocker->partition);
   }
 
@@ -70,6 +70,7 @@ runtime::Task<void> StreamThread::follow_upstream(std::int32_t subtopology) {
   constexpr std::chrono::milliseconds kInterval(500);
   constexpr std::chrono::milliseconds kPausedInterval(50);
   constexpr std::int64_t kMinPatienceMs = 120'000;
+  constexpr std::int64_t kSourceIdleMs = 10'000;
   const bool follows_idle_time = config_.task.stream_time_idle_ms >= 0;
   if (!follows_idle_time && (config_.task.max_lag_ms == 0 || upstream_of(*plan_, subtopology).empty())) co_return;
   const auto pass = gate_.enter();
@@ -77,7 +78,8 @@ runtime::Task<void> StreamThread::follow_upstream(std::int32_t subtopology) {
   if (config_.task.max_lag_ms < 0) aligned = aligned_sources_of(*plan_, subtopology);
   for (const std::int32_t source : aligned) slowest_ms_[source][subtopology] = kNoTimeMs;
   std::shared_ptr<const TopologyPlan> plan = plan_;
-  WatermarkTracker tracker(*plan, subtopology);
+  const std::int64_t idle_ms = follows_idle_time ? config_.task.stream_time_idle_ms : kSourceIdleMs;
+  WatermarkTracker tracker(*plan, subtopology, idle_ms);
   StallWarning stall(std::max(kMinPatienceMs, add_ms(commit_interval_ms_, commit_interval_ms_)));
   while (co_await runtime::sleep_for(has_paused_task_ && !aligned.empty() ? kPausedInterval : kInterval, &stop_)) {
     bool is_needed = false;
@@ -91,10 +93,10 @@ runtime::Task<void> StreamThread::follow_upstream(std::int32_t subtopology) {
     if (!is_needed) continue;
     if (plan != plan_) {
       plan = plan_;
-      tracker = WatermarkTracker(*plan, subtopology);
+      tracker = WatermarkTracker(*plan, subtopology, idle_ms);
     }
     const std::int64_t wall_ms = shard_.clock().wall_ms();
-    const Result<Progress> progress = co_await read_progress(admin_, instance_, *plan, tracker.topics());
+    const Result<Progress> progress = co_await read_progress(admin_, *plan, tracker.topics());
     if (!progress || plan != plan_) continue;
     const UpstreamMark mark = tracker.update(*progress, stream_time_ms, wall_ms);
     for (const std::int32_t source : aligned) slowest_ms_[source][subtopology] = tracker.slowest_ms();

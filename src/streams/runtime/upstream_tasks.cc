@@ -42,11 +42,10 @@ bool has_reached(const InputProgress& input, const PartitionOffsets& ends, const
   return input.offset >= std::min(input.end, find_or(ends, partition, 0));
 }
 
-runtime::Task<Result<PartitionOffsets>> list_offsets(client::Admin& admin, PartitionOffsets times,
-                                                     client::IsolationLevel isolation) {
+runtime::Task<Result<PartitionOffsets>> list_offsets(client::Admin& admin, PartitionOffsets times) {
   PartitionOffsets offsets;
   if (times.empty()) co_return offsets;
-  const auto listed = co_await admin.list_offsets(std::move(times), isolation);
+  const auto listed = co_await admin.list_offsets(std::move(times), client::IsolationLevel::kReadUncommitted);
   for (const auto& [partition, one] : listed) {
     if (!one) co_return to_error(one.error());
     offsets[partition] = one->offset;
@@ -75,20 +74,18 @@ std::vector<std::int32_t> aligned_sources_of(const TopologyPlan& plan, std::int3
   return sources;
 }
 
-runtime::Task<Result<Progress>> read_progress(client::Admin& admin, const Instance& instance, const TopologyPlan& plan,
+runtime::Task<Result<Progress>> read_progress(client::Admin& admin, const TopologyPlan& plan,
                                               std::vector<std::string> topics) {
-  using enum client::IsolationLevel;
   STREAMS_CO_TRY(co_await require_topics(admin.cluster(), topics));
   std::vector<Partition> partitions;
   TopicIds ids;
-  std::map<client::IsolationLevel, PartitionOffsets> requests;
+  PartitionOffsets latest;
   for (const std::string& name : topics) {
     const client::TopicInfo& topic = *admin.cluster().metadata().topic(name);
-    const auto isolation = plan.writes(name) ? kReadUncommitted : instance.config.consumer.own.isolation_level;
     ids[name] = topic.id;
     for (const client::PartitionInfo& partition : topic.partitions) {
       partitions.push_back({name, partition.index});
-      requests[isolation][partitions.back()] = client::kLatestTimestamp;
+      latest[partitions.back()] = client::kLatestTimestamp;
     }
   }
   Progress progress;
@@ -106,17 +103,15 @@ runtime::Task<Result<Progress>> read_progress(client::Admin& admin, const Instan
                            .held_time_ms = metadata.held_time_ms,
                            .outlier_ms = metadata.operator_time_ms(CommitMetadata::kOutlierTime, kNoTimeMs)};
   }
-  STREAMS_CO_ASSIGN(const auto starts, co_await list_offsets(admin, std::move(uncommitted), kReadUncommitted));
+  STREAMS_CO_ASSIGN(const auto starts, co_await list_offsets(admin, std::move(uncommitted)));
   for (const auto& [partition, start] : starts) progress[partition].offset = start;
-  for (auto& [isolation, times] : requests) {
-    STREAMS_CO_ASSIGN(const auto ends, co_await list_offsets(admin, std::move(times), isolation));
-    for (const auto& [partition, end] : ends) progress[partition].end = end;
-  }
+  STREAMS_CO_ASSIGN(const auto ends, co_await list_offsets(admin, std::move(latest)));
+  for (const auto& [partition, end] : ends) progress[partition].end = end;
   co_return progress;
 }
 
-WatermarkTracker::WatermarkTracker(const TopologyPlan& plan, std::int32_t subtopology)
-    : aligned_(aligned_sources_of(plan, subtopology)) {
+WatermarkTracker::WatermarkTracker(const TopologyPlan& plan, std::int32_t subtopology, std::int64_t idle_ms)
+    : aligned_(aligned_sources_of(plan, subtopology)), idle_ms_(idle_ms) {
   const std::vector<std::string> own = input_topics_of(plan.subtopologies[subtopology]);
   std::set<std::string> all(own.begin(), own.end());
   for (const Upstream& reader : upstream_of(plan, subtopology)) {
@@ -156,6 +151,25 @@ UpstreamMark WatermarkTracker::mark_of_sources(const Progress& progress, const R
     mark.watermark_ms = std::min(mark.watermark_ms, reading.committed_time_ms);
   }
   return mark;
+}
+
+// A task that keeps up with its input still trails the others if its producers do. The task's time counts and not the
+// partition's, because the timestamps of a joined table may never advance.
+void WatermarkTracker::wait_for_active_sources(UpstreamMark& mark, const Progress& progress, std::int64_t wall_ms) {
+  std::map<TaskId, std::int64_t> times_ms;
+  std::map<TaskId, Partition> active;
+  for (const auto& [partition, input] : progress) {
+    const Upstream* reader = find_or_null(sources_, partition.topic);
+    if (reader == nullptr) continue;
+    const TaskId task{reader->subtopology, partition.partition};
+    times_ms[task] = std::max(find_or(times_ms, task, kNoTimeMs), input.partition_time_ms);
+    Activity& activity = activity_[partition];
+    if (activity.end != input.end) activity = {input.end, wall_ms};
+    if (input.offset < input.end || wall_ms - activity.wall_ms < idle_ms_) active.try_emplace(task, partition);
+  }
+  for (const auto& [task, partition] : active) {
+    if (times_ms[task] != kNoTimeMs) hold_back(mark, partition, times_ms[task]);
+  }
 }
 
 // A task merges its inputs by time, so the latest of its partition times shows where it is.
@@ -209,6 +223,7 @@ UpstreamMark WatermarkTracker::update(const Progress& progress, std::int64_t str
   mark.watermark_ms = std::max(mark.watermark_ms, earlier.watermark_ms);
   mark.drained_ms = std::max(mark.drained_ms, earlier.drained_ms);
   if (earlier.drained_ms != kNoTimeMs) target_ = current;
+  wait_for_active_sources(mark, progress, wall_ms);
   slowest_ms_ = find_slowest(progress);
 
   if (pending_.size() == kMaxPending) pending_.pop_back();

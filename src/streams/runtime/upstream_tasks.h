@@ -32,15 +32,15 @@ struct Upstream {
 // How far the group has processed a partition.
 struct InputProgress {
   std::int64_t offset = 0;  // committed; the start of the log if there is no commit
-  std::int64_t end = 0;     // read after the commit. Open transactions of the application count as unread
+  std::int64_t end = 0;     // read after the commit. Open transactions count as unread
   std::int64_t partition_time_ms = kNoTimeMs;
   std::int64_t held_time_ms = kEndOfTimeMs;
   std::int64_t outlier_ms = kNoTimeMs;
 };
 using Progress = std::map<Partition, InputProgress>;
 
-[[nodiscard]] runtime::Task<Result<Progress>> read_progress(client::Admin& admin, const Instance& instance,
-                                                            const TopologyPlan& plan, std::vector<std::string> topics);
+[[nodiscard]] runtime::Task<Result<Progress>> read_progress(client::Admin& admin, const TopologyPlan& plan,
+                                                            std::vector<std::string> topics);
 
 // What holds for a task once it has processed its inputs up to their ends.
 struct UpstreamMark {
@@ -52,7 +52,8 @@ struct UpstreamMark {
 // Computes the marks of one sub-topology from repeated readings of the progress. It does no I/O.
 class WatermarkTracker {
  public:
-  WatermarkTracker(const TopologyPlan& plan, std::int32_t subtopology);
+  // A source partition is idle once it is committed up to its end, and has received nothing for `idle_ms`.
+  WatermarkTracker(const TopologyPlan& plan, std::int32_t subtopology, std::int64_t idle_ms);
 
   // Those whose progress it needs.
   [[nodiscard]] const std::vector<std::string>& topics() const { return topics_; }
@@ -79,8 +80,14 @@ class WatermarkTracker {
     std::size_t level = 0;
     PartitionOffsets ends = {};
   };
+  // The end of a source partition, and the wall-clock time at which it was first read.
+  struct Activity {
+    std::int64_t end = -1;
+    std::int64_t wall_ms = kNoTimeMs;
+  };
 
   [[nodiscard]] UpstreamMark mark_of_sources(const Progress& progress, const Reading& reading);
+  void wait_for_active_sources(UpstreamMark& mark, const Progress& progress, std::int64_t wall_ms);
   [[nodiscard]] std::int64_t find_slowest(const Progress& progress) const;
   // Whether it has passed all levels.
   [[nodiscard]] bool advance(Pending& pending, const Progress& progress);
@@ -90,6 +97,8 @@ class WatermarkTracker {
   Topics sources_;              // that the application does not write
   std::vector<Topics> levels_;  // the others, writers before their readers
   std::vector<std::int32_t> aligned_;
+  std::int64_t idle_ms_;
+  std::map<Partition, Activity> activity_;
   std::optional<Reading> target_;  // kept until all source partitions are committed up to it
   std::deque<Pending> pending_;
   std::int64_t slowest_ms_ = kNoTimeMs;

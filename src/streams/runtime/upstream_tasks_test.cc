@@ -38,11 +38,11 @@ TEST(WatermarkTracker, FollowsTheSlowestPartitionThatHasInputLeft) {
   StreamsBuilder builder;
   builder.stream<std::string, std::string>("in").to("between");
   builder.stream<std::string, std::string>("between").to("out");
-  WatermarkTracker tracker(*plan_for(builder), 1);
+  WatermarkTracker tracker(*plan_for(builder), 1, /*idle_ms=*/0);
   Progress progress = {{{"in", 0}, {5, 10, 500}}, {{"in", 1}, {2, 10, 200}}, {{"in", 2}, {}}};
   EXPECT_EQ(tracker.update(progress, 900, 1).watermark_ms, 200);
-  progress[{"in", 1}] = {10, 12, 210};
-  EXPECT_EQ(tracker.update(progress, 950, 2).watermark_ms, 500) << "partition 1 has reached its earlier end";
+  progress[{"in", 1}] = {10, 12, 940};
+  EXPECT_EQ(tracker.update(progress, 950, 2).watermark_ms, 500);
   progress[{"in", 0}] = {10, 10, 990, 800};
   const UpstreamMark mark = tracker.update(progress, 990, 3);
   EXPECT_EQ(mark.watermark_ms, 800) << "a buffer holds that time";
@@ -52,12 +52,40 @@ TEST(WatermarkTracker, FollowsTheSlowestPartitionThatHasInputLeft) {
   EXPECT_EQ(tracker.update(progress, 5000, 4).watermark_ms, 990) << "the stream time is that of an outlier";
 }
 
+TEST(WatermarkTracker, WaitsForATrailingPartitionUntilItIsIdle) {
+  StreamsBuilder builder;
+  builder.stream<std::string, std::string>("in").to("between");
+  builder.stream<std::string, std::string>("between").to("out");
+  WatermarkTracker tracker(*plan_for(builder), 1, /*idle_ms=*/100);
+  Progress progress = {{{"in", 0}, {5, 5, 900}}, {{"in", 1}, {5, 5, 200}}, {{"in", 2}, {}}};
+  EXPECT_EQ(tracker.update(progress, 900, 1000).watermark_ms, 200);
+  progress[{"in", 1}] = {6, 6, 210};
+  EXPECT_EQ(tracker.update(progress, 900, 1090).watermark_ms, 210);
+  EXPECT_EQ(tracker.update(progress, 900, 1180).watermark_ms, 210);
+  progress[{"in", 1}].end = 7;
+  EXPECT_EQ(tracker.update(progress, 900, 1185).watermark_ms, 210);
+  progress[{"in", 1}] = {7, 7, 220};
+  EXPECT_EQ(tracker.update(progress, 900, 1285).watermark_ms, 900);
+}
+
+TEST(WatermarkTracker, DoesNotWaitForABusyTableWithOldTimestamps) {
+  StreamsBuilder builder;
+  builder.stream<std::string, std::string>("in")
+      .join(builder.table<std::string, std::string>("table"),
+            [](const std::string& value, const std::string&) { return value; })
+      .to("between");
+  builder.stream<std::string, std::string>("between").to("out");
+  WatermarkTracker tracker(*plan_for(builder), 1, /*idle_ms=*/100);
+  EXPECT_EQ(tracker.update({{{"in", 0}, {5, 5, 900}}, {{"table", 0}, {2, 4, 1}}}, 900, 1).watermark_ms, 1);
+  EXPECT_EQ(tracker.update({{{"in", 0}, {6, 6, 950}}, {{"table", 0}, {4, 6, 1}}}, 950, 2).watermark_ms, 900);
+}
+
 TEST(WatermarkTracker, WaitsForTheTasksInBetween) {
   StreamsBuilder builder;
   builder.stream<std::string, std::string>("in").to("first");
   builder.stream<std::string, std::string>("first").to("second");
   builder.stream<std::string, std::string>("second").to("out");
-  WatermarkTracker tracker(*plan_for(builder), 2);
+  WatermarkTracker tracker(*plan_for(builder), 2, /*idle_ms=*/0);
   EXPECT_EQ(tracker.update({{{"in", 0}, {5, 20, 500}}, {{"first", 0}, {0, 5}}}, 900, 1).watermark_ms, kNoTimeMs);
   EXPECT_EQ(tracker.update({{{"in", 0}, {9, 20, 700}}, {{"first", 0}, {6, 9}}}, 900, 2).watermark_ms, 500);
 }

@@ -43,11 +43,12 @@ class Applications(Clients):
             self._producer.produce(topic, value, key)
         assert self._producer.flush(WAIT_S) == 0
 
-    def write_timed(self, topic, records):
+    def write_timed(self, topic, records, producer=None):
         """Each record is a partition, a timestamp and a value."""
+        producer = self._producer if producer is None else producer
         for partition, time_ms, value in records:
-            self._producer.produce(topic, value, 'key', partition, timestamp=time_ms)
-        assert self._producer.flush(WAIT_S) == 0
+            producer.produce(topic, value, 'key', partition, timestamp=time_ms)
+        assert producer.flush(WAIT_S) == 0
 
     def lines(self, topic):
         return [f'{record.key().decode()} {record.value().decode()}' for record in self.read(topic)]
@@ -74,9 +75,9 @@ class Clicks:
         self.start_ms = int(time.time()) // 60 * 60_000 - 7 * self.DAY_MS
         self._expected = collections.Counter()
 
-    def feed(self, partition, seconds):
+    def feed(self, partition, seconds, producer=None):
         records = [(partition, self.start_ms + second * 1000, f'page{second % 7}') for second in seconds]
-        self._apps.write_timed('clicks', records)
+        self._apps.write_timed('clicks', records, producer)
         self._expected.update(f'{page}@{time_ms // 60_000 * 60_000}' for _, time_ms, page in records)
 
     def close_windows(self):
