@@ -566,6 +566,7 @@ Task<Answer<bool>> Consumer::Impl::prepare_commit(std::int32_t coordinator, Offs
 
 Task<Answer<>> Consumer::Impl::commit_once(Offsets offsets) {
   if (offsets.empty()) co_return Answer<>{};
+  fetcher_.add_uncommitted_starts(offsets);
   DOHLE_CO_ASSIGN(const auto coordinator, co_await cluster_.coordinator(CoordinatorType::kGroup, *config_.group_id));
   DOHLE_CO_ASSIGN(const bool by_id, co_await prepare_commit(coordinator, offsets));
   if (offsets.empty()) co_return Answer<>{};

@@ -148,6 +148,7 @@ void Fetcher::note_committed(const Offsets& offsets) {
   for (const auto& [partition, committed] : offsets) {
     const auto found = states_.find(partition);
     if (found == states_.end()) continue;
+    found->second.uncommitted_start = 0;
     auto& stored = found->second.stored;
     if (stored && stored->offset <= committed.offset) stored.reset();
   }

@@ -45,6 +45,9 @@ class Fetcher {
   [[nodiscard]] bool has(const TopicPartition& partition) const { return states_.contains(partition); }
   // Metadata is kept of these topics too, and asked for until they exist. `may_create`: asking may create them.
   void watch_topics(std::set<std::string> topics, bool may_create);
+  // Adds the partitions that are still where a new group began. Without an offset, they would be read from the log
+  // start once the group has committed any other.
+  void add_uncommitted_starts(Offsets& offsets) const;
   // Call it before joining the group for these topics.
   void request_starts(const std::vector<std::string>& topics);
 
@@ -104,6 +107,7 @@ class Fetcher {
   struct State {
     std::optional<ConsumerPosition> position;
     Uuid topic_id;
+    std::int64_t uncommitted_start = 0;    // where a new group began, or a timestamp; 0 after a commit
     bool is_from_commit = false;           // the position is a committed offset that no fetch has confirmed yet
     std::int64_t obsolete_end = 0;         // the last position before the topic was re-created
     std::optional<std::int64_t> reset_to;  // a timestamp, kByPolicy or kByGroup

@@ -140,10 +140,18 @@ bool Fetcher::begin_by_group(const TopicPartition& partition, State& state) {
     return false;
   }
   state.reset_to = start;
+  state.uncommitted_start = *start;
   if (*start < 0) return true;
   state.reset_to.reset();
   state.position = ConsumerPosition{.offset = *start};
   return false;
+}
+
+void Fetcher::add_uncommitted_starts(Offsets& offsets) const {
+  for (const auto& [partition, state] : states_) {
+    if (state.uncommitted_start <= 0 || !state.position || state.position->offset != state.uncommitted_start) continue;
+    if (!offsets.contains(partition)) offsets[partition] = {state.uncommitted_start, -1, ""};
+  }
 }
 
 std::int64_t Fetcher::timestamp_of(std::int64_t reset_to) const {
@@ -230,6 +238,7 @@ void Fetcher::take_listed(const Asked& asked,
     return;
   }
   state->position = ConsumerPosition{answer.offset, answer.leader_epoch};
+  if (state->uncommitted_start == kLatestTimestamp) state->uncommitted_start = answer.offset;
   state->reset_to.reset();
   state->unvalidated = false;
 }

@@ -135,6 +135,17 @@ def test_new_group_starts_at_the_same_ends_in_all_members(site, topic, start_dri
     assert read(driver, 'b', 1) == {(1, HISTORY)}
 
 
+def test_first_commit_of_a_new_group_stores_its_start_in_quiet_partitions(site, topic, start_driver):
+    driver = start_driver()
+    for partition in (0, 1):
+        site.write(topic, ['old'] * HISTORY, partition=partition)
+    driver.open('c', 'consumer', {**SETTINGS, 'group.id': topic, 'enable.auto.commit': 'false'})
+    assert driver('c', 'assign', topic, 0, 1)
+    assert [driver('c', 'position', topic, partition).numbers for partition in (0, 1)] == [[HISTORY]] * 2
+    assert driver('c', 'commit', topic, 0, HISTORY)
+    assert site.offsets(topic) == {(topic, 0): HISTORY, (topic, 1): HISTORY}
+
+
 @pytest.mark.parametrize(('policy', 'positions'), [({}, [4, 0]), ({'auto.offset.reset': 'latest'}, [6, 2])])
 def test_start_after_retention_and_in_added_partition(site, topic, start_driver, policy, positions):
     site.write(topic, ['v'] * 6, partition=0)
