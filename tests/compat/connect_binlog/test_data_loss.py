@@ -107,3 +107,19 @@ def test_zero_date_does_not_become_the_epoch(server, cdc):
     cdc.wait_for('shop.days.day: 0000-00-00 is not a date', state='FAILED')
     cdc.configure({'zero.date.handling.mode': 'null'})
     cdc.topic('days').wait_for('"after":{"id":1,"day":null}')
+
+
+def test_recreated_table_begins_with_a_truncate_event(server, cdc):
+    server.run('drop table t; create table other (id int primary key); insert into other values (1)')
+    cdc.topic('other').wait_for('{"id":1}')
+    cdc.stop()
+    server.run('create table t (id int primary key); insert into t values (2)')
+    cdc.resume()
+    eventually_equal(lambda: cdc.operations('t'), ['c', 't', 'c'])
+
+    # An online schema change swaps in a table with the same rows.
+    server.run("""
+        create table ghost like t; insert into ghost select * from t;
+        rename table t to old, ghost to t; drop table old; insert into t values (3)""")
+    eventually_equal(lambda: cdc.operations('t'), ['c', 't', 'c', 'c'])
+    assert cdc.operations('other') == ['c']

@@ -97,6 +97,8 @@ def test_new_and_re_created_tables_are_published_and_read(postgres, capture):
     cdc.wait_until_in_sync('t2')
     postgres.run('drop table t; create table t (id int primary key); insert into t values (5)')
     eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r'])
+    postgres.run('drop table t; alter table t2 rename to t')
+    eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r', 't', 'r', 'r'])
     cdc.wait_for(health='HEALTHY')
 
 

@@ -420,7 +420,8 @@ Result<> BinlogChanges::on_schema_change(const Step& step, const SchemaChange& c
   }
   if (change.type != SchemaChange::Type::kTruncate) {
     schema_records_.add(change, sql, origin_, "false", step.now_ms, step.out);
-    return {};
+    // The rows of the earlier table got no delete events, so a truncate event precedes those of the new one.
+    if (!change.is_recreated) return {};
   }
   if (rules_.style.skips('t') || is_source_excluded_) return {};
   const auto table = captured(change.table);

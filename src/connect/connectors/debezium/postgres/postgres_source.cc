@@ -180,7 +180,12 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_ASSIGN(const std::vector<TableId> tables, list_tables(*database_, config_, filter_));
     DOHLE_ASSIGN(UnpublishedTables unpublished, unpublished_tables(*database_, config_, tables));
     new_tables_ = std::move(unpublished.addable);
-    for (const TableId& table : tables) first_oids_.try_emplace(table.name, table.oid);
+    for (const TableId& table : tables) {
+      // A table that is published already can replace another, by a rename or in a publication FOR ALL TABLES.
+      const bool is_replaced = first_oids_.try_emplace(table.name, table.oid).first->second != table.oid;
+      if (is_replaced && !envelope_.style().skips('t') && !find_by(unpublished.others, &TableId::name, table.name))
+        new_tables_.push_back(table);
+    }
     signal_warning_ = check_signal_table(config_, tables);
     const auto warning = check_publication(*database_, config_, filter_, unpublished.others);
     if (!warning && warning.error().code != Errc::kInvalidConfig) return fail(warning.error());
@@ -375,7 +380,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     while (out.size() < most && bytes < max_bytes && !context_.interruption.is_cancelled()) {
       if (!reading_ && !tables_.empty()) {
         DOHLE_ASSIGN(reading_, source_->start_copy(*rows_, tables_.back().id, tables_.back().select));
-        if (reading_) add_truncation_if_recreated(tables_.back().id, out);
+        add_truncation_if_recreated(tables_.back().id, out);
         tables_.pop_back();
         continue;
       }
@@ -398,7 +403,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
 
   // The rows of the dropped table got no delete events.
   void add_truncation_if_recreated(const TableId& id, std::vector<SourceRecord>& out) {
-    if (std::exchange(first_oids_.try_emplace(id.name, id.oid).first->second, id.oid) == id.oid) return;
+    if (std::exchange(first_oids_.try_emplace(id.name, id.oid).first->second, id.oid) == id.oid || !reading_) return;
     const Value source = postgres_source_block(envelope_.style(), snapshot_position_, id.name.schema, id.name.table, "false");
     envelope_.add(*reading_, {.operation = "t"}, {source, context_.clock.wall_ms()}, out);
   }

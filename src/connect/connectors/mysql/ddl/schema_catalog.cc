@@ -169,8 +169,9 @@ void SchemaCatalog::create_table(const Context& context) {
     if (context.statement.is_from_snapshot) mark_lossy_labels(table);
   }
   note_parse_error(in, table);
+  const bool is_recreated = former_tables_.erase(name) > 0 || tables_.contains(name);
   tables_[name] = std::make_shared<const TableDefinition>(std::move(table));
-  context.out.push_back({SchemaChange::Type::kCreate, name, tables_[name]});
+  context.out.push_back({SchemaChange::Type::kCreate, name, tables_[name], {}, is_recreated});
 }
 
 void SchemaCatalog::define_database(const Context& context, bool is_new, bool replaces) {
@@ -193,7 +194,14 @@ void SchemaCatalog::define_database(const Context& context, bool is_new, bool re
 
 void SchemaCatalog::drop_database(const std::string& name) {
   database_charsets_.erase(name);
+  for (const auto& [table, definition] : tables_) {
+    if (table.schema == name) former_tables_.insert(table);
+  }
   std::erase_if(tables_, [&name](const auto& table) { return table.first.schema == name; });
+}
+
+void SchemaCatalog::remove_table(const TableName& name) {
+  if (tables_.erase(name) > 0) former_tables_.insert(name);
 }
 
 void SchemaCatalog::on_alter(const Context& context) {
@@ -231,7 +239,7 @@ void SchemaCatalog::edit_table(const Context& context, const TableName& name, co
     change.table = folded(*edits.new_name);
     change.old_name = name;
   }
-  tables_.erase(name);
+  if (edits.new_name) remove_table(name);
   sequences_.erase(change.table);
   tables_[change.table] = change.definition;
   context.out.push_back(std::move(change));
@@ -247,7 +255,7 @@ void SchemaCatalog::on_drop(const Context& context) {
     in.take("IF EXISTS");
     do {
       context.out.push_back({SchemaChange::Type::kDrop, read_name(context)});
-      tables_.erase(context.out.back().table);
+      remove_table(context.out.back().table);
     } while (in.take(","));
   } else if (in.take("INDEX")) {
     in.take("IF EXISTS");

@@ -47,6 +47,7 @@ struct SchemaChange {
   TableName table;
   std::shared_ptr<const TableDefinition> definition = {};  // after kCreate and kAlter
   std::optional<TableName> old_name = {};                  // after a rename
+  bool is_recreated = false;                               // kCreate: an earlier table had this name
 };
 
 class SchemaCatalog {
@@ -81,6 +82,7 @@ class SchemaCatalog {
   void define_database(const Context& context, bool is_new, bool replaces);
   void set_labels(const std::string& database, const ExactLabels& exact);
   void drop_database(const std::string& name);
+  void remove_table(const TableName& name);
   void edit_table(const Context& context, const TableName& name, const TableEdits& edits);
 
   bool is_mariadb_;
@@ -88,6 +90,7 @@ class SchemaCatalog {
   std::string server_charset_ = "utf8mb4";
   std::map<std::string, std::string> database_charsets_;
   std::set<TableName> sequences_;
+  std::set<TableName> former_tables_;  // names of tables that were dropped or renamed
   std::map<TableName, std::shared_ptr<const TableDefinition>> tables_;
 };
 
