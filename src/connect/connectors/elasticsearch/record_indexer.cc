@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "connectors/elasticsearch/search_settings.h"
+#include "connectors/jdbc/debezium_columns.h"
 #include "data/text_syntax.h"
 
 namespace dohle::connect {
@@ -27,6 +28,22 @@ std::string stream_prefix(const Config& config) {
   if (!config.flag("data.stream.enabled")) return "";
   const std::string& prefix = config.text("data.stream.prefix");
   return prefix.empty() ? "" : index_of_topic(prefix + "-");
+}
+
+// Removes the fields that have Debezium's placeholder, also from nested objects. Returns the name of one, if any.
+// NOLINTNEXTLINE(misc-no-recursion): as deep as its converter has read it
+std::optional<std::string> remove_placeholders(Value::Map& fields) {
+  std::optional<std::string> removed;
+  std::erase_if(fields, [&removed](const Value::Entry& field) {
+    if (!is_unavailable(field.value)) return false;
+    removed = to_text({{}, field.key});
+    return true;
+  });
+  for (Value::Entry& field : fields) {
+    auto* nested = field.value.as<Value::Map>();
+    if (auto name = nested != nullptr ? remove_placeholders(*nested) : std::nullopt) removed = std::move(name);
+  }
+  return removed;
 }
 
 }  // namespace
@@ -139,6 +156,14 @@ Result<std::optional<DocumentChange>> RecordIndexer::change_of(const SinkRecord&
   auto* fields = document.as<Value::Map>();
   if (fields == nullptr) {
     return fail(Errc::kMalformed, "its value must be a struct or a map to become a document");
+  }
+  // An update keeps the value of a field that it omits. Any other document with this id would overwrite that value.
+  const auto placeholder = has_document ? remove_placeholders(*fields) : std::nullopt;
+  if (placeholder && !updates_) {
+    return fail(Errc::kMalformed,
+                fmt::format("its field {} has the placeholder for a large value that PostgreSQL did not change; "
+                            "write.method=upsert (index.write.method for Aiven's connector) keeps the stored value",
+                            *placeholder));
   }
   if (writes_streams()) DOHLE_TRY(add_time(record, *fields));
   out.document = to_json(document);

@@ -55,6 +55,16 @@ TEST(RecordIndexer, ReplacesADocumentByItsKeyUnlessANewerOneIsThere) {
                                    std::string(kDocument) + "\n");
 }
 
+TEST(RecordIndexer, NeverOverwritesAValueWithDebeziumsPlaceholder) {
+  SinkRecord update = record();
+  update.value = {{}, object({{"n", 1}, {"after", object({{"id", 2}, {"large", "__debezium_unavailable_value"}})}})};
+  const auto change = [&update](PropertyMap values) { return RecordIndexer(settings(std::move(values))).change_of(update); };
+  ASSERT_FALSE(change({}));
+  EXPECT_THAT(change({}).error().message, HasSubstr("field large has the placeholder"));
+  EXPECT_EQ((**change({{"write.method", "upsert"}})).document, R"({"n":1,"after":{"id":2}})");
+  EXPECT_THAT((**change({{"key.ignore", "true"}})).document, HasSubstr("__debezium_unavailable_value"));
+}
+
 TEST(RecordIndexer, DeletesIgnoresOrRefusesARecordWithoutAValue) {
   SinkRecord deletion = record();
   deletion.value = {};
