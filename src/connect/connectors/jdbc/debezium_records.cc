@@ -58,6 +58,7 @@ DebeziumRecords::DebeziumRecords(const Config& config, DebeziumColumn::Target ta
       deletes_(optional_flag(config, "delete.enabled")),
       truncates_(optional_flag(config, "truncate.enabled")),
       has_insert_mode_(!config.text("insert.mode").empty()),
+      replaces_rows_(config.is("insert.mode", "upsert") || config.is("insert.mode", "update")),
       has_one_topic_(config.list("topics").size() == 1),
       partition_count_(std::move(partition_count)) {}
 
@@ -73,6 +74,11 @@ Result<bool> DebeziumRecords::applies(char operation, const SinkRecord& record) 
     return fail(Errc::kMalformed, operation == 'd'
                                       ? "a delete needs primary.key.mode=record_key; delete.enabled=false skips it"
                                       : "set truncate.enabled: true empties the table, and false skips a truncation");
+  }
+  if (!replaces_rows_ && !deletes_) {
+    return fail(Errc::kMalformed,
+                "a sink that only inserts may keep an archive, so it removes no row by default; delete.enabled=true "
+                "applies deletes and truncations, and false skips them");
   }
   if (operation == 't') DOHLE_TRY(check_truncation(record));
   return true;

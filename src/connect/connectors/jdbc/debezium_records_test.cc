@@ -84,6 +84,9 @@ TEST(DebeziumRecords, DeletesAndTruncatesUnlessDisabled) {
   for (const SinkRecord& record : {removal, tombstone, change_event("t", {}, {})})
     EXPECT_EQ(outcome_of(record, settings), "skipped");
   settings.erase("delete.enabled");
+  for (const SinkRecord& record : {removal, tombstone, change_event("t", {}, {})})
+    EXPECT_THAT(outcome_of(record, settings), HasSubstr("may keep an archive"));
+  settings["insert.mode"] = "upsert";
   EXPECT_EQ(outcome_of(removal, settings), "shop_public_items Struct{id=1} null");
   EXPECT_EQ(outcome_of(tombstone, settings), "shop_public_items Struct{id=1} null");
   EXPECT_EQ(outcome_of(change_event("t", {}, {}), settings), "shop_public_items truncate");
@@ -104,7 +107,10 @@ TEST(DebeziumRecords, FailsAChangeThatItCanNeitherApplyNorSkip) {
   EXPECT_THAT(outcome_of(change_event("u", {}, Value::Struct{{1, "x"}}), {}), HasSubstr("insert.mode=upsert"));
   EXPECT_THAT(outcome_of(change_event("d", Value::Struct{{1, "x"}}, {}), {}), HasSubstr("delete.enabled=false"));
   EXPECT_THAT(outcome_of(change_event("t", {}, {}), {}), HasSubstr("truncate.enabled"));
-  const PropertyMap merging{{"primary.key.mode", "record_key"}, {"topics", "a,b"}, {"collection.name.format", "all"}};
+  const PropertyMap merging{{"primary.key.mode", "record_key"},
+                            {"insert.mode", "upsert"},
+                            {"topics", "a,b"},
+                            {"collection.name.format", "all"}};
   EXPECT_THAT(outcome_of(change_event("t", {}, {}), merging), HasSubstr("rows of other tables"));
 }
 

@@ -54,8 +54,8 @@ const ConfigKeys& debezium_sink_keys() {
       {.name = "delete.enabled",
        .type = kBoolean,
        .otherwise = "",
-       .about = "Whether delete events and tombstones delete rows or are skipped. If unset, they delete, or fail "
-                "without a primary key."},
+       .about = "Whether delete events and tombstones delete rows or are skipped. If unset, they delete if "
+                "insert.mode is upsert or update, and otherwise fail."},
       {.name = "truncate.enabled",
        .type = kBoolean,
        .otherwise = "",
