@@ -36,6 +36,8 @@ class DebeziumColumn {
 
   // It names the column's type in the parameter kColumnTypeParameter, where that differs from the usual one.
   [[nodiscard]] const SchemaRef& schema() const { return schema_; }
+  // Whether convert() returns each value as it is.
+  [[nodiscard]] bool keeps_values() const { return form_ == Form::kUnchanged; }
   // kMalformed for a value that is invalid for its type, or that no column can hold.
   [[nodiscard]] Result<Value> convert(const Value& value) const;
 

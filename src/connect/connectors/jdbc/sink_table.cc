@@ -254,7 +254,10 @@ Result<Value> SinkTable::bind(const Column& column, const ColumnType& type, cons
     DOHLE_ASSIGN(Value instant, fit_instant(micros, type, options_.times));
     return dialect_->for_column(std::move(instant), type);
   }
-  if (column.semantic && !holds_plain_value(type, *column.schema)) {
+  // A string that stays as it is takes the path of any other string, without a copy.
+  const bool is_plain_text = column.semantic && column.semantic->keeps_values() &&
+                             column.schema->type == Type::kString && !type.stores_times_as_numbers;
+  if (column.semantic && !is_plain_text && !holds_plain_value(type, *column.schema)) {
     DOHLE_ASSIGN(const Value converted, column.semantic->convert(value));
     const Column plain{{}, column.semantic->schema()};
     if (!type.stores_times_as_numbers || !column.schema->name.value_or("").ends_with("Timestamp"))

@@ -96,8 +96,26 @@ Result<std::int64_t> fit_fraction(std::int64_t micros, const ColumnType& column,
   return micros;
 }
 
+// "2026-12-23T01:02:03.000004Z", as sources write a timestamp with microseconds. No hour 24, and no leap second.
+bool is_utc_micros_text(std::string_view text) {
+  constexpr std::string_view kShape = "0000-00-00T00:00:00.000000Z";
+  const auto matches = [](char c, char shape) { return shape == '0' ? c >= '0' && c <= '9' : c == shape; };
+  return std::ranges::equal(text, kShape, matches) && !text.starts_with("0000") && text.substr(11, 2) < "24" &&
+         text[17] < '6';
+}
+
 // "2026-12-23T01:02:03.5+02:00", or a part of that. Other spellings are left to the database.
 Fitted fit_time_text(std::string_view text, const ColumnType& column, const TimeRules& rules) {
+  // The usual case needs no arithmetic.
+  if (column.scale.value_or(6) >= 6 && is_utc_micros_text(text)) {
+    if (column.kind == ColumnKind::kInstant) return std::nullopt;
+    if (column.kind == ColumnKind::kTimestamp && rules.zone.is_utc() && !rules.is_legacy_calendar &&
+        !rules.drops_fractions && !column.stores_times_as_numbers) {
+      std::string local(text.substr(0, text.size() - 1));
+      local[local.find('T')] = ' ';
+      if (parse_timestamp(local)) return Value(std::move(local));
+    }
+  }
   const auto colon = text.find(':');
   if (colon == std::string_view::npos) {  // "20261223010203.5"
     const auto point = text.find_first_not_of("0123456789");

@@ -47,6 +47,15 @@ TEST(ColumnFit, ConvertsNumbersThatFitExactly) {
   EXPECT_EQ(to_mariadb("enum('1','5')", Type::kInt32, 5), "5");
 }
 
+TEST(ColumnFit, TreatsZLikeAnOffsetOfZero) {
+  for (const std::string local :
+       {"2026-12-23T01:02:03.000004", "2026-02-30T01:02:03.000004", "2026-12-31T24:00:00.000000",
+        "2016-12-31T23:59:60.000000", "0000-01-01T01:02:03.000000", "2026-12-23T01:02:03.004000"}) {
+    for (const char* type : {"datetime(6)", "datetime(3)", "date", "time(6)"})
+      EXPECT_EQ(to_mariadb(type, Type::kString, local + "Z"), to_mariadb(type, Type::kString, local + "+00:00"));
+  }
+}
+
 TEST(ColumnFit, RejectsNumbersThatWouldBeRounded) {
   for (const std::string& result :
        {to_postgres("integer", Type::kFloat64, 3.5), to_postgres("numeric(5,2)", Type::kString, "1.234"),
