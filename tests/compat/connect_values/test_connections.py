@@ -2,7 +2,7 @@
 
 import pytest
 from fixtures import eventually, eventually_equal
-from fixtures.jdbc import rows
+from fixtures.jdbc import UPSERT_BY_ID, rows
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 
@@ -22,6 +22,21 @@ def test_sessions_keep_the_servers_time_zone(mariadb, postgres, jdbc, topics):
     postgres.wait_for(
         "select made = moment, abs(extract(epoch from moment - (now() at time zone 'UTC'))) < 3000 from utc_t",
         [(True, True)],
+    )
+
+
+@pytest.mark.parametrize('mode', ['bulk', 'incrementing', 'timestamp'])
+def test_timestamp_keeps_its_instant_without_a_zone_setting(mariadb, postgres, jdbc, mode):
+    mariadb.set_global('time_zone', '+09:00')
+    mariadb.run("""
+        create table t (id int auto_increment primary key, at timestamp not null, fine timestamp(6) null, local datetime);
+        insert into t values (1, from_unixtime(1767312000), from_unixtime(1.000001), '2026-01-02 03:04:05'),
+            (2, from_unixtime(1767312001), null, null)""")
+    jdbc.source(mariadb.jdbc(), 't', {'mode': mode} | ({'timestamp.column.name': 'at'} if mode == 'timestamp' else {}))
+    jdbc.sink(postgres.jdbc(), 't', UPSERT_BY_ID | {'auto.create': True})
+    postgres.wait_for(
+        "select concat_ws('|', extract(epoch from at)::int, extract(epoch from fine), local) from t order by id",
+        ['1767312000|1.000001|2026-01-02 03:04:05', '1767312001'],
     )
 
 

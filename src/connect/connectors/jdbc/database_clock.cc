@@ -63,4 +63,18 @@ Result<ZoneTimes> DatabaseClock::times_for(Database& database, const SqlRows::Co
       {configured, server, utc}, assumes_session ? ZoneTimes::kServer : ZoneTimes::kConfigured, is_zone_set_};
 }
 
+Result<std::vector<std::string>> session_zone_columns(Database& database, const std::string& from) {
+  std::vector<std::string> out;
+  if (&database.dialect() != &mariadb_dialect()) return out;
+  // The zone SYSTEM has no usable name, so compare a day in winter and one in summer.
+  DOHLE_ASSIGN(const SqlRows is_utc, database.run("SELECT UNIX_TIMESTAMP('2026-01-01') = 1767225600 AND "
+                                                  "UNIX_TIMESTAMP('2026-07-01') = 1782864000"));
+  if (is_utc.text(0, 0) == "1") return out;
+  DOHLE_ASSIGN(const SqlRows none, database.run("SELECT * FROM " + from + " WHERE 1 = 0"));
+  for (const SqlRows::Column& column : none.columns()) {
+    if (column.is_in_session_zone) out.push_back(column.name);
+  }
+  return out;
+}
+
 }  // namespace dohle::connect

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <runtime/clock.h>
 
@@ -35,5 +36,8 @@ class DatabaseClock {
   std::int64_t utc_micros_ = 0;
   ZoneTime server_;
 };
+
+// The TIMESTAMP columns of a table or subquery, if MySQL or MariaDB shows them in a zone other than UTC. Blocks.
+[[nodiscard]] Result<std::vector<std::string>> session_zone_columns(Database& database, const std::string& from);
 
 }  // namespace dohle::connect

@@ -284,7 +284,8 @@ class JdbcSourceTask final : public SourceTask {
   }
 
   std::string time_warning(const Reading& reading) const {
-    if (reading.time_column.type != SqlType::kDate) return reading.gate.newest().warning();
+    const bool uses_zone = std::ranges::count(reading.rows.query().instants, reading.time_column.name) == 0;
+    if (reading.time_column.type != SqlType::kDate) return reading.gate.newest().warning(uses_zone);
     return mode_ == SourceMode::kTimestamp
                ? "are dates, so a day can be read in full only when it has ended; use a column with the time of day"
                : "are dates, so updates can be missed; use a column with the time of day";
@@ -345,7 +346,17 @@ class JdbcSourceTask final : public SourceTask {
     return out;
   }
 
+  // A bulk query runs as it is written, so no column can be appended to it.
+  Result<> find_instants(Reading& reading) {
+    const bool is_verbatim = mode_ == SourceMode::kBulk && reading.table.name.empty();
+    if (is_verbatim || !reading.rows.is_lossless() || !config_.text("db.timezone").empty()) return {};
+    DOHLE_ASSIGN(auto columns, session_zone_columns(session_.database(), current_query(reading).from));
+    reading.rows.set_instants(std::move(columns));
+    return {};
+  }
+
   Result<std::vector<SourceRecord>> open_missed(Reading& reading) {
+    DOHLE_TRY(find_instants(reading));
     const auto [sql, parameters] = missed_rows_query(current_query(reading), reading.delivered.missed(),
                                                      zone_of(reading.time_column), session_.dialect());
     DOHLE_TRY(session_.database().open(sql, parameters));
@@ -680,6 +691,8 @@ class JdbcSourceTask final : public SourceTask {
       end_poll(reading);
       return {};
     }
+    DOHLE_TRY(find_instants(reading));
+    poll.query.instants = reading.rows.query().instants;
     const auto [sql, parameters] = query.after(position, session_.dialect());
     DOHLE_TRY(session_.database().open(sql, parameters));
     open_ = &reading;

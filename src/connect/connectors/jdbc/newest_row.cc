@@ -97,13 +97,13 @@ std::string NewestRow::waits_for() const {
   return clock_.awaits_repeated_hour() ? "the end of daylight saving time, which repeats their hour" : "";
 }
 
-std::string NewestRow::warning() const {
+std::string NewestRow::warning(bool uses_zone) const {
   if (clock_.lead() > 0 && !clock_.runs_ahead()) {
     return fmt::format("are up to {} in the future, and a row is read only at its time; if that is not intended, {}",
                        hours_text(clock_.lead()), kZoneRemedy);
   }
   const std::int64_t error = clock_.zone_error();
-  if (error == 0) return {};
+  if (error == 0 || !uses_zone) return {};
   return fmt::format("are {} {} db.timezone, which shifts the times in the records; {}", hours_text(error),
                      error > 0 ? "ahead of" : "behind", kZoneRemedy);
 }

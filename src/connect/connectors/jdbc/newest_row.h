@@ -39,7 +39,8 @@ class NewestRow {
 
   // For the status: what unread rows wait for, and what is wrong with the column's times. Each may be empty.
   [[nodiscard]] std::string waits_for() const;
-  [[nodiscard]] std::string warning() const;
+  // `uses_zone`: whether db.timezone applies to the column's values in the records.
+  [[nodiscard]] std::string warning(bool uses_zone) const;
   // How long the newest row has to wait for the clock.
   [[nodiscard]] std::int64_t lag_ms() const { return clock_.lead() / 1000; }
 

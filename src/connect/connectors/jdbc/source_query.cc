@@ -90,6 +90,15 @@ std::string row_limit(std::size_t rows, const Dialect& dialect) {
   return fmt::format("LIMIT {}", rows);
 }
 
+std::string select_rows(const SourceQuery& query, const Dialect& dialect) {
+  std::string out = "SELECT *";
+  for (std::size_t i = 0; i < query.instants.size(); ++i) {
+    out += fmt::format(", CAST(UNIX_TIMESTAMP({}) * 1000000 AS SIGNED) AS {}{}",
+                       dialect.quoted(query.instants[i]), kInstantColumnPrefix, i);
+  }
+  return out + " FROM " + query.from;
+}
+
 }  // namespace
 
 std::string unescape_pgjdbc(std::string_view query) {
@@ -188,7 +197,7 @@ SqlStatement SourceQuery::cursors_through(const SourcePosition& position, Cursor
 }
 
 SqlStatement SourceQuery::between(CursorValue first, CursorValue last, const Dialect& dialect) const {
-  SqlStatement out{.sql = "SELECT * FROM " + from + " WHERE "};
+  SqlStatement out{.sql = select_rows(*this, dialect) + " WHERE "};
   const CursorConditions row{*this, dialect, out.parameters};
   if (mode == SourceMode::kIncrementing) {
     out.sql += row.id_is(">=", first.id);
@@ -202,7 +211,7 @@ SqlStatement SourceQuery::between(CursorValue first, CursorValue last, const Dia
 }
 
 SqlStatement SourceQuery::after(const SourcePosition& position, const Dialect& dialect) const {
-  SqlStatement out{.sql = mode == SourceMode::kBulk && !statement.empty() ? statement : "SELECT * FROM " + from};
+  SqlStatement out{.sql = mode == SourceMode::kBulk && !statement.empty() ? statement : select_rows(*this, dialect)};
   std::string& sql = out.sql;
   const CursorConditions row{*this, dialect, out.parameters};
   const std::string id = dialect.quoted(incrementing);

@@ -43,6 +43,9 @@ struct SourcePosition {
 // pgjdbc reads ?? outside strings, names and comments as the operator ?.
 [[nodiscard]] std::string unescape_pgjdbc(std::string_view query);
 
+// Starts the names of the columns that are appended for SourceQuery::instants.
+inline constexpr std::string_view kInstantColumnPrefix = "dohle_instant_";
+
 struct SourceQuery {
   std::string from;  // a quoted table, or a query in brackets with a name
   SourceMode mode = SourceMode::kBulk;
@@ -54,6 +57,8 @@ struct SourceQuery {
   std::optional<std::int64_t> zone_offset_ms = {};  // for Dialect::settled_time()
   // From CommitGate: the last value to read, in the column's zone. It replaces Dialect::settled_time().
   std::optional<CursorValue> bound = {};
+  // TIMESTAMP columns of MariaDB. after() and between() append a column for each, with its microseconds since 1970.
+  std::vector<std::string> instants = {};
 
   [[nodiscard]] bool has_incrementing() const {
     return mode == SourceMode::kIncrementing || mode == SourceMode::kTimestampIncrementing;

@@ -89,7 +89,7 @@ SourceRows::SourceRows(Options options, Origin origin, SourceQuery query, Source
 
 Value SourceRows::offset() const {
   Value out = position_.offset();
-  if (options_.form == TimestampForm::kLossless) mark_lossless(out);
+  if (is_lossless()) mark_lossless(out);
   return out;
 }
 
@@ -200,11 +200,12 @@ Result<> SourceRows::read_cursor_time(const SqlRows& rows, std::size_t row, cons
 // scale has more digits than before.
 void SourceRows::update_schema(const SqlRows& rows) {
   const auto& columns = rows.columns();
-  scales_.resize(columns.size());
-  temporal_.assign(columns.size(), Temporal::kNone);
+  const std::size_t count = columns.size() - query_.instants.size();
+  scales_.resize(count);
+  temporal_.assign(count, Temporal::kNone);
   Schema schema{.type = Type::kStruct};
   if (!origin_.table.empty()) schema.name = origin_.table;
-  for (std::size_t index = 0; index < columns.size(); ++index) {
+  for (std::size_t index = 0; index < count; ++index) {
     const SqlRows::Column& column = columns[index];
     bool optional = !origin_.not_null.contains(column.name);
     for (std::size_t row = 0; !optional && row < rows.size(); ++row) optional = !rows.at(row, index);
@@ -221,8 +222,11 @@ void SourceRows::update_schema(const SqlRows& rows) {
     SchemaRef type = schema_of_column(column, optional, options_.mapping, scales_[index]);
     if (type->is(kDecimal)) type = with_precision(std::move(type), column, integer_digits);
     if (type->is(kDate)) temporal_[index] = Temporal::kDay;
-    const bool is_text = options_.form == TimestampForm::kLossless && column.has_microseconds;
-    if (type->is(kTime) && column.is_local) {
+    const bool is_text = is_lossless() && column.has_microseconds;
+    if (std::ranges::count(query_.instants, column.name) > 0) {
+      temporal_[index] = Temporal::kServerInstant;
+      type = iso_schema("ZonedTimestamp", optional);
+    } else if (type->is(kTime) && column.is_local) {
       temporal_[index] = is_text ? Temporal::kClockText : Temporal::kClock;
       if (is_text) type = iso_schema("IsoTime", optional);
     } else if (type->is(kTimestamp)) {
@@ -239,11 +243,12 @@ SourceRecord SourceRows::record_of(const SqlRows& rows, std::size_t row) const {
   SourceRecord out{.partition = origin_.partition, .offset = offset(), .topic = origin_.topic};
   SchemaRef schema = schema_;
   Value::Struct fields;
-  fields.fields.reserve(rows.columns().size());
-  for (std::size_t index = 0; index < rows.columns().size(); ++index) {
+  fields.fields.reserve(temporal_.size());
+  for (std::size_t index = 0; index < temporal_.size(); ++index) {
     const SqlRows::Column& column = rows.columns()[index];
     const auto text = rows.at(row, index);
-    auto value = text ? value_at(column, index, *text) : Value();
+    const bool is_converted = temporal_[index] == Temporal::kServerInstant;
+    auto value = !text ? Value() : (is_converted ? server_instant(rows, row, index) : value_at(column, index, *text));
     if (!value) {
       if (!out.error)
         out.error = Error{Errc::kMalformed, fmt::format("column {}: {}", column.name, value.error().message)};
@@ -256,6 +261,18 @@ SourceRecord SourceRows::record_of(const SqlRows& rows, std::size_t row) const {
   }
   out.value = {std::move(schema), std::move(fields)};
   return out;
+}
+
+// The server converts the value, because only it knows its zone, and which of two equal local times is stored.
+Result<Value> SourceRows::server_instant(const SqlRows& rows, std::size_t row, std::size_t index) const {
+  DOHLE_TRY(dialect_->micros_of(rows.text(row, index)));  // rejects 0000-00-00
+  const auto at = std::ranges::find(query_.instants, rows.columns()[index].name);
+  const std::size_t appended = temporal_.size() + static_cast<std::size_t>(at - query_.instants.begin());
+  const auto micros = parse_number<std::int64_t>(rows.text(row, appended));
+  if (!micros) return fail(Errc::kMalformed, "the server cannot convert the value to UTC; set db.timezone");
+  std::string out = timestamp_text(*micros);
+  out[out.find(' ')] = 'T';
+  return out + 'Z';
 }
 
 Result<Value> SourceRows::clock_value(Temporal kind, std::string_view text) const {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <connect/connector.h>
@@ -49,6 +50,9 @@ class SourceRows {
   // Where the next query starts.
   [[nodiscard]] const SourcePosition& position() const { return position_; }
   [[nodiscard]] Value offset() const;
+  [[nodiscard]] bool is_lossless() const { return options_.form == TimestampForm::kLossless; }
+  // Sets SourceQuery::instants for the rows that follow.
+  void set_instants(std::vector<std::string> columns) { query_.instants = std::move(columns); }
   // A row with a value that Connect's types cannot hold becomes a record with an error, in which that value is text.
   // Fails, without moving the position, if a cursor column is missing or has unusable values.
   [[nodiscard]] Result<std::vector<SourceRecord>> convert(const SqlPart& part, DeliveredWindow* delivered = nullptr);
@@ -59,7 +63,7 @@ class SourceRows {
 
  private:
   // Columns that need more than Dialect::value_of().
-  enum class Temporal : std::uint8_t { kNone, kDay, kClock, kClockText, kInstant, kInstantText };
+  enum class Temporal : std::uint8_t { kNone, kDay, kClock, kClockText, kInstant, kInstantText, kServerInstant };
 
   [[nodiscard]] Result<> read_cursor_time(const SqlRows& rows, std::size_t row, const std::vector<std::size_t>& columns,
                                           SourcePosition& into) const;
@@ -69,6 +73,7 @@ class SourceRows {
   [[nodiscard]] SourceRecord record_of(const SqlRows& rows, std::size_t row) const;
   [[nodiscard]] Result<Value> value_at(const SqlRows::Column& column, std::size_t index, std::string_view text) const;
 
+  [[nodiscard]] Result<Value> server_instant(const SqlRows& rows, std::size_t row, std::size_t index) const;
   [[nodiscard]] Result<Value> clock_value(Temporal kind, std::string_view text) const;
   [[nodiscard]] Result<Value> instant_text(const SqlRows::Column& column, std::string_view text) const;
 

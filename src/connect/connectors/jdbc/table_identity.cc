@@ -34,6 +34,7 @@ std::uint32_t last_row_checksum(const SqlRows& rows, std::uint32_t sum) {
 RowChecksums row_checksums(const SqlRows& rows, std::size_t row) {
   RowChecksums out;
   for (std::size_t i = 0; i < rows.columns().size(); ++i) {
+    if (rows.columns()[i].name.starts_with(kInstantColumnPrefix)) continue;
     // Removes what a wider column type adds to a value: spaces, and zeros at the end of a fraction.
     const std::string_view value = without_fraction_zeros(trimmed(rows.at(row, i).value_or("")));
     out.push_back((crc32c(as_bytes(rows.columns()[i].name), 0) << 16U) | (crc32c(as_bytes(value), 0) >> 16U));
