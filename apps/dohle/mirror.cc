@@ -398,7 +398,9 @@ runtime::Task<runtime::Unit> verify_until_stopped(runtime::Shard& shard, runtime
     co_return runtime::Unit{};
   }
   auto on_stop = stopped.on_stop([&verifier] { (*verifier)->cancel(); });
-  while (co_await runtime::sleep_for(std::chrono::seconds(pause_s), &stopped)) {
+  for (std::int64_t paused_s = 1; co_await runtime::sleep_for(std::chrono::seconds(1), &stopped); ++paused_s) {
+    if (paused_s < pause_s && !progress.awaits_verification()) continue;
+    paused_s = 0;
     progress.begin_verification();
     progress.end_verification(co_await (*verifier)->verify(), pause_s);
   }

@@ -64,8 +64,12 @@ void MirrorProgress::end_verification(connect::Verification result, std::int64_t
   verified_until_ = seconds_ + std::min(pause_s + kMinValidSeconds + 2 * (seconds_ - verified_from_), kMaxValidSeconds);
 }
 
+bool MirrorProgress::awaits_verification() const {
+  return unsettled_at_ < seconds_ && verification_began_ < unsettled_at_;
+}
+
 std::string MirrorProgress::verdict(const std::string& warning) const {
-  const bool is_current = verified_ && seconds_ <= verified_until_ && verified_from_ > seconds_ - quiet_seconds_;
+  const bool is_current = verified_ && seconds_ <= verified_until_ && verified_from_ >= unsettled_at_;
   std::string findings = warning;
   if (is_current) {
     if (!verified_->warnings.empty()) {
@@ -119,6 +123,7 @@ std::string MirrorProgress::update(const std::vector<connect::TaskReport>& tasks
       is_measured && trouble.empty() && lag == 0 && rate == 0 && !groups_are_moving ? quiet_seconds_ + 1 : 0;
   const std::int64_t new_rounds = std::max<std::int64_t>(rounds - std::exchange(rounds_, rounds), 0);
   quiet_rounds_ = quiet_seconds_ >= kQuietSecondsBeforeSwitch ? quiet_rounds_ + new_rounds : 0;
+  if (quiet_rounds_ < kQuietRoundsBeforeSwitch) unsettled_at_ = seconds_;
 
   std::string line = fmt::format("Copied {} records", copied);
   if (!trouble.empty()) {

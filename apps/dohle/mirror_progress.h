@@ -18,10 +18,12 @@ class MirrorProgress {
 
   // Called every second. Returns the line to print; empty if there is nothing new.
   [[nodiscard]] std::string update(const std::vector<connect::TaskReport>& tasks);
-  // A verification begins, and ends. Only one that began after the mirror became idle allows "safe to switch".
+  // A verification begins, and ends. Only one that began once the source was known to be quiet allows "safe to switch".
   void begin_verification() { verification_began_ = seconds_; }
   // The next one begins after `pause_s`.
   void end_verification(connect::Verification result, std::int64_t pause_s = 1);
+  // Whether the verdict waits for a verification that has not begun. It should then begin without a pause.
+  [[nodiscard]] bool awaits_verification() const;
 
  private:
   [[nodiscard]] std::string verdict(const std::string& warning) const;
@@ -38,6 +40,7 @@ class MirrorProgress {
   int quiet_seconds_ = 0;
   std::int64_t rounds_ = 0;        // of the checkpoint task
   std::int64_t quiet_rounds_ = 0;  // those that have ended since the source became quiet
+  std::int64_t unsettled_at_ = 0;  // the last second with too few of them for a verdict
   std::string last_line_;
 };
 

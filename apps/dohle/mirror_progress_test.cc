@@ -72,6 +72,28 @@ TEST(MirrorProgressTest, IsSafeOnlyWithARecentCompleteVerification) {
   }
 }
 
+TEST(MirrorProgressTest, VerifiesAgainOnceTheSourceIsKnownToBeQuiet) {
+  std::vector<connect::TaskReport> tasks(2);
+  tasks[0].connector = "MirrorSourceConnector";
+  tasks[0].lag = tasks[1].lag = 0;
+  MirrorProgress progress;
+  connect::Verification complete;
+  complete.is_source_unchanged = true;
+  for (int second = 1; second <= 24; ++second) {
+    EXPECT_FALSE(progress.awaits_verification());
+    tasks[1].polls = second / 12;
+    EXPECT_FALSE(progress.update(tasks).contains("safe to switch")) << second;
+    if (second != 2) continue;
+    progress.begin_verification();
+    progress.end_verification(complete, 22);
+  }
+  EXPECT_TRUE(progress.awaits_verification());
+  progress.begin_verification();
+  EXPECT_FALSE(progress.awaits_verification());
+  progress.end_verification(complete, 22);
+  EXPECT_TRUE(progress.update(tasks).contains("safe to switch"));
+}
+
 TEST(MirrorProgressTest, PausesLongerForMoreTopics) {
   EXPECT_EQ(mirror_round_seconds(0), 1);
   EXPECT_EQ(mirror_round_seconds(1'000), 6);
