@@ -137,6 +137,11 @@ Result<RegisteredSchema> SchemaStore::to_write(std::string_view topic, const std
     if (auto other = choose(place.first, forms[i]); other || is_worth_another_try(other.error())) chosen = std::move(other);
   }
   if (!chosen) return fail(explained(chosen.error(), "subject " + place.first));
+  // A version that is registered without rules inherits those of its subject, so only the registry knows them.
+  const std::string prefix = serde::id_prefix(chosen->id);
+  const auto stored = wait_for([&](RegistryClient& client) { return client.text_of({.id = prefix}, place.first); });
+  const Result<> writable = stored ? registry::check_no_write_rule(chosen->id, stored->write_rule) : fail(stored.error());
+  if (!writable) return fail(explained(writable.error(), "subject " + place.first));
   if (chosen_.size() == kMaxChosen) chosen_.clear();
   return chosen_.emplace(std::move(place), std::move(*chosen)).first->second;
 }

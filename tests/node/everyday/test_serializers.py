@@ -7,7 +7,7 @@ import urllib.request
 
 import pytest
 from confluent_kafka import Producer
-from fixtures import ROOT, python_with
+from fixtures import ROOT, eventually, python_with
 
 pytestmark = pytest.mark.no_shards
 
@@ -72,6 +72,32 @@ def test_rejects_a_schema_that_encrypts(platform, terminal, new_topic):
     register(platform, f'{topic}-value', ORDER, ruleSet={'domainRules': [rule]})
     for options, text in (('', '{"id": "a"}'), ('--json', '{"value": {"id": "a"}}'), ('--format csv', 'id\na')):
         assert "'hide' (ENCRYPT)" in terminal.failure(f'dohle produce {topic} {options}', text)
+    assert stored(terminal, topic) == []
+
+
+@pytest.mark.parametrize('registers', ['true', 'false'])
+def test_converters_reject_a_schema_that_encrypts(platform, terminal, new_topic, registers):
+    topic = new_topic()
+    rule = {'name': 'hide', 'kind': 'TRANSFORM', 'type': 'ENCRYPT', 'mode': 'WRITEREAD', 'tags': ['PII']}
+    register(platform, f'{topic}-value', '"string"', ruleSet={'domainRules': [rule]})
+    converter = {
+        'schema.registry.url': platform.registry_url,
+        'auto.register.schemas': registers,
+        'use.latest.version': 'true',
+    }
+    settings = {
+        'connector.class': 'DatagenConnector',
+        'kafka.topic': topic,
+        'quickstart': 'users',
+        'transforms': 'id',
+        'transforms.id.type': 'ExtractField$Value',
+        'transforms.id.field': 'userid',
+        'value.converter': 'AvroConverter',
+        **{f'value.converter.{name}': value for name, value in converter.items()},
+    }
+    terminal.run(f'dohle connectors create {topic} --file -', json.dumps(settings))
+    eventually(lambda: "'hide' (ENCRYPT)" in terminal.attempt(f'dohle connectors show {topic}').stdout)
+    terminal.run(f'dohle connectors delete {topic}')
     assert stored(terminal, topic) == []
 
 
