@@ -38,11 +38,12 @@ void check_exported_cell(std::string_view text) {
   writer.add_text("a");
   writer.add_text(text);
   writer.finish();
-  CsvReader reader(',');
-  reader.add(line);
-  const CsvRow& row = *reader.next().value();
-  DOHLE_CHECK(row.size() == 2 && !row.text(1).starts_with('='));
-  DOHLE_CHECK(row.text(1) == text || row.text(1) == fmt::format("'{}", text));
+  for (const bool is_escaped : {false, true}) {
+    CsvReader reader(',', false, is_escaped);
+    reader.add(line);
+    const CsvRow& row = *reader.next().value();
+    DOHLE_CHECK(row.size() == 2 && (is_escaped ? row.text(1) == text : !row.text(1).starts_with('=')));
+  }
 }
 
 }  // namespace

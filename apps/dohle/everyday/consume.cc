@@ -143,8 +143,8 @@ Task<Checked<>> print_topic_records(Session session, registry::RegistryClient* r
     progress.clear();
     fmt::print(stderr, "Warning: {}\n", console::printable(sentence));
   };
-  // Lines may be on their way to the same terminal, through a pipe.
-  if (path || (request.layout == console::LineLayout::kCsv && !runtime::is_interactive()))
+  // Lines may be on their way to the same terminal, through a pipe. Only a file has a position.
+  if (path || (request.layout == console::LineLayout::kCsv && std::ftell(stdout) >= 0))
     request.show_progress = [&progress](std::int64_t done, std::int64_t total) {
       progress.show("Reading", done, total);
     };

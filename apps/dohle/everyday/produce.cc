@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -45,7 +46,7 @@ OptionParser produce_parser() {
        {"format", Takes::kText, "csv|tsv|json|jsonl|lines", "Instead of the file's extension."},
        {"encoding", Takes::kText, "NAME", "The input's encoding, such as cp949 or utf-16, if not UTF-8."},
        {"delimiter", Takes::kText, "CHARACTER", "Between the cells of a row; '\\t' is a tab."},
-       {"header-line", Takes::kLong, "N", "The line with the names of the columns."},
+       {"header-line", Takes::kLong, "N", "The line with the names of the columns; 0 if there is none."},
        {"columns", Takes::kText, "NAMES", "The fields, instead of the header's names; an empty one skips its column."},
        {"decimal-comma", Takes::kNothing, "", "Numbers in cells are written as 1234,50."},
        {"time-zone", Takes::kText, "NAME", "The zone of cells whose time has none, such as Asia/Seoul."},
@@ -106,6 +107,7 @@ Checked<console::InputOptions> input_options_of(const ParsedOptions& options, co
     return complain("The rows of a table are values; --key-field names the column of the key.");
   if (input.format != kCsv && options.count({"delimiter", "header-line", "columns", "decimal-comma", "time-zone"}) > 0)
     return complain("--delimiter, --header-line, --columns, --decimal-comma and --time-zone need CSV or TSV.");
+  if (input.header_line == 0 && !options.has("columns")) return complain("--header-line 0 needs --columns.");
   return input;
 }
 
@@ -165,6 +167,7 @@ class InputProducer {
       co_return Checked<>{};
     }
     line_number_ = 0;
+    is_writing_ = true;
     if (const Result<> sent = co_await read_all(input, true); !sent) input_error_ = sent.error().message;
     co_await producer_.flush();
     progress_.clear();
@@ -178,7 +181,7 @@ class InputProducer {
     is_interrupted_ = true;
     co_await producer_.flush();
     progress_.clear();
-    fmt::print(stderr, "{}\n", report());
+    fmt::print(stderr, "{}\n", is_writing_ ? report() : "Nothing was written.");
     std::_Exit(exit_code);
   }
 
@@ -279,8 +282,11 @@ class InputProducer {
   }
 
   Task<Result<>> begin_table(console::RecordInput::Header header) {
-    if (header.has_title)
-      fmt::print(stderr, "The header is in line {}; the lines above it are skipped.\n", header.line);
+    if (header.has_title || (options_.has("columns") && !options_.has("header-line"))) {
+      fmt::print(stderr, "The header is in line {} ({}){}.\n", header.line,
+                 console::printable(join(header.names, ", ", std::identity())),
+                 header.has_title ? "; the lines above it are skipped" : "");
+    }
     Names names;
     if (const auto list = options_.text("columns")) {
       for (const auto name : std::views::split(*list, ',')) names.emplace_back(trimmed(std::string_view(name)));
@@ -365,6 +371,7 @@ class InputProducer {
   std::int64_t written_ = 0;
   std::map<std::string, std::set<std::int64_t>> failures_;  // line numbers by message
   std::string input_error_;
+  bool is_writing_ = false;  // the check has ended
   bool is_interrupted_ = false;
 };
 

@@ -8,6 +8,8 @@
 #include <csv.h>
 #include <fmt/format.h>
 
+#include "tables/csv_writer.h"
+
 namespace dohle::console {
 namespace {
 
@@ -70,7 +72,8 @@ std::unexpected<Error> cell_error(std::int64_t line, std::size_t column, std::st
   return fail(Errc::kMalformed, fmt::format("Line {}, column {}{}: {}", line, column + 1, label, message));
 }
 
-CsvReader::CsvReader(char delimiter, bool is_padded) : parser_(std::make_unique<csv_parser>()) {
+CsvReader::CsvReader(char delimiter, bool is_padded, bool is_escaped)
+    : parser_(std::make_unique<csv_parser>()), is_escaped_(is_escaped) {
   DOHLE_CHECK(csv_init(parser_.get(), kStrictCsv) == 0);
   csv_set_delim(parser_.get(), static_cast<unsigned char>(delimiter));
   if (!is_padded) csv_set_space_func(parser_.get(), [](unsigned char) { return 0; });
@@ -82,8 +85,10 @@ CsvReader::~CsvReader() { csv_free(parser_.get()); }
 void CsvReader::on_cell(void* text, std::size_t size, void* self) {
   auto& reader = *static_cast<CsvReader*>(self);
   CsvRow& row = reader.rows_[reader.complete_];
-  row.cells_.push_back({row.text_.size(), size, text == nullptr});
-  if (size > 0) row.text_.append(static_cast<const char*>(text), size);
+  std::string_view cell(static_cast<const char*>(text), size);
+  if (reader.is_escaped_ && cell.starts_with('\'') && needs_formula_escape(cell)) cell.remove_prefix(1);
+  row.cells_.push_back({row.text_.size(), cell.size(), text == nullptr});
+  row.text_ += cell;
 }
 
 void CsvReader::on_row_end(int character, void* self) {

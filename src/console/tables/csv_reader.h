@@ -44,8 +44,9 @@ class CsvRow {
 
 class CsvReader {
  public:
-  // With `is_padded`, the spaces around a cell are not part of it.
-  explicit CsvReader(char delimiter, bool is_padded = false);
+  // With `is_padded`, the spaces around a cell are not part of it. With `is_escaped`, neither is the apostrophe that
+  // CsvRowWriter puts before a formula.
+  explicit CsvReader(char delimiter, bool is_padded = false, bool is_escaped = false);
   ~CsvReader();
   CsvReader(const CsvReader&) = delete;
   CsvReader& operator=(const CsvReader&) = delete;
@@ -61,6 +62,7 @@ class CsvReader {
   void fail_at_cell(std::string_view message);
 
   std::unique_ptr<csv_parser> parser_;
+  bool is_escaped_;
   std::vector<CsvRow> rows_{1};  // the one at `complete_` is being read; their memory is reused
   std::size_t complete_ = 0;
   std::size_t taken_ = 0;

@@ -30,6 +30,11 @@ bool is_formula(std::string_view text) {
 
 }  // namespace
 
+bool needs_formula_escape(std::string_view text) {
+  while (text.starts_with('\'')) text.remove_prefix(1);
+  return is_formula(text);
+}
+
 void CsvRowWriter::begin_cell() {
   if (!std::exchange(is_first_, false)) out_ += ',';
 }
@@ -40,7 +45,7 @@ void CsvRowWriter::add_text(std::string_view text) {
   bool needs_quotes = text.empty();
   for (const char c : text) needs_quotes |= c == ',' || c == '"' || c == ';' || static_cast<unsigned char>(c) < ' ';
   if (needs_quotes) out_ += '"';
-  if (is_formula(text)) out_ += '\'';
+  if (needs_formula_escape(text)) out_ += '\'';
   for (std::size_t at = 0; needs_quotes && (at = text.find('"')) != std::string_view::npos; text.remove_prefix(at + 1))
     out_.append(text.substr(0, at + 1)).push_back('"');
   out_ += text;

@@ -9,12 +9,16 @@ namespace dohle::console {
 // Spreadsheets read UTF-8 only after it.
 inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
+// Whether a cell is written with a leading apostrophe: a spreadsheet would run it as a formula, or it looks like such
+// a cell that already has one.
+[[nodiscard]] bool needs_formula_escape(std::string_view text);
+
 // Appends one row to a text.
 class CsvRowWriter {
  public:
   explicit CsvRowWriter(std::string& out) : out_(out), start_(out.size()) {}
 
-  // A text that a spreadsheet would run as a formula gets a leading apostrophe. An empty text is quoted.
+  // See needs_formula_escape(). An empty text is quoted.
   void add_text(std::string_view text);
   // The text of a JSON value. Null or nothing gives an empty cell without quotes.
   void add_json(std::string_view json);

@@ -52,10 +52,15 @@ const AvroType* declared_type(const registry::RegisteredSchema* schema, const Fi
     // Its JSON quotes 64-bit integers.
     const auto& file = static_cast<const registry::ProtobufSchema&>(*schema->parsed).file();
     const std::string& member = name.empty() && path.steps.size() == 1 ? path.steps.front().name : name;
-    const auto* field =
-        file.message_type_count() == 0 ? nullptr : file.message_type(0)->FindFieldByCamelcaseName(member);
-    const bool is_long = field != nullptr && field->cpp_type() == google::protobuf::FieldDescriptor::CPPTYPE_INT64;
-    return is_long && !field->is_repeated() ? &kLong : nullptr;
+    // The record may be any of the file's messages.
+    const AvroType* type = nullptr;
+    for (int at = 0; at < file.message_type_count(); ++at) {
+      const auto* field = file.message_type(at)->FindFieldByCamelcaseName(member);
+      if (field == nullptr) continue;
+      if (field->is_repeated() || field->cpp_type() != google::protobuf::FieldDescriptor::CPPTYPE_INT64) return nullptr;
+      type = &kLong;
+    }
+    return type;
   }
   const AvroType* type = &avro_root(*schema->parsed);
   if (path.is_all_value_members()) return name.empty() ? type : member_type(type, name);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/exact_number.h>
 #include <base/json.h>
 #include <base/text_encoding.h>
 #include <base/trim.h>
@@ -47,6 +48,14 @@ struct TextPosition {
   }
 };
 
+// EUC-KR and Latin-1 turn the characters that only CP949 and Windows-1252 have into U+0080 to U+009F.
+std::size_t find_c1_control(std::string_view utf8) {
+  std::size_t at = utf8.find('\xC2');
+  while (at != std::string_view::npos && static_cast<unsigned char>(utf8[at + 1]) >= 0xA0)
+    at = utf8.find('\xC2', at + 1);
+  return at;
+}
+
 using Converter = std::unique_ptr<void, decltype(&iconv_close)>;
 
 // Decodes the bytes. Invalid ones are reported after the items before them.
@@ -59,8 +68,7 @@ class TextInput : public RecordInput {
     constexpr std::size_t kMaxSequenceBytes = 3;
     if (error_) return;
     std::string text = std::exchange(undecoded_, {}).append(bytes);
-    if (is_start_ && text.starts_with(kByteOrderMark) && !ascii_lower(options_.encoding).contains("utf") &&
-        converter_ != nullptr) {
+    if (is_start_ && text.starts_with(kByteOrderMark) && is_code_page()) {
       error_ = line_error(1, "it has the byte order mark of UTF-8; leave out --encoding").error();
       return;
     }
@@ -70,15 +78,18 @@ class TextInput : public RecordInput {
       undecoded_ = text.substr(valid_utf8_size(text));
       text.resize(text.size() - undecoded_.size());
     }
-    if (!text.empty() && std::exchange(is_start_, false) && text.starts_with(kByteOrderMark))
+    if (!text.empty() && std::exchange(is_start_, false) && text.starts_with(kByteOrderMark)) {
       text.erase(0, kByteOrderMark.size());
+      has_byte_order_mark_ = true;
+    }
     // UTF-16 without a byte order mark can be valid UTF-8.
-    const std::size_t zero = options_.format == InputFormat::kLines ? std::string::npos : text.find('\0');
-    if (zero != std::string::npos) text.resize(zero);
+    std::size_t invalid_at = options_.format == InputFormat::kLines ? std::string::npos : text.find('\0');
+    if (is_code_page()) invalid_at = std::min(invalid_at, find_c1_control(text));
+    if (invalid_at != std::string::npos) text.resize(invalid_at);
     position_.advance(text);
     const bool is_invalid =
         undecoded_.size() > kMaxSequenceBytes || (!undecoded_.empty() && (bytes.empty() || undecoded_.contains('\n')));
-    if (is_invalid || zero != std::string::npos) {
+    if (is_invalid || invalid_at != std::string::npos) {
       const std::string name = options_.encoding.empty() ? "UTF-8" : options_.encoding;
       error_ = position_
                    .error(fmt::format("this is not {} text; name its encoding with --encoding, such as cp949, "
@@ -97,10 +108,15 @@ class TextInput : public RecordInput {
 
  protected:
   [[nodiscard]] const InputOptions& options() const { return options_; }
+  [[nodiscard]] bool has_byte_order_mark() const { return has_byte_order_mark_; }
   virtual void add_text(std::string_view text, bool is_last) = 0;
   [[nodiscard]] virtual Result<std::optional<InputItem>> next_item() = 0;
 
  private:
+  [[nodiscard]] bool is_code_page() const {
+    return converter_ != nullptr && !ascii_lower(options_.encoding).contains("utf");
+  }
+
   std::string convert(std::string& bytes) {
     constexpr std::size_t kMaxGrowth = 12;  // TSCII has four characters in a byte
     std::string text((kMaxGrowth * bytes.size()) + 16, '\0');
@@ -119,6 +135,7 @@ class TextInput : public RecordInput {
   std::string undecoded_;
   TextPosition position_;
   bool is_start_ = true;
+  bool has_byte_order_mark_ = false;
   std::optional<Error> error_;
 };
 
@@ -272,7 +289,8 @@ class TableInput final : public TextInput {
       if (start_.size() < kLayoutBytes && !is_last) return;
       const CsvLayout layout =
           find_csv_layout(text.substr(0, kLayoutBytes), options().delimiter, options().header_line);
-      reader_.emplace(layout.delimiter, layout.is_padded);
+      // Files for spreadsheets have the mark, and may have escaped formulas. A database's export has neither.
+      reader_.emplace(layout.delimiter, layout.is_padded, has_byte_order_mark());
       header_line_ = layout.header_line;
     }
     if (!text.empty()) reader_->add(text);
@@ -283,11 +301,22 @@ class TableInput final : public TextInput {
     std::set<std::string_view> seen;
     for (std::size_t at = 0; at < row.size(); ++at) {
       const std::string_view name = trimmed(row.text(at));
+      if (!options().header_line && ExactNumber::parse(name)) {
+        return cell_error(row.line(), at, name,
+                          fmt::format("this looks like data, not a header; pass --header-line 0 and --columns if the "
+                                      "file has no header, or else --header-line {}",
+                                      row.line()));
+      }
       if (!name.empty() && !seen.insert(name).second)
         return cell_error(row.line(), at, name, "another column has the same name");
       names_.emplace_back(name);
     }
     return {};
+  }
+
+  void name_columns_by_position(const CsvRow& first) {
+    header_line_ = first.line();
+    for (std::size_t at = 1; at <= first.size(); ++at) names_.push_back(fmt::format("#{}", at));
   }
 
   [[nodiscard]] Result<> check_cells(const CsvRow& row) const {
@@ -319,9 +348,10 @@ class TableInput final : public TextInput {
         reader_->add({});
       } else if (row->line() < header_line_) {
         has_title_ = true;
-      } else if (names_.empty()) {
+      } else if (names_.empty() && options().header_line != 0) {
         DOHLE_TRY(read_header(*row));
       } else {
+        if (names_.empty()) name_columns_by_position(*row);
         DOHLE_TRY(check_cells(*row));
         return InputItem{.line = row->line(), .row = row};
       }

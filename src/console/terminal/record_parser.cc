@@ -10,6 +10,7 @@
 #include <base/ascii.h>
 #include <base/base64.h>
 #include <base/collections.h>
+#include <base/exact_number.h>
 #include <base/hex.h>
 #include <fmt/format.h>
 
@@ -273,7 +274,12 @@ class RecordParser::Impl {
     const std::string_view text = row.text(*key_column_);
     if (text.empty()) return cell_error(row.line(), *key_column_, options_.key_field, "the key is empty");
     if (key_encoder_) return key_encoder_->encode(row, record.key.emplace());
-    auto key = encode_text(RecordPart::kKey, *formats_.front(), text);
+    // A cell is not JSON, so a string keeps its quotes and brackets.
+    const PartFormat& format = *formats_.front();
+    Result<std::string> key = fail(Errc::kMalformed);
+    if (format.schema.parsed != nullptr && !ExactNumber::parse(text))
+      key = encode_for({.schema = format.schema}, Json(text).dump(), format.message);
+    if (!key) key = encode_text(RecordPart::kKey, format, text);
     if (!key) return cell_error(row.line(), *key_column_, options_.key_field, "key: " + key.error().message);
     record.key = std::move(*key);
     return {};
@@ -304,9 +310,13 @@ class RecordParser::Impl {
     const PartSample& sample = sample_of(part);
     const std::string_view name = part_name(part);
     const std::string_view remedy = part == RecordPart::kKey ? "--key-format" : "--raw";
-    if (!sample_)
-      format.objection =
-          fmt::format("cannot read the topic to find its format ({}); pass {}", sample_.error().message, remedy);
+    if (!sample_) {
+      format.objection = fmt::format(
+          "cannot read the topic to find its format and partitioner ({}); this needs the Read ACL. Without it, pass "
+          "--raw for values without a schema, and for keys --key-format text --command-property "
+          "partitioner=murmur2_random",
+          sample_.error().message);
+    }
     if (2 * sample.binary > sample.count)
       format.objection = fmt::format("the topic's {}s are not text; pass {}", name, remedy);
     if (2 * sample.tagged <= sample.count || (format.has_subject && format.schema.parsed->type() != "PROTOBUF"))

@@ -66,6 +66,7 @@ def test_spreadsheets_come_out_with_the_same_cells(terminal, new_topic, orders):
         'SEMICOLON.CSV': csv_text([*CELLS[:2], *padding, *CELLS[2:], *padding], delimiter=';').encode('utf-8-sig'),
         'title.csv': csv_text([['3월 주문', '', '', '', '', ''], [], *CELLS]).encode(),
         'named.csv --header-line 2': csv_text([['Exported', 'today'], *CELLS]).encode(),
+        'bare.csv --header-line 0 --columns id,name,phone,total,day,paid': csv_text(CELLS[1:]).encode(),
         'sep.csv': ('sep=|\n' + csv_text(CELLS, delimiter='|').rstrip()).encode(),
         'reordered.csv': csv_text([[*row[::-1], ''] for row in CELLS]).encode(),
     }
@@ -107,7 +108,12 @@ def test_one_bad_row_writes_nothing(terminal, new_topic, orders):
     assert 'mark of UTF-8' in terminal.failure(
         f'dohle produce {orders} --format csv --encoding latin1', f'\ufeff{good}'
     )
+    for saved, named, text in (('cp949', 'euc-kr', good), ('cp1252', 'latin1', 'name\n5 €\n')):
+        (terminal.home / 'bad.csv').write_bytes(text.encode(saved))
+        assert f'not {named} text' in terminal.failure(f'dohle produce {orders} bad.csv --encoding {named}')
     assert 'no header' in terminal.failure(f'dohle produce {orders} --format csv', '\n')
+    without_header = f'dohle produce {orders} --format csv --columns {",".join(CELLS[0])}'
+    assert '--header-line 0' in terminal.failure(without_header, csv_text(CELLS[1:]))
     assert terminal.run(f'dohle consume {orders}') == ''
     (terminal.home / 'good.csv').write_text(good)
     compacted = new_topic('--config cleanup.policy=compact')
@@ -177,6 +183,24 @@ def test_exported_cells_cannot_run(terminal, new_topic):
     assert ',"x;=1"' in (terminal.home / 'extract.csv').read_text()
 
 
+def test_escaped_cells_are_read_back(terminal, new_topic):
+    source, copy, plain = new_topic(), new_topic(), new_topic()
+    values = [{'=a': text, 'b': 'x'} for text in ('+82 10', '-', "'=1", "''@a", "'quoted'", "'", "'-5", '-5')]
+    terminal.run(f'dohle produce {source}', '\n'.join(map(json.dumps, values)))
+    terminal.run(f'dohle consume {source} --csv | dohle produce {copy} --format csv')
+    assert list(map(json.loads, terminal.run(f'dohle consume {copy}').splitlines())) == values
+    terminal.run(f'dohle produce {plain} --format csv', "a\n'=1")
+    assert json.loads(terminal.run(f'dohle consume {plain}')) == {'a': "'=1"}
+
+
+def test_key_cells_are_not_json(terminal, new_topic):
+    for schema, keys in {'"string"': ['"q"', '[x]', '007', 'null'], '"long"': [7, -8]}.items():
+        topic = new_topic()
+        terminal.run(f'dohle schemas register {topic}-key -', schema)
+        terminal.run(f'dohle produce {topic} --format csv --key-field id', csv_text([key] for key in ['id', *keys]))
+        assert [json.loads(line)['key'] for line in terminal.run(f'dohle consume {topic} --json').splitlines()] == keys
+
+
 def test_masked_fields_leave_no_trace(terminal, new_topic, orders):
     plain = new_topic()
     terminal.run(f'dohle produce {orders} --format csv', csv_text(CELLS))
@@ -221,6 +245,11 @@ def test_parquet_has_the_types_and_fields_of_all_versions(terminal, new_topic, o
         'int64 double string string',
         str({'a': [1, 2], 'b': [1.0, 0.5], 'c': ['1', 'x'], 'd': [None, '{"e":true}']}),
     ]
+    second = new_topic()
+    schema = 'syntax = "proto3"; message A { int64 zip = 1; } message B { string zip = 1; int64 n = 2; }'
+    terminal.run(f'dohle schemas register {second}-value -', schema)
+    terminal.run(f'dohle produce {second} --message B', '{"zip": "007", "n": 7}')
+    assert table(second, '') == ['string int64', str({'zip': ['007'], 'n': [7]})]
 
 
 def test_apache_kafka(terminal, platform, kafka):

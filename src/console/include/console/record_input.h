@@ -26,7 +26,7 @@ struct InputOptions {
   InputFormat format = InputFormat::kLines;
   std::string encoding;  // a name that iconv knows; empty: UTF-8
   std::optional<char> delimiter;
-  std::optional<std::int64_t> header_line;
+  std::optional<std::int64_t> header_line;  // 0: the table has no header
 };
 
 struct InputItem {
