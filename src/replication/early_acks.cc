@@ -2,45 +2,49 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace dohle::replication {
 
-std::int64_t EarlyAcks::pin(const TopicId& topic) {
-  const std::scoped_lock lock(mutex_);
-  Topic& entry = topics_[topic];
-  if (entry.pins++ == 0) entry.version = ++version_;
-  return std::max(entry.version, retracted_version_);
+void EarlyAcks::run_at_home(auto change) {
+  if (home_ == nullptr || home_->is_current()) {
+    change();
+  } else {
+    home_->post(std::move(change));
+  }
+}
+
+EarlyAcks::Pin EarlyAcks::pin(const TopicId& topic) {
+  auto version = std::make_shared<std::atomic<std::int64_t>>(INT64_MAX);
+  ++pins_;
+  run_at_home([this, topic, version] {
+    Topic& entry = topics_[topic];
+    if (entry.pins++ == 0) entry.version = ++version_;
+    *version = std::max(entry.version, retracted_version_);
+  });
+  return version;
 }
 
 void EarlyAcks::unpin(const TopicId& topic) {
-  const std::scoped_lock lock(mutex_);
-  if (--topics_.at(topic).pins > 0) return;
-  topics_.erase(topic);
-  ++version_;
-}
-
-bool EarlyAcks::has_pins() const {
-  const std::scoped_lock lock(mutex_);
-  return !topics_.empty();
+  --pins_;
+  run_at_home([this, topic] {
+    if (--topics_.at(topic).pins > 0) return;
+    topics_.erase(topic);
+    ++version_;
+  });
 }
 
 void EarlyAcks::offer(const TopicIdPartition& partition) {
-  const std::scoped_lock lock(mutex_);
-  offers_.insert(partition);
+  run_at_home([this, partition] { offers_.insert(partition); });
 }
 
 void EarlyAcks::retract(const TopicIdPartition& partition) {
-  const std::scoped_lock lock(mutex_);
-  if (offers_.erase(partition) > 0) retracted_version_ = ++version_;
-}
-
-void EarlyAcks::set_logged(bool is_logged) {
-  const std::scoped_lock lock(mutex_);
-  is_logged_ = is_logged;
+  run_at_home([this, partition] {
+    if (offers_.erase(partition) > 0) retracted_version_ = ++version_;
+  });
 }
 
 void EarlyAcks::add_to(metadata::DelayReport& report, std::int64_t logged_version) const {
-  const std::scoped_lock lock(mutex_);
   report.has_early_acks = !topics_.empty();
   if (!is_logged_) return;
   metadata::EarlyAckTopics& list = report.early_ack_topics;

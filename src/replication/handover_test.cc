@@ -99,7 +99,7 @@ TEST(EarlyAcks, APinAfterAnOfferWaitsForAVersionThatVoidsTheOffer) {
   ASSERT_EQ(report.early_ack_topics.topics, std::vector{partition.topic});
   const std::int64_t offered_version = report.early_ack_topics.version;
   early_acks.retract(partition);
-  const std::int64_t pin = early_acks.pin(partition.topic);
+  const EarlyAcks::Pin pin = early_acks.pin(partition.topic);
   EXPECT_FALSE(early_acks.is_granted(pin, offered_version));
   EXPECT_TRUE(early_acks.is_granted(pin, offered_version + 1));
 }

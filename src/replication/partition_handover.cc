@@ -18,7 +18,7 @@ bool Partition::may_acknowledge_early(bool expects_response) {
   if (!pin_) pin_ = early_acks->pin(id_.topic);
   const auto logged = host_->logged_early_acks(*this);
   if (!logged) return false;
-  is_pin_granted_ = early_acks->is_granted(*pin_, *logged);
+  is_pin_granted_ = early_acks->is_granted(pin_, *logged);
   // Below the minimum ISR the high watermark does not move.
   return is_pin_granted_ || !has_enough_in_sync() || in_sync_.electable_followers().empty();
 }

@@ -42,6 +42,7 @@ ReplicaManager::ReplicaManager(ShardReplicas& here, runtime::PerShard<ReplicaHea
       replicator_(here, replica_health_, callbacks_.wake_followers),
       directory_mover_(here, logs_, replicator_, directory_assigner_, here.in_order_) {
   healths.set(here.index(), replica_health_);
+  if (here.index() == 0) broker_.early_acks().set_home(here.shard().executor());
   logs_.set_replication_check([this](const TopicIdPartition& id) { return is_fully_replicated(id); });
   logs_.set_cleaned_end_query(
       [this](const TopicIdPartition& id) { return query_cleaned_end(&here_, id, here_.gate_.enter()); });

@@ -7,6 +7,7 @@
 #include <base/collections.h>
 #include <base/log.h>
 #include <controller/controller_state.h>
+#include <metadata/early_ack_field.h>
 #include <metadata/node_health.h>
 #include <protocol/metadata_records.h>
 

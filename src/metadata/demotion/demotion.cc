@@ -11,6 +11,7 @@
 #include <base/reader.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
+#include <metadata/early_ack_field.h>
 #include <protocol/writer.h>
 
 namespace dohle::metadata {
@@ -82,24 +83,6 @@ Demotions read_demotions(Reader& reader) {
   return demotions;
 }
 
-void write_topic_list(protocol::Writer& writer, const EarlyAckTopics& list) {
-  writer.write(list.version);
-  writer.write_bool(list.is_all);
-  writer.write(static_cast<std::uint16_t>(list.topics.size()));
-  for (const TopicId& topic : list.topics) writer.write_uuid(topic.uuid);
-}
-
-EarlyAckTopics read_topic_list(Reader& reader) {
-  EarlyAckTopics list{.version = reader.read<std::int64_t>(), .is_all = reader.read_bool()};
-  for (auto left = reader.read<std::uint16_t>(); left > 0 && reader.ok(); --left) {
-    list.topics.push_back({reader.read_uuid()});
-  }
-  if (list.version < 0 || list.topics.size() > EarlyAckTopics::kMaxTopics || !std::ranges::is_sorted(list.topics)) {
-    reader.set_failed();
-  }
-  return list;
-}
-
 void write_partition_list(protocol::Writer& writer, const std::vector<TopicIdPartition>& partitions) {
   writer.write(static_cast<std::uint16_t>(partitions.size()));
   for (const TopicIdPartition& id : partitions) {
@@ -169,7 +152,7 @@ void add_delay_report(protocol::UnknownTags& tags, const DelayReport& report) {
     write_delay(writer, peer.round_trip);
   }
   write_demotions(writer, report.demotions);
-  write_topic_list(writer, report.early_ack_topics);
+  write_early_ack_topics(writer, report.early_ack_topics);
   write_partition_list(writer, report.offers);
   tags.push_back({kDemotionTag, Blob::copy_of(writer.bytes())});
 }
@@ -191,7 +174,7 @@ std::optional<DelayReport> read_delay_report(const protocol::UnknownTags& tags) 
   }
   report.demotions = read_demotions(*reader);
   if (reader->ok() && reader->rest().empty()) return report;  // from release 1.3
-  report.early_ack_topics = read_topic_list(*reader);
+  report.early_ack_topics = parse_early_ack_topics(*reader);
   report.offers = read_partition_list(*reader);
   if (!reader->ok()) return std::nullopt;
   return report;
@@ -213,20 +196,6 @@ std::optional<DemotionVerdicts> read_demotion_verdicts(const protocol::UnknownTa
   if (verdicts.logs_early_acks) verdicts.requested_offers = read_partition_list(*reader);
   if (!reader->ok()) return std::nullopt;
   return verdicts;
-}
-
-void add_early_ack_topics(protocol::UnknownTags& tags, const EarlyAckTopics& list) {
-  protocol::Writer writer;
-  write_topic_list(writer, list);
-  tags.push_back({kDemotionTag, Blob::copy_of(writer.bytes())});
-}
-
-std::optional<EarlyAckTopics> read_early_ack_topics(const protocol::UnknownTags& tags) {
-  auto reader = open_demotion_field(tags);
-  if (!reader) return std::nullopt;
-  EarlyAckTopics list = read_topic_list(*reader);
-  if (!reader->ok()) return std::nullopt;
-  return list;
 }
 
 }  // namespace dohle::metadata

@@ -9,7 +9,7 @@
 #include <image/partition_records.h>
 #include <image/record_builders.h>
 #include <image/security_records.h>
-#include <metadata/demotion.h>
+#include <metadata/early_ack_field.h>
 #include <metadata/features.h>
 #include <protocol/metadata_record.h>
 

@@ -3,7 +3,7 @@
 #include <image/record_codec.h>
 #include <image/security_records.h>
 #include <metadata/delta.h>
-#include <metadata/demotion.h>
+#include <metadata/early_ack_field.h>
 #include <metadata/scram.h>
 #include <protocol/metadata_records.h>
 

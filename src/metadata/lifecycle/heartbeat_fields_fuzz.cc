@@ -4,6 +4,7 @@
 
 #include <base/check.h>
 #include <metadata/demotion.h>
+#include <metadata/early_ack_field.h>
 #include <metadata/heartbeat_fields.h>
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -113,9 +113,6 @@ void add_delay_report(protocol::UnknownTags& tags, const DelayReport& report);
 [[nodiscard]] std::optional<DelayReport> read_delay_report(const protocol::UnknownTags& tags);
 void add_demotion_verdicts(protocol::UnknownTags& tags, const DemotionVerdicts& verdicts);
 [[nodiscard]] std::optional<DemotionVerdicts> read_demotion_verdicts(const protocol::UnknownTags& tags);
-// In RegisterBrokerRecord and BrokerRegistrationChangeRecord.
-void add_early_ack_topics(protocol::UnknownTags& tags, const EarlyAckTopics& list);
-[[nodiscard]] std::optional<EarlyAckTopics> read_early_ack_topics(const protocol::UnknownTags& tags);
 [[nodiscard]] bool has_demotion_tag(const protocol::UnknownTags& tags);
 
 }  // namespace dohle::metadata

@@ -17,6 +17,7 @@
 #include <base/check.h>
 #include <base/ids.h>
 #include <base/result.h>
+#include <replication/early_acks.h>
 #include <replication/handover.h>
 #include <replication/in_sync_set.h>
 #include <replication/offset_waiters.h>
@@ -279,7 +280,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   Offset leader_high_watermark_{0};  // as a follower heard last
   Offset leader_acknowledged_end_{0};  // of the last append that did not wait for the high watermark
   Handover handover_;
-  std::optional<std::int64_t> pin_;  // of its topic in the host's EarlyAcks
+  EarlyAcks::Pin pin_;
   storage::OffsetSpan lost_{Offset(0), Offset(0)};  // uncommitted offsets of this epoch that no replica has
   Offset purged_end_ = log_->cleaned_end();         // how far an earlier run has purged is not stored
   bool has_leaders_purged_end_ = false;             // since this follower last caught up
