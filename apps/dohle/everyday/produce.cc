@@ -32,6 +32,8 @@ namespace dohle::app {
 namespace {
 
 constexpr std::size_t kInputChunkBytes = std::size_t{128} << 10U;
+constexpr std::string_view kReplacedTimestamp =
+    "timestamp: --keep-timestamp has no effect, because the topic has message.timestamp.type=LogAppendTime";
 
 OptionParser produce_parser() {
   OptionParser parser(
@@ -116,6 +118,7 @@ struct TopicRules {
   std::int32_t partitions = 0;
   std::size_t max_record_bytes = SIZE_MAX;
   bool needs_keys = false;
+  bool replaces_timestamps = false;
 };
 
 // Without the right to describe the topic's settings, only the brokers check them.
@@ -133,6 +136,7 @@ Task<void> read_topic_settings(client::Cluster& cluster, std::string topic, Topi
   for (const auto& setting : replies->front()->results.front().configs) {
     const std::string value = setting.value ? setting.value->str() : "";
     if (setting.name.str() == "cleanup.policy") rules.needs_keys = value.contains("compact");
+    if (setting.name.str() == "message.timestamp.type") rules.replaces_timestamps = value == "LogAppendTime";
     if (const auto bytes = dohle::parse_number<std::size_t>(value); bytes && setting.name.str() == "max.message.bytes")
       rules.max_record_bytes = *bytes - std::min(*bytes, kBatchOverheadBytes);
   }
@@ -249,19 +253,34 @@ class InputProducer {
       if (const Result<> valid = check(record); !valid) co_return in_line(valid.error());
       ++checked_;
       if (!sends) continue;
-      client::Producer::Callback on_result = [this, line = line_number_](const auto& result) { count(line, result); };
+      newest_timestamp_ms_ = std::max(newest_timestamp_ms_, record_.timestamp_ms.value_or(-1));
+      client::Producer::Callback on_result = [this, line = line_number_,
+                                              has_timestamp = record_.timestamp_ms.has_value()](const auto& result) {
+        count(line, has_timestamp, result);
+      };
       std::optional<Answer<>> taken = producer_.send_now(record, on_result);
       if (!taken) taken = co_await producer_.send(record, std::move(on_result));
-      if (!*taken) co_return in_line({Errc::kInvalidRecord, taken->error().message});
+      if (!*taken) co_return in_line({Errc::kInvalidRecord, describe(taken->error())});
     }
     co_return Result<>{};
   }
 
-  void count(std::int64_t line, const Answer<client::RecordMetadata>& result) {
+  // A user who may write to no topic is denied a producer id, which Kafka reports as an error of the cluster.
+  [[nodiscard]] std::string describe(const client::KafkaError& error) const {
+    const bool is_denied = error.code == protocol::ErrorCode::kClusterAuthorizationFailed ||
+                           error.code == protocol::ErrorCode::kTopicAuthorizationFailed;
+    return is_denied ? fmt::format("no permission; this needs the Write ACL on the topic {}", topic_) : error.message;
+  }
+
+  void count(std::int64_t line, bool has_timestamp, const Answer<client::RecordMetadata>& result) {
     if (result) {
       ++written_;
+      // For a retried batch, Kafka returns its newest timestamp, so only a later one is the broker's.
+      if (has_timestamp && result->timestamp_ms > newest_timestamp_ms_)
+        failures_[std::string(kReplacedTimestamp)].insert(line);
     } else {
-      failures_[(result.error().is_retriable() ? "possibly not written: " : "") + result.error().message].insert(line);
+      failures_[(result.error().is_retriable() ? "possibly not written: " : "") + describe(result.error())].insert(
+          line);
     }
   }
 
@@ -270,6 +289,8 @@ class InputProducer {
       return fail(Errc::kNotFound,
                   fmt::format("partition: the topic has 0 to {}, not {}", rules_.partitions - 1, *record.partition));
     if (record.key && !record.partition && key_objection_) return fail(*key_objection_);
+    if (record_.timestamp_ms && rules_.replaces_timestamps)
+      return fail(Errc::kInvalidRecord, std::string(kReplacedTimestamp));
     if (!record.key && rules_.needs_keys)
       return fail(Errc::kInvalidRecord, "key: a compacted topic needs one; see --key-field");
     std::size_t size = record.key.value_or(Bytes()).size() + record.value.value_or(Bytes()).size();
@@ -369,6 +390,7 @@ class InputProducer {
   std::int64_t line_number_ = 0;
   std::int64_t checked_ = 0;
   std::int64_t written_ = 0;
+  std::int64_t newest_timestamp_ms_ = -1;                   // of those that were sent
   std::map<std::string, std::set<std::int64_t>> failures_;  // line numbers by message
   std::string input_error_;
   bool is_writing_ = false;  // the check has ended
@@ -398,7 +420,8 @@ Task<Checked<>> produce_input(Session session, registry::RegistryClient* registr
   TopicRules rules;
   DOHLE_CO_ASSIGN(rules.partitions, co_await console::look_up_topic(session.cluster, topic));
   co_await parser.inspect_topic(session.cluster, rules.partitions);
-  if (job.file != nullptr || options.has("dry-run")) co_await read_topic_settings(session.cluster, topic, rules);
+  if (job.file != nullptr || options.count({"dry-run", "keep-timestamp"}) > 0)
+    co_await read_topic_settings(session.cluster, topic, rules);
   if (job.config.compression.type != records::CompressionType::kNone) rules.max_record_bytes = SIZE_MAX;
   const Result<client::KeyHash> hash =
       job.names_partitioner || rules.partitions == 1 ? job.config.key_hash : parser.key_hash();

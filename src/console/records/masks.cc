@@ -88,24 +88,28 @@ class PathPositions {
   std::uint64_t taken_;
 };
 
-Json masked_value(const Json& value, PathPositions positions, const DeclaredNames& declared, bool& has_matched) {
+// `is_embedded`: the value was parsed from a string. Its own strings are not parsed, which limits the recursion.
+Json masked_value(const Json& value, PathPositions positions, const DeclaredNames& declared, bool& has_matched,
+                  bool is_embedded = false) {
   if (positions.empty()) return value;
   if (value.is_array()) positions.skip(StepKind::kAnyMember);  // `*` also stands for an item
   if (positions.is_at_end() || (value.is_string() && looks_like_json(value.as_string()))) {
-    has_matched = has_matched || positions.is_at_end() || value.as_string() != kMaskText;
+    has_matched = has_matched || positions.is_at_end();
+    if (!has_matched && !is_embedded)
+      masked_value(parse_json(value.as_string()).value_or(Json()), positions, declared, has_matched, true);
     return kMaskText;
   }
   if (!value.is_array() && !value.is_object()) return value;
   Json out = value.is_array() ? Json::array() : Json::object();
   for (const Json& item : value.items())
-    out.add(masked_value(item, positions.in_item(out.items().size()), declared, has_matched));
+    out.add(masked_value(item, positions.in_item(out.items().size()), declared, has_matched, is_embedded));
   const bool is_envelope = value.find("schema") != nullptr;
   for (const auto& [name, member] : value.members()) {
     PathPositions next = positions.in_member(name);
     for (auto [alias, end] = declared.equal_range(name); alias != end; ++alias)
       next.merge(positions.in_member(alias->second));
     if (is_envelope && name == "payload") next.merge(positions);
-    out.add(name, masked_value(member, next, declared, has_matched));
+    out.add(name, masked_value(member, next, declared, has_matched, is_embedded));
   }
   return out;
 }

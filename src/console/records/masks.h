@@ -40,7 +40,7 @@ struct FieldMask {
 using DeclaredNames = std::multimap<std::string, std::string>;
 
 // Replaces the values at the path with kMaskText, and also a string that holds JSON into which the path leads. In the
-// envelope of Connect's JSON converter, the path also begins at "payload". Sets `has_matched` if it replaces a value.
+// envelope of Connect's JSON converter, the path also begins at "payload". Sets `has_matched` if the path exists.
 [[nodiscard]] Json with_mask(const Json& value, PathSteps steps, const DeclaredNames& declared, bool& has_matched);
 
 // Hides the texts of errors and warnings in a status from Connect, which may quote records.

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 #include <formats/avro/avro_schema.h>
 #include <formats/avro/logical_types.h>
+#include <formats/exact_float.h>
 #include <formats/json_schema/json_schema.h>
 #include <formats/protobuf/protobuf_schema.h>
 #include <google/protobuf/descriptor.h>
@@ -68,7 +69,8 @@ unsigned cell_kinds(const SchemaNode& reference, int depth) {
   const SchemaNode& node = resolved(reference);
   if (!node.is_typed || depth > kMaxSchemaDepth) return 0;
   if (node.kind == NodeKind::kNumber) return node.number->is_integer ? unsigned{CellType::kInteger} : kNumberCell;
-  if (node.kind == NodeKind::kString) return CellType::kText;
+  const unsigned string = node.text_of("format") == "date-time" ? CellType::kInstant : CellType::kText;
+  if (node.kind == NodeKind::kString) return string;
   if (node.kind == NodeKind::kBoolean) return CellType::kBoolean;
   if (node.kind == NodeKind::kNull) return CellType::kNull;
   if (node.kind == NodeKind::kArray || node.kind == NodeKind::kObject) return CellType::kJson;
@@ -78,6 +80,7 @@ unsigned cell_kinds(const SchemaNode& reference, int depth) {
     for (const Json& constant : node.values->items()) kinds |= cell_kinds(constant);
   } else if (node.kind == NodeKind::kCombined) {
     for (const SchemaNode* part : node.parts) kinds |= cell_kinds(*part, depth + 1);
+    if ((kinds & CellType::kText) != 0) kinds = (kinds & ~unsigned{CellType::kText}) | string;
   }
   return kinds;
 }
@@ -157,7 +160,30 @@ Result<Json> instant_in_cell(registry::avro::IsoTime time, std::string_view text
   return Json(absl::FormatTime("%E4Y-%m-%dT%H:%M:%E*SZ", instant + absl::Nanoseconds(nanos), absl::UTCTimeZone()));
 }
 
+// Whether a time with an offset has the form of RFC 3339, which JSON Schema's date-time requires.
+bool is_rfc3339(std::string_view time) {
+  return time.size() >= 20 && time[10] == 'T' && time[16] == ':' && (time.back() == 'Z' || time.end()[-3] == ':');
+}
+
+// Whether a branch of the union holds the number without rounding.
+bool has_exact_branch(const registry::avro::Schema& type, const Json& number) {
+  using enum registry::avro::Type;
+  return std::ranges::any_of(type.branches, [&number](const registry::avro::Schema* branch) {
+    if ((branch->type == kFloat || branch->type == kDouble) && !registry::fits_double(number)) return false;
+    std::string bytes;
+    return append_encoded(bytes, *branch, number, {registry::avro::JsonForm::kPlain}).has_value();
+  });
+}
+
 }  // namespace
+
+bool is_rounded_integer(const registry::ParsedSchema& schema, std::string_view cell) {
+  if (cell.find_first_of("eE") == std::string_view::npos || !ExactNumber::parse(trimmed(cell))) return false;
+  unsigned kinds = 0;
+  if (schema.type() == "AVRO") kinds = cell_kinds(avro_root(schema));
+  if (schema.type() == "JSON") kinds = cell_kinds(static_cast<const registry::JsonSchema&>(schema).root(), 0);
+  return (kinds & kNumberCell) == CellType::kInteger;
+}
 
 bool has_fields(const registry::ParsedSchema& schema) {
   if (schema.type() != "JSON")
@@ -231,9 +257,13 @@ Result<std::optional<Json>> RowEncoder::value_of(const CellType& type, const Csv
   }
   if (const auto time = allows(CellType::kInstant) ? registry::avro::parse_iso_time(text) : std::nullopt;
       time && time->days) {
-    const bool is_readable = time->offset_seconds && target_.schema.parsed->type() == "AVRO";
-    if (!is_readable) return instant_in_cell(*time, text, target_.time_zone);
+    const std::string_view language = target_.schema.parsed->type();
+    const bool is_readable = time->offset_seconds && (language == "AVRO" || (language == "JSON" && is_rfc3339(text)));
+    return is_readable ? Json(text) : instant_in_cell(*time, text, target_.time_zone);
   }
+  // The validator of JSON Schema does not check formats.
+  if (allows(CellType::kInstant) && is_typed && target_.schema.parsed->type() == "JSON")
+    return fail(Errc::kMalformed, fmt::format("{:.100} is not a date-time such as 2027-01-31 09:30", text));
   // Protobuf would read the rounded integer from a string.
   if (allows(kNumberCell) && is_typed && ExactNumber::parse(text))
     return fail(Errc::kMalformed,
@@ -247,7 +277,9 @@ Result<std::optional<Json>> RowEncoder::value_of(const CellType& type, const Csv
 Result<> RowEncoder::encode_avro(const CsvRow& row, std::string& out) const {
   const auto& declared = avro_root(*target_.schema.parsed).fields;
   for (std::size_t at = 0; at < fields_.size(); ++at) {
-    const auto value = value_of(fields_[at], row);
+    auto value = value_of(fields_[at], row);
+    const bool may_be_text = value && *value && (*value)->is_number() && (fields_[at].kinds & CellType::kText) != 0;
+    if (may_be_text && !has_exact_branch(*declared[at].type, **value)) *value = Json(row.text(*fields_[at].column));
     const Result<> done =
         !value   ? fail(value.error())
         : *value ? append_encoded(out, *declared[at].type, **value, {registry::avro::JsonForm::kPlain, true})

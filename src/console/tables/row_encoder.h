@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <absl/time/time.h>
@@ -60,6 +61,9 @@ class RowEncoder {
   std::string prefix_;
   std::vector<CellType> fields_;  // for Avro, those of the record
 };
+
+// Whether the cell has an exponent although the schema's numbers are integers. A spreadsheet rounds long ones so.
+[[nodiscard]] bool is_rounded_integer(const registry::ParsedSchema& schema, std::string_view cell);
 
 // Whether values of the schema are objects, whose members can be columns.
 [[nodiscard]] bool has_fields(const registry::ParsedSchema& schema);

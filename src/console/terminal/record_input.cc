@@ -83,7 +83,8 @@ class TextInput : public RecordInput {
       has_byte_order_mark_ = true;
     }
     // UTF-16 without a byte order mark can be valid UTF-8.
-    std::size_t invalid_at = options_.format == InputFormat::kLines ? std::string::npos : text.find('\0');
+    const bool allows_zero = options_.format == InputFormat::kLines || has_byte_order_mark_;
+    std::size_t invalid_at = allows_zero ? std::string::npos : text.find('\0');
     if (is_code_page()) invalid_at = std::min(invalid_at, find_c1_control(text));
     if (invalid_at != std::string::npos) text.resize(invalid_at);
     position_.advance(text);

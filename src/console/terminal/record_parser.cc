@@ -277,8 +277,12 @@ class RecordParser::Impl {
     // A cell is not JSON, so a string keeps its quotes and brackets.
     const PartFormat& format = *formats_.front();
     Result<std::string> key = fail(Errc::kMalformed);
-    if (format.schema.parsed != nullptr && !ExactNumber::parse(text))
+    const bool is_rounded = format.schema.parsed != nullptr && is_rounded_integer(*format.schema.parsed, text);
+    if (format.schema.parsed != nullptr && (is_rounded || !ExactNumber::parse(text)))
       key = encode_for({.schema = format.schema}, Json(text).dump(), format.message);
+    if (!key && is_rounded)
+      return cell_error(row.line(), *key_column_, options_.key_field,
+                        fmt::format("key: {:.100} may have been rounded; save the integer with all its digits", text));
     if (!key) key = encode_text(RecordPart::kKey, format, text);
     if (!key) return cell_error(row.line(), *key_column_, options_.key_field, "key: " + key.error().message);
     record.key = std::move(*key);

@@ -28,17 +28,18 @@ std::optional<double> double_of(const Json& value) {
   return parse_number<double>(text);
 }
 
-// From 0 to 2: how much a branch would change a value, if it can hold it at all.
+// From 0 to 3: how much a branch would change a value, if it can hold it at all.
 int branch_distance(const Schema& branch, const Json& value) {
   switch (branch.type) {
     case Type::kInt:
     case Type::kLong:
       return value.kind() == Json::Kind::kNumber ? 1 : 0;
     case Type::kFloat:
-      if (const double number = double_of(value).value_or(0); static_cast<float>(number) != number) return 2;
+      if (const double number = double_of(value).value_or(0); static_cast<float>(number) != number) return 3;
       [[fallthrough]];
     case Type::kDouble:
-      return value.kind() == Json::Kind::kNumber ? 0 : 1;
+      if (value.kind() != Json::Kind::kNumber) return 1;
+      return fits_double(value) ? 0 : 2;
     case Type::kBytes:
     case Type::kFixed:
       return value.is_string() ? 1 : 0;
@@ -337,7 +338,7 @@ class JsonEncoder {
     }
     if (before < count && !original->is_null() && attempt(before, value)) return true;
     // The specification gives a default the first branch that fits.
-    for (int distance = 0; options_.form != JsonForm::kEncoding && distance <= 2; ++distance) {
+    for (int distance = 0; options_.form != JsonForm::kEncoding && distance <= 3; ++distance) {
       for (std::size_t at = 0; at < count; ++at) {
         const Schema& branch = *schema.branches[at];
         if ((branch.type == Type::kNull) != value.is_null()) continue;

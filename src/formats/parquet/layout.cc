@@ -33,6 +33,7 @@ constexpr Annotation kDecimalType{5, 5};
 constexpr Annotation kDateType{6, 6};
 constexpr Annotation kTimeMillisType{7, 7};
 constexpr Annotation kTimestampMillisType{9, 8};
+constexpr Annotation kTimestampMicrosType{10, 8};
 
 struct SchemaElement {
   std::string_view name;
@@ -57,9 +58,9 @@ void append_element(std::string& out, const SchemaElement& element) {
     if (annotation == kDecimalType) thrift.i32(7, element.scale).i32(8, element.precision);
     thrift.begin(10).begin(annotation->logical);
     if (annotation == kDecimalType) thrift.i32(1, element.scale).i32(2, element.precision);
-    // isAdjustedToUTC, and the unit MILLIS.
-    if (annotation == kTimeMillisType || annotation == kTimestampMillisType) {
-      thrift.true_field(1).begin(2).begin(1).end().end();
+    // isAdjustedToUTC, and the unit MILLIS (1) or MICROS (2).
+    if (annotation == kTimeMillisType || annotation == kTimestampMillisType || annotation == kTimestampMicrosType) {
+      thrift.true_field(1).begin(2).begin(annotation == kTimestampMicrosType ? 2 : 1).end().end();
     }
     thrift.end().end();
   }
@@ -93,6 +94,7 @@ std::optional<Annotation> annotation_of(const avro::Schema& schema) {
   if (logical == "date") return kDateType;
   if (logical == "time-millis") return kTimeMillisType;
   if (logical == "timestamp-millis") return kTimestampMillisType;
+  if (logical == "timestamp-micros") return kTimestampMicrosType;
   return std::nullopt;
 }
 

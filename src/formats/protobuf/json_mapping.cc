@@ -1,5 +1,6 @@
 #include "protobuf/json_mapping.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -29,6 +30,15 @@ Result<Json> exact_integer(const pb::FieldDescriptor& field, const Json& value) 
   if (auto text = ExactNumber::of(number).integer_text()) return Json(std::move(*text));
   return fail(Errc::kMalformed, fmt::format("{}: {} is not a valid {}", field.full_name(), value.dump().substr(0, 100),
                                             field.type_name()));
+}
+
+// libprotobuf would drop a null item.
+Result<> check_items(const pb::FieldDescriptor& field, const Json& value) {
+  const bool holds_null =
+      (field.message_type() != nullptr && field.message_type()->full_name() == "google.protobuf.Value") ||
+      (field.enum_type() != nullptr && field.enum_type()->full_name() == "google.protobuf.NullValue");
+  if (!field.is_repeated() || holds_null || std::ranges::none_of(value.items(), &Json::is_null)) return {};
+  return fail(Errc::kMalformed, fmt::format("{}: a repeated field cannot contain null", field.full_name()));
 }
 
 Result<Json> exact_field(const pb::FieldDescriptor& field, const Json& value, FloatRounding rounding) {
@@ -91,6 +101,7 @@ Result<Json> with_exact_integers(const pb::Descriptor& type, const Json& value, 
       continue;
     }
     const pb::FieldDescriptor* field = field_for_member(*actual, member.name);
+    if (field != nullptr) DOHLE_TRY(check_items(*field, member.value));
     DOHLE_ASSIGN(Json exact,
                  field == nullptr ? Result<Json>(member.value) : exact_field(*field, member.value, rounding));
     out.add(member.name, std::move(exact));

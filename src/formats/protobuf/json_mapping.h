@@ -12,8 +12,8 @@ class Descriptor;
 namespace dohle::registry::protobuf {
 
 // Returns `value` with the integers of `type` in a form that libprotobuf reads exactly.
-// kMalformed: an integer field has a fraction or too many digits, or a group or a field of an undefined type
-// has a value. With kReject, also if a float would be rounded.
+// kMalformed: an integer field has a fraction or too many digits, a list has a null that its type cannot hold, or a
+// group or a field of an undefined type has a value. With kReject, also if a float would be rounded.
 [[nodiscard]] Result<Json> with_exact_integers(const google::protobuf::Descriptor& type, const Json& value,
                                                FloatRounding rounding);
 
