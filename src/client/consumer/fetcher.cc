@@ -65,6 +65,7 @@ void Fetcher::seek(const TopicPartition& partition, std::int64_t offset, std::in
   notice_topic_id(partition, found->second);
   drop_position(found->second);
   found->second.position = ConsumerPosition{offset, leader_epoch};
+  if (offset != found->second.uncommitted_start) found->second.uncommitted_start = 0;
   found->second.is_from_commit = false;
   found->second.obsolete_end = 0;
   found->second.unvalidated = leader_epoch >= 0 && found->second.leader_epoch > leader_epoch;
@@ -75,6 +76,7 @@ void Fetcher::seek_by(const TopicPartition& partition, std::int64_t timestamp) {
   if (found == states_.end()) return;
   drop_position(found->second);
   found->second.is_from_commit = false;
+  found->second.uncommitted_start = 0;
   found->second.reset_to = timestamp;
 }
 

@@ -135,15 +135,19 @@ def test_new_group_starts_at_the_same_ends_in_all_members(site, topic, start_dri
     assert read(driver, 'b', 1) == {(1, HISTORY)}
 
 
-def test_first_commit_of_a_new_group_stores_its_start_in_quiet_partitions(site, topic, start_driver):
+@pytest.mark.parametrize('seeks_back', [False, True])
+def test_first_commit_of_a_new_group_stores_its_start_in_quiet_partitions(site, topic, start_driver, seeks_back):
     driver = start_driver()
     for partition in (0, 1):
         site.write(topic, ['old'] * HISTORY, partition=partition)
     driver.open('c', 'consumer', {**SETTINGS, 'group.id': topic, 'enable.auto.commit': 'false'})
     assert driver('c', 'assign', topic, 0, 1)
     assert [driver('c', 'position', topic, partition).numbers for partition in (0, 1)] == [[HISTORY]] * 2
+    if seeks_back:
+        assert driver('c', 'seek', topic, 1, 0)
+        assert len(read(driver, 'c', HISTORY)) == HISTORY
     assert driver('c', 'commit', topic, 0, HISTORY)
-    assert site.offsets(topic) == {(topic, 0): HISTORY, (topic, 1): HISTORY}
+    assert site.offsets(topic) == {(topic, partition): HISTORY for partition in ([0] if seeks_back else [0, 1])}
 
 
 @pytest.mark.parametrize(('policy', 'positions'), [({}, [4, 0]), ({'auto.offset.reset': 'latest'}, [6, 2])])
