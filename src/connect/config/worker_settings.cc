@@ -56,7 +56,7 @@ PropertyMap settings_of_topic(const PropertyMap& worker, const std::string& what
 }
 
 std::vector<std::string> worker_topics(const PropertyMap& worker) {
-  std::vector<std::string> out;
+  std::vector<std::string> out{"connect-configs"};  // the usual name, which another worker may have
   for (const char* key : {"config.storage.topic", "offset.storage.topic", "status.storage.topic"}) {
     if (const std::string_view name = setting_text(worker, key); !name.empty()) out.emplace_back(name);
   }

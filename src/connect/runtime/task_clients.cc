@@ -153,11 +153,20 @@ class KafkaTaskConsumer final : public TaskConsumer {
       out.warning += (out.warning.empty() ? "" : "; ") + out.unknown_because;
     }
     if (end_request_ && end_request_->is_ready()) {
-      end_offsets_ = std::exchange(end_request_, std::nullopt)->get().value_or(EndOffsets());
+      end_offsets_.clear();
+      const EndResults ends = std::exchange(end_request_, std::nullopt)->get().value_or(EndResults());
+      for (const auto& [partition, end] : ends) {
+        if (end) end_offsets_[partition] = *end;
+      }
       out.is_confirmed =
           std::ranges::all_of(out.partitions, [this](const auto& one) { return end_offsets_.contains(one); });
     }
-    if (confirm && !end_request_) end_request_ = consumer_.end_offsets(out.partitions);
+    if (confirm && !end_request_ && open_admin()) {
+      // The consumer's end offsets would hide the records behind an open transaction.
+      EndOffsets latest;
+      for (const auto& partition : out.partitions) latest[partition] = -1;
+      end_request_ = admin_->list_offsets(std::move(latest));
+    }
     for (const auto& partition : out.partitions) {
       const std::optional<std::int64_t> behind = lag_of(partition);
       if (behind && out.records) *out.records += std::max<std::int64_t>(*behind, 0);
@@ -226,13 +235,16 @@ class KafkaTaskConsumer final : public TaskConsumer {
     return listener;
   }
 
+  bool open_admin() {
+    if (admin_) return true;
+    auto opened = kafka::Admin::open(settings_);
+    if (opened) admin_ = std::move(*opened);
+    return admin_.has_value();
+  }
+
   // The consumer's partitions_for() would create the topic.
   std::optional<kafka::Future<kafka::TopicDescription>> describe(const std::string& topic) {
-    if (!admin_) {
-      auto opened = kafka::Admin::open(settings_);
-      if (!opened) return std::nullopt;
-      admin_ = std::move(*opened);
-    }
+    if (!open_admin()) return std::nullopt;
     return admin_->describe_topic(topic);
   }
 
@@ -291,7 +303,8 @@ class KafkaTaskConsumer final : public TaskConsumer {
   std::string missing_topic_;
   bool has_topic_ = false;
   std::optional<kafka::Future<kafka::TopicDescription>> topic_request_;
-  std::optional<kafka::Future<EndOffsets>> end_request_;
+  using EndResults = kafka::Each<kafka::TopicPartition, std::int64_t>;
+  std::optional<kafka::Future<EndResults>> end_request_;
   EndOffsets end_offsets_;
 };
 

@@ -44,6 +44,18 @@ def test_sink_skips_aborted_records_and_the_workers_topics(start_worker, private
     eventually_equal(lambda: lines(tmp_path / 'explicit'), ['first', 'aborted', 'last'])
 
 
+def test_records_behind_an_open_transaction_count_as_lag(start_worker, private_broker, tmp_path):
+    producer = confluent_kafka.Producer(private_broker.client_config() | {'transactional.id': 'open'})
+    producer.init_transactions(WAIT_S)
+    producer.begin_transaction()
+    producer.produce('pending', 'value')
+    assert producer.flush(WAIT_S) == 0
+    sink = start_worker(WORKER).create('sink', file_sink(tmp_path / 'out', {'topics': 'pending'}))
+    sink.wait_for(lag=1)
+    producer.commit_transaction(WAIT_S)
+    sink.wait_for(lag=0, health='HEALTHY')
+
+
 def test_secret_does_not_follow_an_edited_address(start_worker):
     settings = {'topics': 't', 'db.url': 'old', 'db.password': 'SESAME'}
     sink = start_worker(WORKER).create('sink', file_sink('/dev/null', settings))
