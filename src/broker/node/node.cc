@@ -664,7 +664,11 @@ runtime::Task<Result<>> NodeOfRoles::register_broker(Uuid incarnation) {
                                                            quorum_->metadata(0));
   report_cordons();
   quorum_->broker_watch().set_reporter(
-      [this](std::int32_t id, std::int64_t epoch) { lifecycle_->report_ended_broker(id, epoch); });
+      [this](std::int32_t id, std::int64_t epoch) {
+        lifecycle_->report_ended_broker(id, epoch);
+        // If a firewall has refused the connection, that broker takes this one for dead too.
+        broker_->broker().session().note_disconnected(shards_.at(0).clock().now());
+      });
   lifecycle_->start();
   if (given_up_) lifecycle_->give_up();
   const auto registered = co_await lifecycle_->wait_caught_up();
