@@ -8,7 +8,7 @@
 #include <vector>
 
 #include <replication/early_acks.h>
-#include <runtime/random.h>
+#include <runtime/memory/seeded_random.h>
 
 namespace dohle::replication {
 namespace {

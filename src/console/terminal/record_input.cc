@@ -239,7 +239,9 @@ class JsonInput final : public TextInput {
       } else {
         is_in_string_ = c == '"';
         depth_ += c == '{' || c == '[' ? 1 : 0;
-        if ((c == '}' || c == ']') && depth_ > 0 && --depth_ == 0) return true;
+        if ((c != '}' && c != ']') || depth_ == 0) continue;
+        --depth_;
+        if (depth_ == 0) return true;
       }
     }
     return false;
