@@ -139,7 +139,7 @@ TEST(BinlogChanges, ResumesExactlyAfterAnyTwoEvents) {
   const PropertyMap settings{{"provide.transaction.metadata", "true"}};
   BinlogRun whole;
   whole.resume(binlog, SIZE_MAX, settings);
-  ASSERT_EQ(whole.rows.size(), 9U) << whole.error;
+  ASSERT_EQ(whole.rows.size(), 10U) << whole.error;  // with the truncate event of the replaced table
   for (std::size_t first = 0; first <= 2 * binlog.events.size(); ++first) {
     for (std::size_t second = first % 4; second <= 2 * binlog.events.size(); second += 4) {
       BinlogRun run;
