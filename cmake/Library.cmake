@@ -9,7 +9,7 @@ target_link_libraries(dohle_stand_ins PRIVATE dohle_base)
 # The sources of the library that have thread-local variables. A shared library must look these up at run time, or dlopen may find no room for them.
 # That code is slower even in a program, so the node keeps its own objects, and these replace them in the library. Neither may be in a batch.
 add_library(dohle_dynamic_tls OBJECT)
-foreach(file base/buffer.cc runtime/executor.cc runtime/frame_pool.cc runtime/live/event_loop.cc runtime/live/live_io_thread.cc runtime/live/tail_window.cc)
+foreach(file base/buffer.cc runtime/executor.cc runtime/frame_pool.cc runtime/wake_batch.cc runtime/live/event_loop.cc runtime/live/live_io_thread.cc runtime/live/tail_window.cc)
   string(REGEX REPLACE "/.*" "" module ${file})
   set_source_files_properties(${PROJECT_SOURCE_DIR}/src/${file} TARGET_DIRECTORY dohle_${module} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   target_sources(dohle_dynamic_tls PRIVATE ${PROJECT_SOURCE_DIR}/src/${file})

@@ -36,7 +36,7 @@ security::RecordValidatorFactory record_validator_factory = nullptr;
 
 std::size_t shard_count(const broker::config::ServerConfig& config) {
   const auto wanted = static_cast<std::size_t>(config.values().get_int("shards"));
-  // Each shard replicates separately, so a request for many partitions costs more with every shard.
+  // Under full load, a request for many partitions costs more with every shard.
   constexpr std::size_t kMaxDefaultShards = 8;
   return wanted > 0 ? wanted : std::clamp<std::size_t>(runtime::processors() / 2, 1, kMaxDefaultShards);
 }
@@ -160,7 +160,8 @@ broker::NodeOptions node_options(runtime::LiveShards& shards, const ServerProces
   options.open_audit_topic = client::open_audit_topic;
   options.make_record_validator = record_validator_factory;
   options.process_usage = runtime::process_usage;
-  options.kernel_counters = runtime::kernel_counters;
+  options.kernel_counters = [&shards] { return shards.kernel_counters(); };
+  options.shard_threads = [&shards] { return shards.threads_in_use(); };
   options.shard_traffic = [&shards] {
     const runtime::LiveCounters counters = shards.counters();
     return runtime::ShardTraffic{.messages = counters.crossings, .wakeups = counters.wakes};
@@ -242,6 +243,9 @@ int run_server_process(ServerProcess process) {
   Ending ending;
   runtime::LiveOptions options;
   options.shards = shard_count(process.nodes.front());
+  const auto& settings = process.nodes.front().values();
+  options.threads = static_cast<std::size_t>(settings.get_int("shard.threads"));
+  options.shuffles = settings.get_bool("internal.shard.shuffle");
   runtime::Executor* home = nullptr;
   options.on_signal = [&ending, &home](int) { ending.ask(*home); };
   runtime::LiveShards shards(std::move(options));

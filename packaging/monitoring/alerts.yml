@@ -211,7 +211,11 @@ groups:
           summary: "1 % of Produce requests on {{ $labels.instance }} take longer than {{ $value | humanizeDuration }}"
           description: With acks=all they wait for the disks of the whole ISR. Look for slow syncs, lagging followers and memory pressure.
       - alert: DohleShardSaturated
-        expr: rate(dohle_shard_busy_seconds_total[5m]) > 0.9
+        expr: >-
+          rate(dohle_shard_busy_seconds_total[5m]) > 0.9
+          or label_replace(
+            sum without (shard) (rate(dohle_shard_busy_seconds_total[5m])) / max_over_time(dohle_shard_threads[5m]) > 0.9 and dohle_shards > 1,
+            "shard", "threads", "", "")
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -1,8 +1,11 @@
 #include <runtime/frame_pool.h>
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <new>
+
+#include "frame_pool_share.h"
 
 namespace dohle::runtime {
 namespace {
@@ -32,15 +35,12 @@ enum class Keeping : std::uint8_t { kNotYet, kYes, kNoMore };
 thread_local constinit std::array<FreeList, FramePool::kLargestFrame / kStep> free_lists{};
 thread_local constinit Keeping keeping = Keeping::kNotYet;
 
+constinit std::atomic<std::size_t> kept_bytes_of_a_size{FramePool::kKeptBytesOfASize};
+
 struct AtThreadEnd {
   ~AtThreadEnd() {
     keeping = Keeping::kNoMore;
-    for (FreeList& list : free_lists) {
-      while (FreeFrame* const frame = list.first) {
-        list.first = frame->next;
-        ::operator delete(frame);
-      }
-    }
+    free_pooled_frames();
   }
 };
 
@@ -56,6 +56,18 @@ bool is_pooled(std::size_t bytes) { return kReuse && bytes != 0 && bytes <= Fram
 
 }  // namespace
 
+void share_frame_pool(std::size_t threads) { kept_bytes_of_a_size.store(FramePool::kKeptBytesOfASize / threads); }
+
+void free_pooled_frames() {
+  for (FreeList& list : free_lists) {
+    while (FreeFrame* const frame = list.first) {
+      list.first = frame->next;
+      ::operator delete(frame);
+    }
+    list.length = 0;
+  }
+}
+
 void* FramePool::allocate(std::size_t bytes) {
   if (!is_pooled(bytes)) return ::operator new(bytes);
   FreeList& list = free_lists[steps(bytes) - 1];
@@ -69,7 +81,7 @@ void* FramePool::allocate(std::size_t bytes) {
 void FramePool::release(void* frame, std::size_t bytes) noexcept {
   if (!is_pooled(bytes) || (keeping != Keeping::kYes && !begin_keeping())) return ::operator delete(frame);
   FreeList& list = free_lists[steps(bytes) - 1];
-  if (list.length * bytes >= kKeptBytesOfASize) return ::operator delete(frame);
+  if (list.length * bytes >= kept_bytes_of_a_size.load(std::memory_order_relaxed)) return ::operator delete(frame);
   list.first = new (frame) FreeFrame{list.first};
   ++list.length;
 }

@@ -255,6 +255,7 @@ enum class Metric : std::uint16_t {
   kBufferWaits,
   kMemoryLimit,
   kShards,
+  kShardThreads,
   kShardMessages,
   kShardWakeups,
   kShardBusy,

@@ -433,6 +433,7 @@ Result<> NodeOfRoles::open_metrics() {
                                                              .buffer_bytes = memory_ ? memory_->buffer_bytes : 0,
                                                              .process_usage = options_.process_usage,
                                                              .shard_traffic = options_.shard_traffic,
+                                                             .shard_threads = options_.shard_threads,
                                                              .kernel_counters = options_.kernel_counters,
                                                              .naming = naming.value(),
                                                              .version = options_.version},

@@ -198,14 +198,9 @@ void add_request_times(std::string_view request, const transport::RequestTimes& 
   out.add(Metric::kTotalTime, labels, times.total);
 }
 
-Task<void> add_kernel_counters(const ScrapeSources& sources, std::int64_t now_ms, Samples& out) {
-  runtime::KernelCounters counters;
-  double busy_seconds = 0;
-  for (std::size_t i = 0; i < sources.shards.size(); ++i) {
-    counters = co_await runtime::submit_to(sources.shards.at(i), [&] { return sources.kernel_counters(); });
-    busy_seconds += counters.thread_busy_seconds / static_cast<double>(sources.shards.size());
-  }
-  out.add(Metric::kIdleRatio, std::max(1 - sources.rates->rate("busy", busy_seconds, now_ms), 0.0));
+void add_kernel_counters(const ScrapeSources& sources, std::int64_t now_ms, Samples& out) {
+  const runtime::KernelCounters counters = sources.kernel_counters();
+  out.add(Metric::kIdleRatio, std::max(1 - sources.rates->rate("busy", counters.thread_busy_seconds, now_ms), 0.0));
   out.add(Metric::kDiskReadBytes, counters.disk_read_bytes);
   out.add(Metric::kDiskWriteBytes, counters.disk_write_bytes);
 }
@@ -273,6 +268,7 @@ Task<Samples> scrape(const ScrapeSources& sources) {
   Samples out;
   const std::int64_t now_ms = sources.shards.at(0).clock().now().ms();
   const bool is_broker = sources.broker.config().from_file().is_broker();
+  if (sources.shard_threads) out.add(Metric::kShardThreads, number(std::uint64_t{sources.shard_threads()}));
   if (sources.shard_traffic) {
     const runtime::ShardTraffic traffic = sources.shard_traffic();
     out.add(Metric::kShardMessages, number(traffic.messages));
@@ -316,7 +312,7 @@ Task<Samples> scrape(const ScrapeSources& sources) {
   if (sources.naming == prometheus::Naming::kNone) co_return out;
   // Published dashboards count the brokers by this metric.
   if (!is_broker) out.erase(Metric::kLeaders);
-  if (sources.kernel_counters) co_await add_kernel_counters(sources, now_ms, out);
+  if (sources.kernel_counters) add_kernel_counters(sources, now_ms, out);
   co_await add_listing(sources.broker.at(0).image(), sources.broker.id().value(), out);
   co_return out;
 }

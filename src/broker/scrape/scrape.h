@@ -41,6 +41,7 @@ struct ScrapeSources {
   std::uint64_t buffer_bytes = 0;
   std::function<runtime::ProcessUsage()> process_usage;  // empty: nothing is told of it
   std::function<runtime::ShardTraffic()> shard_traffic;  // may be empty
+  std::function<std::size_t()> shard_threads;            // may be empty
   std::function<runtime::KernelCounters()> kernel_counters;  // may be empty
   prometheus::Naming naming = prometheus::Naming::kNone;
   std::string version;                                   // of the program

@@ -14,6 +14,8 @@
 #include <base/check.h>
 #include <base/log.h>
 
+#include "thread_resources.h"
+
 namespace dohle::runtime {
 namespace {
 
@@ -24,8 +26,6 @@ thread_local EventLoop* this_loop = nullptr;
 // Answers leave at the end of a turn, so that whoever comes first waits for all that are taken with it.
 constexpr int kEventsPerPoll = 16;
 constexpr Duration kTimeSlice = std::chrono::milliseconds(2);
-// The time that a task may use even if it begins at the end of a slice.
-constexpr Duration kMinTaskTime = std::chrono::milliseconds(1);
 // An ordinary peak of requests is served within fewer turns.
 constexpr std::uint64_t kTurnsUntilBacklog = 8;
 // A timer that is so late tells that the thread was stopped, by its disk or its host. What came meanwhile, a heartbeat
@@ -34,17 +34,15 @@ constexpr Duration kStopped = std::chrono::milliseconds(100);
 constexpr int kTurnsToCatchUp = 64;
 constexpr Duration kBetweenStops = std::chrono::seconds(10);
 
-// On a processor.
-Duration time_of_this_thread() {
-  timespec time{};
-  DOHLE_CHECK(clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time) == 0);
-  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
-}
-
 }  // namespace
 
-EventLoop::EventLoop(const Clock& clock, std::size_t shard_count, Duration spin)
-    : clock_(&clock), shard_count_(shard_count), spin_(spin) {
+void start_timerfd(int timer, Duration after) {
+  constexpr std::int64_t kSecond = 1'000'000'000;
+  const itimerspec when{.it_interval = {}, .it_value = {after.count() / kSecond, after.count() % kSecond}};
+  DOHLE_CHECK(timerfd_settime(timer, 0, &when, nullptr) == 0);
+}
+
+EventLoop::EventLoop(const Clock& clock) : clock_(&clock) {
   epoll_ = epoll_create1(EPOLL_CLOEXEC);
   wake_event_ = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
   alarm_ = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
@@ -90,18 +88,24 @@ void EventLoop::post(Work work) {
     posted_.push_back(std::move(work));
     return;
   }
-  if (this_loop != nullptr) {
-    this_loop->crossed_ = true;
-    count(this_loop->counters_.crossings);
-  }
   auto* letter = new Letter{inbox_.load(std::memory_order_relaxed), std::move(work),
                             this_loop == nullptr ? TurnMeter::Attribution{} : this_loop->meter().attribution()};
   while (!inbox_.compare_exchange_weak(letter->next, letter)) {
   }
-  if (sleeping_.load() && sleeping_.exchange(false)) {
-    counters_.wakes.fetch_add(1, std::memory_order_relaxed);
-    nudge();
+  // A thread that takes the loop later looks at its inbox before it sleeps.
+  Poller* const poller = poller_.load();
+  if (this_loop != nullptr) {
+    if (this_loop->poller_.load(std::memory_order_relaxed) != poller) this_loop->has_crossed_ = true;
+    count(this_loop->counters_.crossings);
   }
+  if (poller != nullptr) poller->notify();
+}
+
+void EventLoop::stop() {
+  post([this] {
+    is_stopped_ = true;
+    if (Poller* const poller = poller_.load()) poller->interrupt();
+  });
 }
 
 TimerId EventLoop::start_timer(Duration after, Work work) {
@@ -189,6 +193,8 @@ void EventLoop::run_yielded(std::size_t count) {
 
 void EventLoop::turn() {
   const std::size_t yielded_before_poll = yielded_.size();
+  has_alarm_rung_ = false;
+  waited_before_.reset();
   meter().begin_turn(clock_->now());
   begin_slice();
   take_inbox();
@@ -197,37 +203,6 @@ void EventLoop::turn() {
   run_yielded(yielded_before_poll);
   flush_releases();
   if (const auto report = meter().end_turn()) log::at(report->level, "runtime", "{}", report->text);
-}
-
-void EventLoop::run() {
-  enter();
-  while (!stopping_) {
-    turn();
-    poll();
-  }
-  flush_releases();
-  leave();
-}
-
-void EventLoop::run_until(const std::function<bool()>& done) {
-  for (;;) {
-    turn();
-    if (done()) return;
-    poll();
-  }
-}
-
-void EventLoop::work_off() {
-  constexpr int kMostTurns = 64;
-  for (int turns = 0; turns < kMostTurns; ++turns) {
-    turn();
-    if (poll(false) > 0 || has_work()) continue;
-    set_alarm();
-    sleeping_.store(true);
-    if (inbox_.load() == nullptr) return;
-    sleeping_.store(false, std::memory_order_relaxed);
-  }
-  nudge();  // others in the calling thread have their turn first
 }
 
 void EventLoop::nudge() {
@@ -241,75 +216,40 @@ void EventLoop::set_alarm() {
   const auto next = timers_.next();
   if (!next || (alarm_at_ && *alarm_at_ <= *next)) return;
   alarm_at_ = next;
-  constexpr std::int64_t kSecond = 1'000'000'000;
-  const std::int64_t ns = std::max<std::int64_t>(1, (*next - clock_->now()).count());
-  const itimerspec when{.it_interval = {}, .it_value = {ns / kSecond, ns % kSecond}};
-  DOHLE_CHECK(timerfd_settime(alarm_, 0, &when, nullptr) == 0);
+  start_timerfd(alarm_, std::max(Duration{1}, *next - clock_->now()));
 }
 
-bool EventLoop::spin_for_letters() const {
-  const MonotonicTime end = clock_->now() + spin_;
-  do {
-    for (int i = 0; i < 32; ++i) {
-      if (inbox_.load(std::memory_order_relaxed) != nullptr) return true;
-#if defined(__x86_64__)
-      __builtin_ia32_pause();
-#elif defined(__aarch64__)
-      asm volatile("yield");
-#endif
-    }
-  } while (clock_->now() < end);
-  return false;
-}
-
-int EventLoop::poll(bool may_wait) {
-  bool may_sleep = may_wait && !stopping_ && !has_work();
-  if (may_sleep && std::exchange(crossed_, false) && shard_count_ > 1) may_sleep = !spin_for_letters();
-  if (may_sleep) {
-    set_alarm();
-    sleeping_.store(true);
-    may_sleep = inbox_.load() == nullptr;
-  }
+int EventLoop::read_events(int timeout_ms, Gathering& gathering) {
   std::array<epoll_event, kEventsPerPoll> events;  // NOLINT: filled by the kernel
-  const int got = wait(events, may_sleep);
-  sleeping_.store(false, std::memory_order_relaxed);
-  waited_before_.reset();
+  count(counters_.polls);
+  const int got = epoll_wait(epoll_, events.data(), kEventsPerPoll, timeout_ms);
   // No coroutine runs in this loop, so that none can take away a Watch that a later event names.
-  for (int i = 0; i < got; ++i) dispatch(events[i].events, static_cast<Watch*>(events[i].data.ptr));
+  for (int i = 0; i < got; ++i) dispatch(events[i].events, static_cast<Watch*>(events[i].data.ptr), gathering);
   return got;
 }
 
-int EventLoop::wait(std::span<epoll_event> events, bool may_sleep) {
-  const auto look = [&](int timeout) {
-    count(counters_.polls);
-    return epoll_wait(epoll_, events.data(), static_cast<int>(events.size()), timeout);
-  };
-  if (may_sleep && gathering_.pays()) {
-    if (const int got = look(0); got != 0) return got;
-    if (leave_sockets_alone()) return 0;
-  }
-  return look(may_sleep ? -1 : 0);
-}
-
-bool EventLoop::leave_sockets_alone() {
+bool EventLoop::pause_unless_nudged(Duration pause) {
   pollfd letters{.fd = wake_event_, .events = POLLIN, .revents = 0};
-  constexpr timespec kMoment{.tv_sec = 0, .tv_nsec = Gathering::kMoment.count()};
-  if (ppoll(&letters, 1, &kMoment, nullptr) <= 0) return false;
+  const timespec timeout{.tv_sec = 0, .tv_nsec = pause.count()};
+  if (ppoll(&letters, 1, &timeout, nullptr) <= 0) return false;
   // Unread it would end the next moment too.
   std::uint64_t count = 0;
   return ::read(wake_event_, &count, sizeof(count)) == sizeof(count);
 }
 
-void EventLoop::dispatch(std::uint32_t events, Watch* watch) {
+void EventLoop::dispatch(std::uint32_t events, Watch* watch, Gathering& gathering) {
   if (watch == nullptr) return;  // woken for a letter
-  if (watch == &rung_) return alarm_at_.reset();
+  if (watch == &rung_) {
+    has_alarm_rung_ = true;
+    return alarm_at_.reset();
+  }
   constexpr std::uint32_t kEnd = EPOLLRDHUP | EPOLLHUP | EPOLLERR;
   if ((events & kEnd) != 0) watch->hung_up = true;
   const auto set_ready = [this](Readiness& readiness) {
     readiness.ready = true;
     if (readiness.waiter) local_.push_back(std::exchange(readiness.waiter, nullptr));
   };
-  if ((events & EPOLLIN) != 0 && gathering_.hear(watch->heard)) gathering_.look(clock_->now(), time_of_this_thread());
+  if ((events & EPOLLIN) != 0 && gathering.hear(watch->heard)) gathering.look(clock_->now(), cpu_time());
   if ((events & (EPOLLIN | kEnd)) != 0) set_ready(watch->readable);
   if ((events & (EPOLLOUT | EPOLLHUP | EPOLLERR)) != 0) set_ready(watch->writable);
 }

@@ -1,4 +1,4 @@
-// EventLoop: one shard's thread. Runs what is queued, fires timers, waits for descriptors with epoll.
+// EventLoop: one shard's run queue, timers and epoll descriptor. One thread at a time runs its turns.
 //
 // A turn has two time slices: one for the run queue, and one for the tasks that maybe_yield() suspended in earlier
 // turns. So short work does not queue behind long work at each of its steps, and neither can starve the other.
@@ -12,22 +12,18 @@
 #include <coroutine>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <optional>
-#include <span>
 #include <utility>
 #include <vector>
 
 #include <base/buffer.h>
 #include <base/check.h>
 #include <runtime/executor.h>
-#include <runtime/live/live_shards.h>
 
 #include "gathering.h"
+#include "poller.h"
 #include "timer_heap.h"
 #include "turn_executor.h"
-
-struct epoll_event;
 
 namespace dohle::runtime {
 
@@ -45,9 +41,15 @@ struct Watch {
   MonotonicTime heard;   // see Gathering
 };
 
+// Sets a timerfd to expire once. A duration of zero stops it.
+void start_timerfd(int timer, Duration after);
+
 class EventLoop final : public TurnExecutor {
  public:
-  EventLoop(const Clock& clock, std::size_t shard_count, Duration spin);
+  // The time that a task may use even if it begins at the end of a slice.
+  static constexpr Duration kMinTaskTime = std::chrono::milliseconds(1);
+
+  explicit EventLoop(const Clock& clock);
   ~EventLoop() override;
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
@@ -60,24 +62,32 @@ class EventLoop final : public TurnExecutor {
   [[nodiscard]] bool is_backlogged() override;
   void resume_next_turn(std::coroutine_handle<> handle) override { yielded_.push_back({handle, meter().attribution()}); }
 
-  // Runs until stop(), in the calling thread, which becomes this shard's.
-  void run();
-  // From any thread.
-  void stop() {
-    post([this] { stopping_ = true; });
-  }
-  // For a thread that has other things to do too (GuestShard). Inside enter().
-  // Turns until `done` says so, which is asked after each.
-  void run_until(const std::function<bool()>& done);
-  // Does what is due without waiting, then arms the descriptor: readable once there is more.
-  void work_off();
+  // Runs everything that is due, apart from what the descriptors have. Inside enter().
+  void turn();
+  [[nodiscard]] bool is_runnable() const { return !is_stopped_ && (has_work() || has_alarm_rung_ || has_letters()); }
+  [[nodiscard]] bool has_letters() const { return inbox_.load() != nullptr; }
+  // From any thread. The turn that runs the work posted before this call is the last one.
+  void stop();
+  [[nodiscard]] bool is_stopped() const { return is_stopped_; }
+
+  // The poller that post() notifies; null while no thread waits for this loop. The next four are for it.
+  void set_poller(Poller* poller) { poller_.store(poller); }
+  // Makes the descriptor readable when the next timer is due.
+  void set_alarm();
+  // Queues the tasks whose descriptors are ready, and returns the number of events. A timeout of -1 waits for one.
+  int read_events(int timeout_ms, Gathering& gathering);
+  // Returns true if nudge() has ended the pause. `pause` is less than a second.
+  [[nodiscard]] bool pause_unless_nudged(Duration pause);
+  // Whether a message has gone to a shard on another thread since the last call.
+  [[nodiscard]] bool take_has_crossed() { return std::exchange(has_crossed_, false); }
+
   // Makes the descriptor readable: work was queued by a thread that does not go on with it.
   void nudge();
   [[nodiscard]] int descriptor() const { return epoll_; }
   // Makes the calling thread this shard's, or no shard's again.
   void enter();
   static void leave();
-  // Drops what is queued, unrun. After run(), inside enter().
+  // Drops what is queued, unrun. After the last turn, inside enter().
   void clear();
 
   // Closing the descriptor takes it out again.
@@ -103,7 +113,7 @@ class EventLoop final : public TurnExecutor {
     std::atomic<std::uint64_t> crossings{0};
   };
   Counters& counters() { return counters_; }
-  // One writer: this shard's thread.
+  // One writer: the thread that owns this shard.
   static void count(std::atomic<std::uint64_t>& counter) {
     counter.store(counter.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
   }
@@ -128,8 +138,6 @@ class EventLoop final : public TurnExecutor {
 
   [[nodiscard]] bool has_queued() const { return !local_.empty() || !posted_.empty(); }
   [[nodiscard]] bool has_work() const { return has_queued() || !yielded_.empty(); }
-  // Everything that is due, apart from what the descriptors have.
-  void turn();
   void begin_slice();
   // Returns whether the slice has time for another task.
   bool end_task();
@@ -138,27 +146,17 @@ class EventLoop final : public TurnExecutor {
   void fire_timers();
   void take_inbox();
   void flush_releases();
-  [[nodiscard]] bool spin_for_letters() const;
-  // Wakes the loop, if it sleeps, when the next timer is due.
-  void set_alarm();
-  // Gives how many descriptors had something.
-  int poll(bool may_wait = true);
-  // What there is to read and write, into `events`. May wait for it when `may_sleep`.
-  [[nodiscard]] int wait(std::span<epoll_event> events, bool may_sleep);
-  // True when a letter came meanwhile.
-  [[nodiscard]] bool leave_sockets_alone();
-  void dispatch(std::uint32_t events, Watch* watch);
+  void dispatch(std::uint32_t events, Watch* watch, Gathering& gathering);
 
   const Clock* clock_;
-  std::size_t shard_count_;
-  Duration spin_;
   int epoll_ = -1;
   int wake_event_ = -1;
   int alarm_ = -1;                         // a timerfd
   std::optional<MonotonicTime> alarm_at_;  // until it has rung
   Watch rung_;                             // names it among the descriptors
-  bool stopping_ = false;
-  bool crossed_ = false;                        // messages went to another shard since the last wait
+  bool has_alarm_rung_ = false;            // since the last turn
+  bool is_stopped_ = false;
+  bool has_crossed_ = false;
   std::optional<std::uint64_t> waited_before_;  // this turn
   std::deque<std::coroutine_handle<>> local_;
   std::deque<Work> posted_;
@@ -166,12 +164,11 @@ class EventLoop final : public TurnExecutor {
   MonotonicTime slice_end_;
   std::uint64_t unfinished_turns_ = 0;  // since the run queue was last empty
   TimerHeap timers_;
-  Gathering gathering_;
   int turns_behind_ = 0;     // since a timer was due that is late
   MonotonicTime caught_up_;  // after the last stop
   std::vector<Releases> releases_;
   alignas(64) std::atomic<Letter*> inbox_{nullptr};  // newest first
-  std::atomic<bool> sleeping_{false};
+  std::atomic<Poller*> poller_{nullptr};
   alignas(64) Counters counters_;
 };
 

@@ -1,4 +1,4 @@
-// Gathering: whether what comes to a shard's sockets is read later, several at once. To be woken may cost more than to
+// Gathering: whether what comes to a thread's sockets is read later, several at once. To be woken may cost more than to
 // answer a small request, on both sides; with a thousand connections that each ask now and then, every request wakes.
 // See docs/decisions/009-gathering.md.
 #pragma once
@@ -20,7 +20,7 @@ class Gathering {
     heard = now_;
     return ++heard_ == kPeersPerLook;
   }
-  // `busy`: for how long the shard's thread has run so far.
+  // `busy`: for how long the thread has run so far.
   void look(MonotonicTime now, Duration busy) {
     const Duration passed = now - now_;
     const bool is_awake = kLeastAwake * (busy - busy_) > passed;

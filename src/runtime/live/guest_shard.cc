@@ -3,6 +3,8 @@
 #include <pthread.h>
 #include <signal.h>
 
+#include <array>
+
 #include <base/check.h>
 #include <runtime/live/monitor.h>
 #include <runtime/live/system.h>
@@ -30,17 +32,28 @@ class SignalsBlocked {
   sigset_t before_{};
 };
 
+// Runs turns until `done` says so, which is asked after each.
+void run_until(LiveShard& shard, const std::function<bool()>& done) {
+  const std::array loops{&shard.executor()};
+  for (;;) {
+    shard.executor().turn();
+    if (done()) return;
+    shard.poller().poll(loops, true);
+  }
+}
+
 }  // namespace
 
 GuestShard::GuestShard(Drive drive) : files_(make_system_files()) {
   const SignalsBlocked blocked;
   resolver_ = std::make_unique<LiveIoThread>("dohle-resolver");
   shard_ = std::make_unique<LiveShard>(0, LiveOptions{}, *files_, *resolver_);
+  shard_->executor().set_poller(&shard_->poller());
   if (drive == Drive::kByCaller) return;
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), "dohle");
     const Inside inside(*shard_);
-    shard_->executor().run();
+    run_until(*shard_, [this] { return shard_->executor().is_stopped(); });
   });
 }
 
@@ -81,7 +94,15 @@ void GuestShard::run(Work work) {
 
 void GuestShard::work_off() {
   const Inside inside(*shard_);
-  shard_->executor().work_off();
+  constexpr int kMaxTurns = 64;
+  EventLoop& loop = shard_->executor();
+  const std::array loops{&loop};
+  for (int turns = 0; turns < kMaxTurns; ++turns) {
+    loop.turn();
+    if (shard_->poller().poll(loops, false) > 0 || loop.is_runnable()) continue;
+    if (shard_->poller().prepare_sleep(loops)) return;
+  }
+  loop.nudge();  // others in the calling thread have their turn first
 }
 
 bool GuestShard::work_until(const std::function<bool()>& done, std::optional<Duration> at_most) {
@@ -89,7 +110,7 @@ bool GuestShard::work_until(const std::function<bool()>& done, std::optional<Dur
   bool late = false;
   const TimerId timer = at_most ? shard_->executor().start_timer(*at_most, [&late] { late = true; }) : kNoTimer;
   bool is_done = false;
-  shard_->executor().run_until([&] { return (is_done = done()) || late; });
+  run_until(*shard_, [&] { return (is_done = done()) || late; });
   if (at_most) shard_->executor().cancel_timer(timer);
   return is_done;
 }

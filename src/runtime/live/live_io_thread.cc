@@ -9,6 +9,7 @@
 #include <runtime/io_pause.h>
 #include <runtime/live/io_threads.h>
 #include <runtime/live/system.h>
+#include <runtime/wake_batch.h>
 
 #include "io_workers.h"
 
@@ -46,7 +47,7 @@ LiveIoThread::~LiveIoThread() {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
   }
-  changed_.notify_one();
+  changed_->notify_one();
   thread_.join();
 }
 
@@ -55,7 +56,8 @@ void LiveIoThread::post(Work work) {
     const std::lock_guard lock(mutex_);
     queue_.push_back(std::move(work));
   }
-  changed_.notify_one();
+  if (!WakeBatch::is_open()) return changed_->notify_one();
+  WakeBatch::add([changed = changed_] { changed->notify_one(); });
 }
 
 void LiveIoThread::return_memory_when_idle() {
@@ -68,12 +70,12 @@ void LiveIoThread::run() {
   const auto should_wake = [this] { return stopping_ || !queue_.empty(); };
   std::unique_lock lock(mutex_);
   for (;;) {
-    if (returns_memory_ && !changed_.wait_for(lock, kIdleTime, should_wake)) {
+    if (returns_memory_ && !changed_->wait_for(lock, kIdleTime, should_wake)) {
       lock.unlock();
       return_free_memory();
       lock.lock();
     }
-    changed_.wait(lock, should_wake);
+    changed_->wait(lock, should_wake);
     if (queue_.empty()) return;
     {
       Work work = std::move(queue_.front());

@@ -3,6 +3,7 @@
 
 #include <condition_variable>
 #include <deque>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -22,7 +23,8 @@ class LiveIoThread final : public IoThread {
  private:
   void run();
   std::mutex mutex_;
-  std::condition_variable changed_;
+  // Shared with deferred wake-ups, which may outlive the thread.
+  std::shared_ptr<std::condition_variable> changed_ = std::make_shared<std::condition_variable>();
   std::deque<Work> queue_;
   bool stopping_ = false;
   bool returns_memory_ = false;

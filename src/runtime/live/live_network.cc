@@ -55,6 +55,14 @@ class LivePeer final : public AcceptedPeer {
   Endpoint peer_;
 };
 
+// Returns the descriptor, or -errno. Not inlined, because a compiler may keep the address of errno across a co_await,
+// after which the thread may be another.
+[[gnu::noinline]] int accept_from(int listener, SocketAddress& from) {
+  const int accepted =
+      retry_socket_call([&] { return ::accept4(listener, from.get(), &from.length, SOCK_NONBLOCK | SOCK_CLOEXEC); });
+  return accepted >= 0 ? accepted : -errno;
+}
+
 class LiveListener final : public Listener {
  public:
   LiveListener(EventLoop& loop, int descriptor, std::uint16_t port)
@@ -66,13 +74,13 @@ class LiveListener final : public Listener {
       co_await socket->until_readable();
       if (!socket->is_open()) co_return fail(Errc::kClosed, "listener closed");
       SocketAddress from;
-      const int accepted = retry_socket_call(
-          [&] { return ::accept4(socket->descriptor(), from.get(), &from.length, SOCK_NONBLOCK | SOCK_CLOEXEC); });
+      const int accepted = accept_from(socket->descriptor(), from);
       if (accepted >= 0) co_return std::make_unique<LivePeer>(accepted, from.endpoint());
-      if (errno == EAGAIN) {
+      const int error = -accepted;
+      if (error == EAGAIN) {
         socket->watch().readable.ready = false;
-      } else if (errno != EINTR && errno != ECONNABORTED) {
-        co_return system_failure("accept", errno);
+      } else if (error != EINTR && error != ECONNABORTED) {
+        co_return system_failure("accept", error);
       }
     }
   }

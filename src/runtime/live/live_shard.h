@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
@@ -33,7 +34,8 @@ class LiveShard final : public Shard {
         clock_(make_system_clock()),
         random_(make_system_random()),
         files_(&files),
-        loop_(*clock_, options.shards, options.spin),
+        poller_(*clock_, options.shards > 1, options.spin),
+        loop_(*clock_),
         home_(loop_),
         network_(loop_, resolver) {}
   [[nodiscard]] std::size_t id() const override { return id_; }
@@ -43,12 +45,18 @@ class LiveShard final : public Shard {
   [[nodiscard]] Network& network() override { return network_; }
   [[nodiscard]] FileSystem& files() override { return *files_; }
   [[nodiscard]] BufferHome& buffers() override { return home_; }
+  // For a GuestShard, or for the ShardGroup with the number of this shard.
+  [[nodiscard]] Poller& poller() { return poller_; }
+  // The wake-ups that its turns have deferred.
+  [[nodiscard]] std::vector<Work>& pending_wakes() { return pending_wakes_; }
 
  private:
   std::size_t id_;
   std::unique_ptr<Clock> clock_;
   std::unique_ptr<Random> random_;
   FileSystem* files_;
+  std::vector<Work> pending_wakes_;
+  Poller poller_;
   EventLoop loop_;
   LiveBufferHome home_;
   LiveNetwork network_;

@@ -8,13 +8,13 @@
 
 #include <algorithm>
 #include <array>
-#include <thread>
 
 #include <base/check.h>
 #include <runtime/sync.h>
 
 #include "live_io_thread.h"
 #include "live_shard.h"
+#include "shard_threads.h"
 
 namespace dohle::runtime {
 
@@ -38,11 +38,6 @@ void raise_open_file_limit() {
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= limit.rlim_max) return;
   limit.rlim_cur = limit.rlim_max;
   static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));
-}
-
-void run_shard(LiveShard& shard) {
-  const Inside inside(shard);
-  shard.executor().run();
 }
 
 }  // namespace
@@ -118,6 +113,7 @@ LiveShards::LiveShards(LiveOptions options) : options_(std::move(options)), file
   for (std::size_t id = 0; id < options_.shards; ++id) {
     shards_.push_back(std::make_unique<LiveShard>(id, options_, *files_, *resolver_));
   }
+  threads_ = std::make_unique<ShardThreads>(options_, shards_);
 }
 
 LiveShards::~LiveShards() {
@@ -151,26 +147,25 @@ LiveCounters LiveShards::counters() const {
   return sum;
 }
 
+std::size_t LiveShards::threads_in_use() const { return threads_->in_use(); }
+
+KernelCounters LiveShards::kernel_counters() const {
+  KernelCounters counters = runtime::kernel_counters();
+  counters.thread_busy_seconds = threads_->mean_busy_seconds();
+  return counters;
+}
+
 Task<void> LiveShards::run_main(std::move_only_function<Task<int>()>* main, int* result) {
   if (signals_) signals_->start(shards_[0]->executor());
   *result = co_await (*main)();
   if (signals_) co_await signals_->stop();
-  shards_[0]->executor().stop();
+  for (const auto& shard : shards_) shard->executor().stop();
 }
 
 int LiveShards::run(std::move_only_function<Task<int>()> main) {
-  std::vector<std::thread> threads;
-  for (std::size_t id = 1; id < shards_.size(); ++id) {
-    threads.emplace_back([shard = shards_[id].get(), id] {
-      pthread_setname_np(pthread_self(), ("shard-" + std::to_string(id)).c_str());
-      run_shard(*shard);
-    });
-  }
   int result = 0;
   spawn_on(shards_[0]->executor(), run_main(&main, &result));
-  run_shard(*shards_[0]);
-  for (std::size_t id = 1; id < shards_.size(); ++id) shards_[id]->executor().stop();
-  for (auto& thread : threads) thread.join();
+  threads_->run();
   return result;
 }
 

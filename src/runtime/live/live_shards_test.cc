@@ -22,12 +22,14 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-class Live : public testing::TestWithParam<std::size_t> {
+// The numbers of shards and of threads.
+class Live : public testing::TestWithParam<std::pair<std::size_t, std::size_t>> {
  protected:
-  LiveShards shards{{.shards = GetParam()}};
+  static LiveOptions options() { return {.shards = GetParam().first, .threads = GetParam().second}; }
+  LiveShards shards{options()};
   Shard& last() { return shards.at(shards.size() - 1); }
 };
-INSTANTIATE_TEST_SUITE_P(Shards, Live, testing::Values(1, 4));
+INSTANTIATE_TEST_SUITE_P(Shards, Live, testing::Values(std::pair{1, 0}, std::pair{4, 1}, std::pair{4, 4}));
 
 Task<int> add_on_each(Shards* shards) {
   int sum = 0;
@@ -44,7 +46,7 @@ Task<int> add_on_each(Shards* shards) {
 }
 
 TEST_P(Live, RunsOnEveryShardAndComesBack) {
-  const int n = static_cast<int>(GetParam());
+  const int n = static_cast<int>(shards.size());
   EXPECT_EQ(shards.run([&] { return add_on_each(&shards); }), n * (n + 1) / 2);
 }
 
@@ -546,7 +548,8 @@ TEST_P(Live, WritesNowWhatTheSocketTakes) {
   auto file = shards.at(0).files().open(path, OpenMode::kTruncate).value();
   ASSERT_TRUE(file->write_at(0, as_bytes(text)));
   shards.run([&] { return send_what_fits(&shards.at(0), Slice::unowned(as_bytes(text)), text); });
-  shards.run([&] { return send_what_fits(&shards.at(0), FileRange{file, 0, text.size()}, text); });
+  LiveShards second(options());
+  second.run([&] { return send_what_fits(&second.at(0), FileRange{file, 0, text.size()}, text); });
   ASSERT_TRUE(shards.at(0).files().remove_file(path));
 }
 

@@ -13,6 +13,8 @@
 
 #include <runtime/live/system.h>
 
+#include "thread_resources.h"
+
 namespace dohle::runtime {
 namespace {
 
@@ -75,16 +77,24 @@ ProcessUsage process_usage() {
   return out;
 }
 
-KernelCounters kernel_counters() {
-  constexpr double kBlockBytes = 512;
-  rusage thread{};
-  rusage process{};
-  ::getrusage(RUSAGE_THREAD, &thread);
-  ::getrusage(RUSAGE_SELF, &process);
+Duration cpu_time(clockid_t thread_clock) {
+  timespec time{};
+  ::clock_gettime(thread_clock, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+double busy_seconds_of(pid_t thread, clockid_t thread_clock) {
   double running_ns = 0;
   double runnable_ns = 0;  // stays 0 on a kernel without scheduler statistics
-  std::ifstream("/proc/thread-self/schedstat") >> running_ns >> runnable_ns;
-  return {seconds_of(thread.ru_utime) + seconds_of(thread.ru_stime) + runnable_ns / 1e9,
+  std::ifstream("/proc/self/task/" + std::to_string(thread) + "/schedstat") >> running_ns >> runnable_ns;
+  return (static_cast<double>(cpu_time(thread_clock).count()) + runnable_ns) / 1e9;
+}
+
+KernelCounters kernel_counters() {
+  constexpr double kBlockBytes = 512;
+  rusage process{};
+  ::getrusage(RUSAGE_SELF, &process);
+  return {busy_seconds_of(::gettid(), CLOCK_THREAD_CPUTIME_ID),
           static_cast<double>(process.ru_inblock) * kBlockBytes, static_cast<double>(process.ru_oublock) * kBlockBytes};
 }
 

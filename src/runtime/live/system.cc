@@ -24,6 +24,7 @@
 
 #include "control_groups.h"
 #include "event_loop.h"
+#include "thread_resources.h"
 
 namespace dohle::runtime {
 namespace {
@@ -96,6 +97,12 @@ std::uint64_t memory_bytes() {
 void return_free_memory() {
 #ifdef DOHLE_MIMALLOC
   ::mi_collect(true);
+#endif
+}
+
+void abandon_heap() {
+#ifdef DOHLE_MIMALLOC
+  ::mi_thread_done();
 #endif
 }
 

@@ -8,6 +8,7 @@
 #include <base/collections.h>
 #include <fmt/format.h>
 #include <runtime/io_pause.h>
+#include <runtime/wake_batch.h>
 #include <storage/disk.h>
 #include <storage/invariant.h>
 
@@ -143,6 +144,7 @@ void CommitLog::release(Commits done, const Result<>& result) {
   rounds_.fetch_add(1, std::memory_order_relaxed);
   if (result) commits_.fetch_add(done.size(), std::memory_order_relaxed);
   // One message for each shard, in the order of their first commits.
+  const runtime::WakeBatch batch;
   while (!done.empty()) {
     runtime::Executor* const home = done.front()->home;
     Commits others = split_off(done, [home](const Commit& commit) { return commit.home == home; });

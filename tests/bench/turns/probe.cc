@@ -1,5 +1,5 @@
-// Preloaded into a node: keeps the longest CPU time that a thread has used between two calls of epoll_wait. The result
-// is a 64-bit number of nanoseconds in the existing file DOHLE_LONGEST_TURN, which others may read and reset.
+// Preloaded into a node: keeps the longest CPU time that a thread has used between two calls of epoll_wait or poll. The
+// result is a 64-bit number of nanoseconds in the existing file DOHLE_LONGEST_TURN, which others may read and reset.
 #include <atomic>
 #include <cstdint>
 #include <cstdlib>
@@ -7,6 +7,7 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -30,16 +31,30 @@ std::int64_t thread_cpu_ns() {
   return (time.tv_sec * 1'000'000'000) + time.tv_nsec;
 }
 
+// Only threads that run shards call epoll_wait. Others may call poll.
+thread_local std::int64_t turn_began = 0;
+
+void end_turn() {
+  static Nanoseconds* const longest = map_result();
+  const std::int64_t turn = turn_began == 0 ? 0 : thread_cpu_ns() - turn_began;
+  for (std::int64_t seen = longest->load(); seen < turn && !longest->compare_exchange_weak(seen, turn);) {
+  }
+}
+
 }  // namespace
 
 extern "C" int epoll_wait(int epoll, epoll_event* events, int max_events, int timeout) {
   static auto* const real = reinterpret_cast<decltype(&epoll_wait)>(dlsym(RTLD_NEXT, "epoll_wait"));
-  static Nanoseconds* const longest = map_result();
-  thread_local std::int64_t turn_began = 0;
-  const std::int64_t turn = turn_began == 0 ? 0 : thread_cpu_ns() - turn_began;
-  for (std::int64_t seen = longest->load(); seen < turn && !longest->compare_exchange_weak(seen, turn);) {
-  }
+  end_turn();
   const int count = real(epoll, events, max_events, timeout);
   turn_began = thread_cpu_ns();
+  return count;
+}
+
+extern "C" int poll(pollfd* descriptors, nfds_t size, int timeout) {
+  static auto* const real = reinterpret_cast<decltype(&poll)>(dlsym(RTLD_NEXT, "poll"));
+  end_turn();
+  const int count = real(descriptors, size, timeout);
+  if (turn_began != 0) turn_began = thread_cpu_ns();
   return count;
 }

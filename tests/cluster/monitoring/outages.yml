@@ -63,6 +63,17 @@ tests:
       - {eval_time: 25m, expr: 'count by (alertname, shard) (ALERTS)', exp_samples: [{labels: '{alertname="DohleShardSaturated", shard="1"}', value: 1}]}
       - {eval_time: 40m, expr: ALERTS, exp_samples: []}
 
+  - name: two shards saturate the thread that they share
+    interval: 1m
+    input_series:
+      - {series: 'dohle_shard_busy_seconds_total{job="dohle", instance="a", shard="0"}', values: 0+29x30}
+      - {series: 'dohle_shard_busy_seconds_total{job="dohle", instance="a", shard="1"}', values: 0+29x30}
+      - {series: 'dohle_shards{job="dohle", instance="a"}', values: 2x30}
+      - {series: 'dohle_shard_threads{job="dohle", instance="a"}', values: 1x25 2x4}
+    promql_expr_test:
+      - {eval_time: 24m, expr: 'count by (alertname, shard) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleShardSaturated", shard="threads"}', value: 1}]}
+      - {eval_time: 30m, expr: ALERTS, exp_samples: []}
+
   - name: one shard stalls once, and another every minute for half an hour
     interval: 1m
     input_series:

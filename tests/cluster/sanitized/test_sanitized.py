@@ -1,4 +1,4 @@
-"""Three sanitized nodes with four shards and overlapping flushes, through transactions, rolls, restarts and kills.
+"""Three sanitized nodes with four moving shards and overlapping flushes, through transactions, restarts and kills.
 
 The nodes run under TSan, or under the sanitizer of `--preset`. The fixture `no_sanitizer_report` fails the test on any report.
 """
@@ -25,6 +25,7 @@ MIN_OVERLAPS = 10  # of a node, before each stop or kill
 # Too large for the journal, so these commits use the lanes of the file stage.
 LARGE_RECORD_BYTES = 100_000
 SETTINGS = {
+    'internal.shard.shuffle': 'true',
     # A slow node must not count as failed.
     'controller.quorum.fetch.timeout.ms': 6000,
     'controller.quorum.election.timeout.ms': 2000,

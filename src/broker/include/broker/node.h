@@ -36,7 +36,8 @@ struct NodeOptions {
   runtime::StopSource* unwanted = nullptr;
   std::function<runtime::ProcessUsage()> process_usage;  // for the metrics; on shard 0
   std::function<runtime::ShardTraffic()> shard_traffic;  // likewise
-  std::function<runtime::KernelCounters()> kernel_counters;  // for the metrics; on any shard
+  std::function<std::size_t()> shard_threads;            // likewise
+  std::function<runtime::KernelCounters()> kernel_counters;  // likewise; the mean over the shards' threads
   // On shard 0. True: it was shown, and needs no line in the log.
   std::function<bool(const storage::LoadProgress&)> on_load_progress;
   // From any thread. While true, the node closes connections and files. May be empty.

@@ -1,4 +1,5 @@
-// LiveShards: the shards of a real process, one thread each, on epoll.
+// LiveShards: the shards of a real process, on epoll and on as many threads as the load needs.
+// With several shards, a shard may change its thread between two turns, and each turn is a WakeBatch.
 #pragma once
 
 #include <cstddef>
@@ -8,16 +9,22 @@
 #include <string>
 #include <vector>
 
+#include <runtime/kernel_counters.h>
 #include <runtime/shard.h>
 #include <runtime/task.h>
 
 namespace dohle::runtime {
 
 class LiveShard;
+class ShardThreads;
 
 struct LiveOptions {
   std::size_t shards = 1;
-  // How long a shard that has just sent a message to another looks at its queue before it sleeps.
+  // The threads that share the shards, at most one for each. 0 follows the load, up to the number of processors.
+  std::size_t threads = 0;
+  // For tests: the number of threads changes every few milliseconds.
+  bool shuffles = false;
+  // How long a thread that has just sent a message to another looks at its queues before it sleeps.
   Duration spin = std::chrono::microseconds(5);
   // Runs on shard 0 for SIGTERM, SIGINT and SIGHUP, with the number of the signal; SIGHUP stays ignored where nohup has
   // seen to that. Without it signals keep their default effect. SIGPIPE is always ignored.
@@ -29,10 +36,10 @@ struct LiveOptions {
 
 // System calls and wake-ups since the start, of one shard or of all.
 struct LiveCounters {
-  std::uint64_t polls = 0;   // epoll_wait
+  std::uint64_t polls = 0;   // epoll_wait and poll
   std::uint64_t reads = 0;   // recv
   std::uint64_t writes = 0;  // send, sendmsg and sendfile
-  std::uint64_t wakes = 0;   // eventfd writes to a sleeping shard
+  std::uint64_t wakes = 0;   // eventfd writes to a sleeping thread
   std::uint64_t crossings = 0;  // messages to another shard
 };
 
@@ -43,14 +50,17 @@ class LiveShards final : public Shards {
   LiveShards(const LiveShards&) = delete;
   LiveShards& operator=(const LiveShards&) = delete;
 
-  // Runs `main` on shard 0, which is the calling thread, and the other shards in threads of their own; returns what
-  // `main` returns, after all shards have stopped. `main` first ends what it started. Once per object.
+  // Runs `main` on shard 0, and returns its result after all shards have stopped. A single shard runs on the calling
+  // thread. `main` first ends what it started. Once per object.
   int run(std::move_only_function<Task<int>()> main);
 
   [[nodiscard]] std::size_t size() const override { return shards_.size(); }
   [[nodiscard]] Shard& at(std::size_t id) override;
   [[nodiscard]] std::unique_ptr<IoThread> make_io_thread(std::string name) override;
   [[nodiscard]] LiveCounters counters() const;
+  [[nodiscard]] std::size_t threads_in_use() const;
+  // On any shard. The busy time is the mean over the most threads that may be in use.
+  [[nodiscard]] KernelCounters kernel_counters() const;
 
  private:
   class Signals;
@@ -59,6 +69,7 @@ class LiveShards final : public Shards {
   std::unique_ptr<FileSystem> files_;
   std::unique_ptr<IoThread> resolver_;  // for names of hosts
   std::vector<std::unique_ptr<LiveShard>> shards_;
+  std::unique_ptr<ShardThreads> threads_;
   std::unique_ptr<Signals> signals_;
 };
 
