@@ -25,11 +25,14 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   target_link_options(dohle_counts PRIVATE -fno-sanitize=all)
   target_link_libraries(dohle_counts PRIVATE ${CMAKE_DL_LIBS})
 endif()
-# Preloaded into a node by tests/bench/turns.
+# Preloaded into a node by tests/bench/turns and tests/bench/keyed.
 add_library(dohle_turns MODULE bench/turns/probe.cc)
-target_compile_options(dohle_turns PRIVATE -fno-sanitize=all)
-target_link_options(dohle_turns PRIVATE -fno-sanitize=all)
-target_link_libraries(dohle_turns PRIVATE ${CMAKE_DL_LIBS})
+add_library(dohle_sends MODULE bench/keyed/sends.cc)
+foreach(probe dohle_turns dohle_sends)
+  target_compile_options(${probe} PRIVATE -fno-sanitize=all)
+  target_link_options(${probe} PRIVATE -fno-sanitize=all)
+  target_link_libraries(${probe} PRIVATE ${CMAKE_DL_LIBS})
+endforeach()
 # The distance between zones and the network volumes of tests/bench/sustained.
 add_executable(dohle_link bench/sustained/link.cc)
 add_library(dohle_volume MODULE bench/sustained/volume.cc)
