@@ -96,6 +96,7 @@ runtime::Task<void> ReplicaManager::apply_partitions(const metadata::MetadataIma
     for (const auto& id : due.first(std::min(kTogether, due.size()))) together.push_back(apply_partition(image, id));
     due = due.subspan(together.size());
     co_await runtime::start_all(std::move(together));
+    if (!due.empty()) co_await runtime::maybe_yield();
   }
 }
 

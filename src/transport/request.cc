@@ -18,7 +18,9 @@ Request::Request(ServerConnectionRef connection, Admitted admitted, Slice frame,
 Request::~Request() {
   if (!answered_) close_connection("a request was abandoned");
   connection_->release({static_cast<Pool>(admitted_.pool), admitted_.bytes});
-  if (has_reserved_response()) runtime::spawn(connection_->server().release_response(reserved_response_bytes_));
+  if (has_reserved_response()) {
+    runtime::spawn(connection_->server().release_response(header_.api_key, reserved_response_bytes_));
+  }
 }
 
 ConnectionContext& Request::connection() const { return *connection_; }
@@ -28,7 +30,7 @@ runtime::Task<bool> Request::reserve_response(std::uint64_t bytes) {
   constexpr std::uint64_t kMaxUnreservedBytes = 256U << 10U;
   if (bytes <= kMaxUnreservedBytes) co_return true;
   DOHLE_CHECK(std::exchange(reserved_response_bytes_, bytes) == 0);
-  co_await connection_->server().reserve_response(bytes, connection_->closed());
+  co_await connection_->server().reserve_response(header_.api_key, bytes, connection_->closed());
   attribute_turn_to(header_);
   co_return !connection_->closed().stopped();
 }

@@ -397,6 +397,17 @@ TEST_P(RequestMemoryTest, LargeResponsesShareOneBudgetAndNeedAnOpenConnection) {
   EXPECT_EQ(std::ranges::count(handled(), "built"), 5);
 }
 
+TEST_P(RequestMemoryTest, LargeMetadataResponseDoesNotWaitBehindOtherApis) {
+  // The API key and version follow the length: DescribeConfigs v1.
+  const std::string other = frame_of(1, "build 10").replace(4, 4, std::string("\0\x20\0\1", 4));
+  for (const auto& client : clients_ | std::views::drop(1)) client->send(other);
+  shards.run_until_idle();
+  clients_[0]->send(frame_of(1, "build 10"));
+  shards.advance(std::chrono::microseconds(1500));
+  EXPECT_GT(clients_[0]->received(), 0U);
+  EXPECT_EQ(std::ranges::count(handled(), "built"), 2);
+}
+
 TEST_P(RequestMemoryTest, StalledLargeFrameMakesWayForAnotherShard) {
   clients_[3]->send(large_.substr(0, 1000));
   shards.run_until_idle();

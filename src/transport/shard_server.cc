@@ -257,14 +257,15 @@ void ShardServer::wait_for_room(ServerConnection& connection) {
   if (wait_for_room_.size() == 1) look_for_room();
 }
 
-runtime::Task<void> ShardServer::reserve_response(std::uint64_t bytes, runtime::StopSource& closed) {
-  co_await server_->response_memory_->reserve(bytes);
+runtime::Task<void> ShardServer::reserve_response(std::int16_t api_key, std::uint64_t bytes,
+                                                  runtime::StopSource& closed) {
+  co_await server_->response_memory_->reserve(api_key, bytes);
   while (!has_room() && !closed.stopped()) co_await runtime::sleep_for(kRoomWatch, &closed);
 }
 
-runtime::Task<void> ShardServer::release_response(std::uint64_t bytes) {
+runtime::Task<void> ShardServer::release_response(std::int16_t api_key, std::uint64_t bytes) {
   const auto inside = gate_.enter();
-  co_await server_->response_memory_->release(bytes);
+  co_await server_->response_memory_->release(api_key, bytes);
 }
 
 // Memory becomes free on any shard and nobody says so.

@@ -64,8 +64,9 @@ class ShardServer {
   void wait_for_room(ServerConnection& connection);
   void count_wait_for_room() { ++totals_.waits_for_buffers; }
   // See Request::reserve_response(). It also waits for room in the buffers, unless `closed` is stopped.
-  [[nodiscard]] runtime::Task<void> reserve_response(std::uint64_t bytes, runtime::StopSource& closed);
-  [[nodiscard]] runtime::Task<void> release_response(std::uint64_t bytes);
+  [[nodiscard]] runtime::Task<void> reserve_response(std::int16_t api_key, std::uint64_t bytes,
+                                                     runtime::StopSource& closed);
+  [[nodiscard]] runtime::Task<void> release_response(std::int16_t api_key, std::uint64_t bytes);
 
   // Has its answers sent when what is queued on the shard has run: requests that came together are answered together.
   void send_soon(ServerConnection& connection);

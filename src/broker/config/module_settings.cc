@@ -183,12 +183,17 @@ raft::RaftConfig raft_config(const ServerConfig& server, std::string_view canoni
   return out;
 }
 
-replication::ReplicationConfig replication_config(const ServerConfig& server) {
+replication::ReplicationConfig replication_config(const ServerConfig& server, std::size_t shards) {
   const Values& v = server.values();
+  const std::int32_t node_bytes = v.get_int("replica.fetch.response.max.bytes");
+  const std::int32_t partition_bytes = v.get_int("replica.fetch.max.bytes");
+  // A single partition catches up equally fast with any number of shards.
+  const std::int32_t shard_bytes =
+      std::max(node_bytes / static_cast<std::int32_t>(shards), std::min(node_bytes, partition_bytes));
   return {.fetcher = {.wait_max_ms = v.get_int("replica.fetch.wait.max.ms"),
                       .min_bytes = v.get_int("replica.fetch.min.bytes"),
-                      .partition_bytes = v.get_int("replica.fetch.max.bytes"),
-                      .response_bytes = v.get_int("replica.fetch.response.max.bytes"),
+                      .partition_bytes = partition_bytes,
+                      .response_bytes = shard_bytes,
                       .max_in_flight = v.get_int("replica.fetch.max.in.flight"),
                       .backoff = std::chrono::milliseconds(v.get_int("replica.fetch.backoff.ms")),
                       .timeout = std::chrono::milliseconds(v.get_int("replica.socket.timeout.ms"))},

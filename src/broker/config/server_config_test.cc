@@ -49,6 +49,17 @@ std::string refused(TextMap map) {
 
 std::int64_t retention_ms(const ServerConfig& config) { return NodeConfig(config).topic({})->get_long("retention.ms"); }
 
+TEST(ServerConfig, ShardsDivideTheBytesOfReplicaFetches) {
+  const auto bytes_of = [](const char* setting, std::size_t shards) {
+    const ServerConfig config = good(with({{"replica.fetch.response.max.bytes", setting}}));
+    return replication_config(config, shards).fetcher.response_bytes;
+  };
+  EXPECT_EQ(bytes_of("8000000", 1), 8'000'000);
+  EXPECT_EQ(bytes_of("8000000", 4), 2'000'000);
+  EXPECT_EQ(bytes_of("8000000", 16), 1 << 20);
+  EXPECT_EQ(bytes_of("1000", 16), 1000);
+}
+
 TEST(ServerConfig, KafkasShippedFile) {
   const ServerConfig config = good(combined());
   EXPECT_TRUE(config.is_combined());

@@ -39,6 +39,10 @@ class HandlerCall : public runtime::PooledFrame {
   virtual void encode_response(protocol::Writer& writer, std::int16_t version) = 0;
 };
 
+// What a handler returns: the API's response, or a type that encodes like it.
+template <typename Response, typename... Parameters>
+Response response_of_handler(Answer<Response> (*handle)(Parameters...));
+
 // `Rule` is one of dispatch/authorization.h.
 template <typename Request, auto kHandle, typename Rule>
 class TypedHandlerCall final : public HandlerCall {
@@ -78,7 +82,7 @@ class TypedHandlerCall final : public HandlerCall {
     if constexpr (requires { response_->error_code; }) {
       if (response_->error_code != 0) count_error(ctx, response_->error_code);
     }
-    count_outcome(ctx, *request_, *response_);
+    if constexpr (std::is_same_v<Response, typename Request::Response>) count_outcome(ctx, *request_, *response_);
     return true;
   }
 
@@ -93,7 +97,8 @@ class TypedHandlerCall final : public HandlerCall {
   void encode_response(protocol::Writer& writer, std::int16_t version) override { response_->encode(writer, version); }
 
  private:
-  using Handler = Answer<typename Request::Response>;
+  using Response = decltype(response_of_handler(kHandle));
+  using Handler = Answer<Response>;
 
   TypedHandlerCall(Reader& body, std::int16_t version) : request_(Request::decode(body, version)) {}
 
@@ -111,7 +116,7 @@ class TypedHandlerCall final : public HandlerCall {
 
   const Result<Request> request_;
   Handler handler_ = Handler::empty();
-  std::optional<typename Request::Response> response_;
+  std::optional<Response> response_;
 };
 
 }  // namespace dohle::broker

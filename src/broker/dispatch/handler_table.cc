@@ -84,7 +84,9 @@
 #include <protocol/messages/write_share_group_state_request.h>
 #include <protocol/messages/write_txn_markers_request.h>
 
+#include "handlers/config_resources.h"
 #include "handlers/controller_forwarding.h"
+#include "handlers/encoded_descriptions.h"
 #include "handlers/group_request.h"
 #include "handlers/handlers.h"
 #include "handlers/share_request.h"

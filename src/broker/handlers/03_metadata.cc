@@ -177,19 +177,25 @@ std::set<std::int32_t> leaders_of(const metadata::MetadataImage& image, const Me
 }
 
 // Of the response, before and after its encoding.
-std::uint64_t estimate_memory(const metadata::MetadataImage& image, const MetadataRequest& request, bool all) {
+runtime::Task<std::uint64_t> estimate_memory(metadata::ImageRef image, const MetadataRequest& request, bool all) {
   constexpr std::uint64_t kRowBytes = 200;
+  constexpr std::size_t kTopicsPerStep = 1024;
   std::uint64_t rows = 0;
+  std::size_t topics = 0;
   if (all) {
-    for (const auto& [name, topic] : image.topics().by_name()) rows += 1 + topic->partitions.size();
-    return rows * kRowBytes;
+    for (const auto& [name, topic] : image->topics().by_name()) {
+      rows += 1 + topic->partitions.size();
+      if (++topics % kTopicsPerStep == 0) co_await runtime::maybe_yield();
+    }
+    co_return rows * kRowBytes;
   }
   for (const auto& asked : *request.topics) {
-    const auto* topic = asked.name && asked.topic_id.is_zero() ? image.topics().find(asked.name->get())
-                                                               : image.topics().find(TopicId{asked.topic_id});
+    const auto* topic = asked.name && asked.topic_id.is_zero() ? image->topics().find(asked.name->get())
+                                                               : image->topics().find(TopicId{asked.topic_id});
     rows += 1 + (topic == nullptr ? 0 : topic->partitions.size());
+    if (++topics % kTopicsPerStep == 0) co_await runtime::maybe_yield();
   }
-  return rows * kRowBytes;
+  co_return rows * kRowBytes;
 }
 
 }  // namespace
@@ -210,7 +216,8 @@ Answer<MetadataResponse> handle_metadata(RequestContext& ctx, const MetadataRequ
   // precedes the reservation, so that an unreachable controller does not delay other large responses.
   const bool creates = !all && request.allow_auto_topic_creation && ctx.broker.settings().auto_create_topics;
   if (creates && co_await create_absent_topics(ctx, request, access, topic_creator)) co_await wait_for_controller(ctx);
-  if (!co_await ctx.request.reserve_response(estimate_memory(*ctx.here.image(), request, all))) co_return std::nullopt;
+  const std::uint64_t response_bytes = co_await estimate_memory(ctx.here.image(), request, all);
+  if (!co_await ctx.request.reserve_response(response_bytes)) co_return std::nullopt;
 
   const auto image = ctx.here.image();
   MetadataResponse out;

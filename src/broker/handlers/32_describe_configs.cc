@@ -12,6 +12,7 @@
 #include <runtime/turn.h>
 
 #include "handlers/config_resources.h"
+#include "handlers/encoded_descriptions.h"
 #include "handlers/handlers.h"
 
 namespace dohle::broker {
@@ -155,15 +156,15 @@ DescribeConfigsResponse describe_configs(const DescribeConfigsRequest& request, 
 }
 
 // Consoles and exporters describe all topics at once, and this shard's followers must keep fetching meanwhile.
-Answer<DescribeConfigsResponse> handle_describe_configs(RequestContext& ctx, const DescribeConfigsRequest& request,
-                                                        const Access& access) {
-  constexpr std::uint64_t kBytesOfATopic = 20'000;  // before and after its encoding
-  if (!co_await ctx.request.reserve_response(request.resources.size() * kBytesOfATopic)) co_return std::nullopt;
+Answer<EncodedDescriptions> handle_describe_configs(RequestContext& ctx, const DescribeConfigsRequest& request,
+                                                    const Access& access) {
+  const std::uint64_t topic_bytes = request.include_documentation ? 20'000 : 5'000;
+  if (!co_await ctx.request.reserve_response(request.resources.size() * topic_bytes)) co_return std::nullopt;
   const ConfigSource source = config_source(ctx);
   const config::NodeConfig node = current_config(source);
-  DescribeConfigsResponse out;
+  EncodedDescriptions out;
   for (const auto& resource : request.resources) {
-    out.results.push_back(describe_resource(request, resource, source, node, access));
+    out.add(describe_resource(request, resource, source, node, access), ctx.version());
     if (ctx.request.has_reserved_response()) co_await runtime::maybe_yield();
   }
   co_return out;

@@ -83,7 +83,11 @@ runtime::Task<placement::TieringReport> tiering_status(Broker& broker, AllShards
 
 Answer<DescribeLogDirsResponse> handle_describe_log_dirs(RequestContext& ctx, const DescribeLogDirsRequest& request,
                                                          AllShards<ShardTiering> tierings) {
-  return describe_log_dirs(ctx.here, request, tierings);
+  // All replicas are collected, whichever the request names. The other shards have about as many as this one.
+  constexpr std::uint64_t kReplicaBytes = 200;
+  const std::uint64_t replicas = ctx.here.replicas().size() * ctx.broker.shard_count();
+  if (!co_await ctx.request.reserve_response(replicas * kReplicaBytes)) co_return std::nullopt;
+  co_return co_await describe_log_dirs(ctx.here, request, tierings);
 }
 
 Answer<DescribeLogDirsResponse> describe_log_dirs(BrokerShard& here, const DescribeLogDirsRequest& request,

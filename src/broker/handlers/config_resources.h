@@ -10,6 +10,7 @@
 #include <metadata/error_responses.h>
 #include <metadata/image.h>
 #include <protocol/error_code.h>
+#include <runtime/task.h>
 #include <security/authorizer.h>
 
 #include "handlers/request_context.h"
@@ -22,6 +23,7 @@ struct DescribeConfigsResponse;
 namespace dohle::broker {
 
 using metadata::ApiError;
+class EncodedDescriptions;
 
 // The node whose settings are asked for, a broker or a controller.
 struct ConfigSource {
@@ -39,6 +41,9 @@ struct ConfigSource {
 [[nodiscard]] protocol::DescribeConfigsResponse describe_configs(const protocol::DescribeConfigsRequest& request,
                                                                  const ConfigSource& source,
                                                                  const security::Access& access);
+// The same on a broker's listener. Unlike the handlers in handlers.h, it encodes its response.
+[[nodiscard]] runtime::Task<std::optional<EncodedDescriptions>> handle_describe_configs(
+    RequestContext& ctx, const protocol::DescribeConfigsRequest& request, const security::Access& access);
 // Log levels by Kafka's names; FATAL stands for nothing at all.
 [[nodiscard]] std::string_view level_name(log::Level level);
 [[nodiscard]] std::optional<log::Level> level_named(std::string_view name);

@@ -117,7 +117,6 @@ DOHLE_HANDLER(handle_end_txn, EndTxn, ShardTransactions&)
 DOHLE_HANDLER(handle_write_txn_markers, WriteTxnMarkers, AllShards<coordinator::GroupCoordinator>)
 DOHLE_RESOURCE_HANDLER(handle_txn_offset_commit, TxnOffsetCommit, ShardGroups&, ShardTransactions&)
 DOHLE_HANDLER(handle_describe_acls, DescribeAcls)
-DOHLE_RESOURCE_HANDLER(handle_describe_configs, DescribeConfigs)
 DOHLE_RESOURCE_HANDLER(handle_alter_configs, AlterConfigs)
 DOHLE_HANDLER(handle_alter_replica_log_dirs, AlterReplicaLogDirs, AllShards<replication::DirectoryMover>,
               AllShards<ShardTiering>)

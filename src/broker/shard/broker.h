@@ -50,7 +50,7 @@ class Broker : public replication::LocalBroker {
   // `config` outlives the object.
   Broker(const config::NodeConfig& config, std::string cluster_id, RequestSettings settings, std::size_t shard_count)
       : LocalBroker(BrokerId(config.from_file().node_id()), shard_count,
-                    config::replication_config(config.from_file())),
+                    config::replication_config(config.from_file(), shard_count)),
         config_(config),
         cluster_id_(std::move(cluster_id)),
         settings_(std::move(settings)),

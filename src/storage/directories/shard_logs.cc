@@ -392,6 +392,7 @@ runtime::Task<Result<>> ShardLogsImpl::close_logs() {
   Result<> result;
   const std::vector<Log*> logs = all();
   for (std::size_t begin = 0; begin < logs.size(); begin += kTogether) {
+    if (begin > 0) co_await runtime::maybe_yield();
     std::vector<runtime::Task<Result<>>> closing;
     const std::size_t end = std::min(begin + kTogether, logs.size());
     for (std::size_t i = begin; i < end; ++i) {

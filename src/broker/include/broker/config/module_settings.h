@@ -22,7 +22,8 @@ namespace dohle::broker::config {
 // cluster_id is left to the caller. `canonical_host_name` stands for listeners without a host; those without a port (0:
 // any free one) are left out, the voter keeps the endpoints it was formatted with.
 [[nodiscard]] raft::RaftConfig raft_config(const ServerConfig& server, std::string_view canonical_host_name);
-[[nodiscard]] replication::ReplicationConfig replication_config(const ServerConfig& server);
+// For one of `shards` shards.
+[[nodiscard]] replication::ReplicationConfig replication_config(const ServerConfig& server, std::size_t shards);
 // replica.selector.class is Kafka's RackAwareReplicaSelector, which sends readers to a replica in their rack (KIP-392).
 [[nodiscard]] bool prefers_near_replicas(const ServerConfig& server);
 [[nodiscard]] coordinator::GroupConfig group_config(const ServerConfig& server);
