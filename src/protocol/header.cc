@@ -3,6 +3,7 @@
 #include <protocol/api_table.h>
 #include <protocol/messages/request_header_data.h>
 #include <protocol/messages/response_header_data.h>
+#include <protocol/push_api.h>
 
 namespace dohle::protocol {
 
@@ -23,9 +24,10 @@ Result<RequestHeader> RequestHeader::decode(Reader& reader) {
   const auto version = ahead.read<std::int16_t>();
   if (!ahead.ok()) return fail(Errc::kMalformed, "frame too short for a request header");
   const ApiInfo* api = find_api(key);
-  if (api == nullptr) return fail(Errc::kUnsupported, "unknown API key " + std::to_string(key));
+  const bool is_push = key == kPushApiKey && version == kPushVersion;
+  if (api == nullptr && !is_push) return fail(Errc::kUnsupported, "unknown API key " + std::to_string(key));
   const bool any_version = key == static_cast<std::int16_t>(ApiKey::kApiVersions);
-  if (!any_version && (version < api->min_version || version > api->max_unstable_version)) {
+  if (api != nullptr && !any_version && (version < api->min_version || version > api->max_unstable_version)) {
     return fail(Errc::kUnsupported, std::string(api->name) + " has no version " + std::to_string(version));
   }
   DOHLE_ASSIGN(auto data, RequestHeaderData::decode(reader, request_header_version(key, version)));

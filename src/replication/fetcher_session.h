@@ -13,25 +13,20 @@
 #include <protocol/error_code.h>
 #include <protocol/messages/fetch_request.h>
 #include <replication/partition.h>
+#include <replication/push_ids.h>
 
 namespace dohle::replication {
 
-// Invariants:
-// - A request names only positions that the caller has passed in, which must be durable.
-// - An acknowledgement is never beyond the records that the leader has sent in this session.
-// - A row is returned only if its request is no older than the one that last set the partition's position, and if every
-//   earlier response of the session was taken.
+// One request is in flight at a time. It names only positions that the caller has passed in, which must be durable.
 class FetcherSession {
  public:
   // `partition_bytes`: the most for one partition (replica.fetch.max.bytes).
-  FetcherSession(std::int32_t partition_bytes, bool offers_pipeline)
-      : partition_bytes_(partition_bytes), offers_pipeline_(offers_pipeline) {}
+  explicit FetcherSession(std::int32_t partition_bytes) : partition_bytes_(partition_bytes) {}
 
-  // From now on the partition is asked for, at `position`. With a `limit`, it gets records only once, and no more
-  // bytes than that.
-  void want(const TopicIdPartition& id, const FetchPosition& position, std::optional<std::uint32_t> limit = {});
-  // The durable position of a wanted partition has advanced. Where possible, the leader's cursor stays ahead of it.
-  void acknowledge(const TopicIdPartition& id, const FetchPosition& position);
+  // From now on the partition is asked for, at `position`, and with no more bytes than `limit`.
+  void want(const TopicIdPartition& id, const FetchPosition& position, std::uint32_t limit = UINT32_MAX);
+  // The next request asks the leader to push a wanted partition. The token goes along until the next want().
+  void offer(const TopicIdPartition& id, PushToken token);
   // The durable log start offset of a wanted partition has advanced.
   void report_log_start(const TopicIdPartition& id, Offset log_start);
   // The next request reports the position of a wanted partition, although it has not changed.
@@ -40,51 +35,38 @@ class FetcherSession {
   void leave(const TopicIdPartition& id);
   // Partitions that are asked for.
   [[nodiscard]] std::size_t wanted() const { return wanted_; }
-  [[nodiscard]] bool has_changes() const { return !changed_.empty(); }
-  // Whether a request may be sent before the previous one has its response. See <replication/fetch_pipeline.h>.
-  [[nodiscard]] bool is_pipelined() const { return is_pipelined_; }
+  [[nodiscard]] std::vector<TopicIdPartition> wanted_ids() const;
 
   // What is to be said of partitions and of the session. The caller adds who asks, and how long it waits.
   [[nodiscard]] protocol::FetchRequest next_request();
-  // The number of the last request, from 1.
-  [[nodiscard]] std::uint64_t last_request() const { return last_request_; }
-  // Whether this request and all earlier ones have a response, or belong to a session that has ended.
-  [[nodiscard]] bool is_settled(std::uint64_t request) const { return request <= last_settled_; }
 
   struct Given {
     TopicIdPartition id;
-    FetchPosition asked;                                 // `from` is where the leader has read
+    FetchPosition asked;
     const protocol::FetchResponse::PartitionData* data;  // in the answer
-    Offset next;  // where the leader continues; kNoOffset: the partition has left, and must be wanted again
   };
-  // The rows of the response to request number `request` that are still wanted. A response with an error has none, and
-  // the next request begins a new session.
-  [[nodiscard]] std::vector<Given> take(std::uint64_t request, const protocol::FetchResponse& answer);
-  // The request has no response, so the leader's state is unknown. Returns false if its session had already ended.
-  bool lose(std::uint64_t request);
+  // The rows of the response whose partitions are still wanted at the position that was sent. A response with an error
+  // has none, and the next request begins a new session.
+  [[nodiscard]] std::vector<Given> take(const protocol::FetchResponse& answer);
+  // The request has no response, so the leader's state is unknown.
+  void lose() { epoch_ = 0; }
 
  private:
-  static constexpr std::uint64_t kUnsent = UINT64_MAX;
   struct Entry {
     std::optional<FetchPosition> wanted;
-    std::uint64_t positioned_by = kUnsent;  // the request that has set the leader's cursor
-    Offset cursor = kNoOffset;              // as of the last response
-    std::optional<std::uint32_t> limit;
+    std::uint32_t limit = UINT32_MAX;
+    PushToken token = kNoPushToken;
+    bool is_position_sent = false;
     bool is_told = false;  // the leader's session may have it
   };
   using Entries = std::map<TopicIdPartition, Entry>;
 
+  [[nodiscard]] Entry* find_wanted(const TopicIdPartition& id);
   void tell_all(protocol::FetchRequest& request);
   void tell_changes(protocol::FetchRequest& request);
   void add(const TopicIdPartition& id, Entry& entry, protocol::FetchRequest& request) const;
-  [[nodiscard]] Given take_row(const TopicIdPartition& id, Entry& entry,
-                               const protocol::FetchResponse::PartitionData& data);
 
   std::int32_t partition_bytes_;
-  bool offers_pipeline_;
-  bool is_pipelined_ = false;
-  std::uint64_t last_request_ = 0;
-  std::uint64_t last_settled_ = 0;  // the requests up to this one have a response, or belong to an ended session
   Entries entries_;                     // in an order that puts a topic's partitions side by side
   std::set<TopicIdPartition> changed_;  // where what is wanted may not be what the leader was told
   std::size_t wanted_ = 0;

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include <replication/fetch_pipeline.h>
+#include <replication/push_protocol.h>
 
 namespace dohle::replication {
 namespace {
@@ -50,7 +50,7 @@ FetchResponse answer(std::int32_t session, std::initializer_list<TopicIdPartitio
 }
 
 TEST(FetcherSession, OnlyChangesAreToldAgain) {
-  FetcherSession session(1000, true);
+  FetcherSession session(1000);
   session.want(id(1, 0), at(5));
   session.want(id(1, 1), at(6));
   session.want(id(2, 0), at(7));
@@ -61,7 +61,7 @@ TEST(FetcherSession, OnlyChangesAreToldAgain) {
   EXPECT_EQ(request.topics[0].partitions[0].partition_max_bytes, 1000);
 
   const auto first = answer(42, {id(1, 1)});
-  const auto given = session.take(session.last_request(), first);
+  const auto given = session.take(first);
   ASSERT_EQ(given.size(), 1U);
   EXPECT_EQ(given[0].asked, at(6));
   session.want(id(1, 1), at(9));
@@ -70,16 +70,16 @@ TEST(FetcherSession, OnlyChangesAreToldAgain) {
   EXPECT_EQ(request.session_id, 42);
   EXPECT_EQ(request.session_epoch, 1);
 
-  EXPECT_TRUE(session.take(session.last_request(), answer(42)).empty());
+  EXPECT_TRUE(session.take(answer(42)).empty());
   session.leave(id(1, 1));
   session.leave(id(2, 0));
   session.want(id(2, 0), at(7));
   EXPECT_EQ(session.wanted(), 2U);
-  EXPECT_EQ(text(session.next_request()), "2-0@7 -1-1 ") << "a partition that returns sets its cursor again";
+  EXPECT_EQ(text(session.next_request()), "2-0@7 -1-1 ") << "a partition that returns is named again";
 }
 
 TEST(FetcherSession, WhatWasAskedForElsewhereIsNotForUs) {
-  FetcherSession session(1000, true);
+  FetcherSession session(1000);
   session.want(id(1, 0), at(5));
   session.want(id(1, 1), at(5));
   session.want(id(1, 2), at(5));
@@ -87,103 +87,59 @@ TEST(FetcherSession, WhatWasAskedForElsewhereIsNotForUs) {
   session.want(id(1, 0), at(5, 2));
   session.leave(id(1, 1));
   const auto all = answer(42, {id(1, 0), id(1, 1), id(1, 2), id(9, 9)});
-  const auto given = session.take(session.last_request(), all);
+  const auto given = session.take(all);
   ASSERT_EQ(given.size(), 1U);
   EXPECT_EQ(given[0].id, id(1, 2));
-  EXPECT_EQ(text(session.next_request()), "1-0@5 -1-1 -1-2 ");
+  EXPECT_EQ(text(session.next_request()), "1-0@5 -1-1 ");
 }
 
 TEST(FetcherSession, AfterAnErrorASessionBeginsAnew) {
-  FetcherSession session(1000, true);
+  FetcherSession session(1000);
   session.want(id(1, 0), at(5));
   session.want(id(1, 1), at(5));
   static_cast<void>(session.next_request());
-  static_cast<void>(session.take(session.last_request(), answer(42)));
+  static_cast<void>(session.take(answer(42)));
   static_cast<void>(session.next_request());
   auto refused = answer(0, {id(1, 0)});
   refused.error_code = protocol::number(ErrorCode::kInvalidFetchSessionEpoch);
-  EXPECT_TRUE(session.take(session.last_request(), refused).empty());
+  EXPECT_TRUE(session.take(refused).empty());
   session.leave(id(1, 1));
   auto request = session.next_request();
   EXPECT_EQ(text(request), "1-0@5 ") << "all that is wanted, and nothing to forget";
   EXPECT_EQ(request.session_id, 42) << "so that the leader can let it go";
   EXPECT_EQ(request.session_epoch, 0);
   refused.error_code = protocol::number(ErrorCode::kFetchSessionIdNotFound);
-  EXPECT_TRUE(session.take(session.last_request(), refused).empty());
+  EXPECT_TRUE(session.take(refused).empty());
   EXPECT_EQ(session.next_request().session_id, 0);
-  static_cast<void>(session.take(session.last_request(), answer(43)));
+  static_cast<void>(session.take(answer(43)));
   static_cast<void>(session.next_request());
-  session.lose(session.last_request());
+  session.lose();
   EXPECT_EQ(text(session.next_request()), "1-0@5 ");
 }
 
-// Partition 1-0 at offset 5, with the requests 2 to 4 waiting at the leader.
-FetcherSession pipelined_session() {
-  FetcherSession session(1000, true);
+TEST(FetcherSession, TokenBelongsToOnePosition) {
+  FetcherSession session(1000);
+  const auto token = [&session] {
+    return find_push_token(session.next_request().topics.at(0).partitions.at(0).unknown_tags);
+  };
   session.want(id(1, 0), at(5));
-  EXPECT_TRUE(has_pipeline_flag(session.next_request().unknown_tags, PipelineFlag::kOffered));
-  FetchResponse accepted = answer(42);
-  set_pipeline_flag(accepted.unknown_tags, PipelineFlag::kAccepted);
-  EXPECT_TRUE(session.take(1, accepted).empty());
-  for (int epoch = 1; epoch <= 3; ++epoch) EXPECT_EQ(session.next_request().session_epoch, epoch);
-  return session;
-}
-
-FetchResponse records_between(std::int64_t from, std::int64_t next) {
-  FetchResponse out = answer(42, {id(1, 0)});
-  set_cursor_move(out.responses[0].partitions[0].unknown_tags, {Offset(from), Offset(next)});
-  return out;
-}
-
-bool acknowledges(const FetchRequest& request) {
-  return has_pipeline_flag(request.topics.at(0).partitions.at(0).unknown_tags, PipelineFlag::kAcknowledgement);
-}
-
-TEST(FetcherSession, AcknowledgesOnlyFlushedOffsetsBehindTheCursor) {
-  FetcherSession session = pipelined_session();
-  EXPECT_EQ(session.take(2, records_between(5, 8)).at(0).next, Offset(8));
-  EXPECT_EQ(session.take(3, records_between(8, 9)).at(0).asked, at(8));
-  EXPECT_EQ(text(session.next_request()), "");
-  session.acknowledge(id(1, 0), at(8));
-  session.acknowledge(id(1, 0), at(7));
-  const auto request = session.next_request();
-  EXPECT_EQ(text(request), "1-0@8 ");
-  EXPECT_TRUE(acknowledges(request));
-}
-
-TEST(FetcherSession, TruncationDropsTheRowsOfEarlierRequests) {
-  FetcherSession session = pipelined_session();
+  EXPECT_EQ(token(), kNoPushToken);
+  session.offer(id(1, 0), PushToken{3});
+  EXPECT_EQ(session.take(answer(42, {id(1, 0)})).size(), 1U) << "the offer does not discard the response";
+  EXPECT_EQ(token(), PushToken{3});
+  session.lose();
+  EXPECT_EQ(token(), PushToken{3});
   session.want(id(1, 0), at(3));
-  EXPECT_TRUE(session.take(2, records_between(5, 8)).empty());
-  EXPECT_FALSE(acknowledges(session.next_request()));
-  EXPECT_TRUE(session.take(3, records_between(8, 9)).empty());
-  EXPECT_TRUE(session.take(4, answer(42)).empty());
-  EXPECT_EQ(session.take(5, records_between(3, 9)).at(0).asked, at(3));
-}
-
-TEST(FetcherSession, MissingResponseEndsTheSession) {
-  FetcherSession session = pipelined_session();
-  EXPECT_TRUE(session.take(3, records_between(8, 9)).empty());
-  EXPECT_FALSE(session.is_pipelined());
-  EXPECT_FALSE(session.lose(4));
-  const auto request = session.next_request();
-  EXPECT_EQ(request.session_epoch, 0);
-  EXPECT_EQ(text(request), "1-0@5 ");
-}
-
-TEST(FetcherSession, RowThatSkipsOffsetsIsNotTakenForAGap) {
-  FetcherSession session = pipelined_session();
-  const auto rows = session.take(2, records_between(8, 9));
-  EXPECT_EQ(rows.at(0).asked, at(8));
-  EXPECT_EQ(session.wanted(), 0U);
+  EXPECT_TRUE(session.take(answer(42, {id(1, 0)})).empty());
+  EXPECT_EQ(token(), kNoPushToken);
 }
 
 // Else those at the end would starve behind the limit of an answer.
 TEST(FetcherSession, WithoutSessionsWhoWasServedComesLast) {
-  FetcherSession session(1000, true);
+  FetcherSession session(1000);
   for (int i = 0; i < 4; ++i) session.want(id(1, i), at(5));
   EXPECT_EQ(text(session.next_request()), "1-0@5 1-1@5 1-2@5 1-3@5 ");
-  static_cast<void>(session.take(session.last_request(), answer(0, {id(1, 0), id(1, 1)})));
+  static_cast<void>(session.take(answer(0, {id(1, 0), id(1, 1)})));
   for (int i = 0; i < 2; ++i) session.want(id(1, i), at(5));
   const auto request = session.next_request();
   EXPECT_EQ(text(request), "1-2@5 1-3@5 1-0@5 1-1@5 ");

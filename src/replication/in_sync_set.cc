@@ -72,6 +72,15 @@ runtime::MonotonicTime InSyncSet::heard_at(BrokerId follower) const {
 
 bool InSyncSet::is_in_sync(BrokerId broker) const { return contains(isr_, broker); }
 
+PushToken InSyncSet::push_token_of(BrokerId follower) const {
+  const Follower* found = find(follower);
+  return found == nullptr ? kNoPushToken : found->push_token;
+}
+
+bool InSyncSet::is_pushed_in_sync(const FollowerFetch& follower) const {
+  return is_in_sync(follower.follower) && push_token_of(follower.follower) == follower.push_token;
+}
+
 // What is proposed may have been decided already. With both sets the high watermark is right either way.
 bool InSyncSet::counts(BrokerId broker) const {
   return is_in_sync(broker) || (proposed_ && contains(*proposed_, broker));
@@ -108,6 +117,7 @@ bool InSyncSet::on_fetch(const FollowerFetch& fetch, Offset from, const Circumst
     return false;
   }
   Follower& follower = *found;
+  if (fetch.is_acknowledgement && fetch.push_token != follower.push_token) return false;
   // After a restart it may have a backlog, for which commits must not wait.
   if (follower.broker_epoch != fetch.broker_epoch && !counts(follower.id)) follower.caught_up_at.reset();
   if (from >= at.log_end) {
@@ -123,6 +133,7 @@ bool InSyncSet::on_fetch(const FollowerFetch& fetch, Offset from, const Circumst
   follower.broker_epoch = fetch.broker_epoch;
   follower.heard_at = at.now;
   if (fetch.is_acknowledgement) return true;
+  follower.push_token = fetch.push_token;
   follower.was_sent_all = false;
   follower.asked_at = at.now;
   follower.end_when_asked = std::max(at.log_end, follower.end_when_asked);

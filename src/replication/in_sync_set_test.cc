@@ -59,7 +59,7 @@ class InSyncSetTest : public ::testing::Test, public ClusterView {
 using Ids = std::vector<BrokerId>;
 
 // Each second brings ten offsets. Both followers stay three seconds behind, but only B is being sent the log's end.
-TEST_F(InSyncSetTest, PipelinedFollowerIsInSyncWhileItReceivesTheLogEnd) {
+TEST_F(InSyncSetTest, PushedFollowerIsInSyncWhileItReceivesTheLogEnd) {
   decide({kA, kB, kC}, 1);
   for (std::int64_t end = 40; end <= 1000; end += 10) {
     now = now + seconds(1);
@@ -69,6 +69,19 @@ TEST_F(InSyncSetTest, PipelinedFollowerIsInSyncWhileItReceivesTheLogEnd) {
     }
   }
   EXPECT_EQ(ids(set.propose(Offset(970), true, at_end(1000))), (Ids{kA, kB}));
+}
+
+TEST_F(InSyncSetTest, AcknowledgementDoesNotCountAfterAFetch) {
+  decide({kA, kB}, 1);
+  FollowerFetch pushed{.follower = kB, .push_token = PushToken{1}};
+  ASSERT_TRUE(set.on_fetch(pushed, Offset(10), at_end(20)));
+  pushed.is_acknowledgement = true;
+  EXPECT_TRUE(set.on_fetch(pushed, Offset(12), at_end(20)));
+  EXPECT_TRUE(set.is_pushed_in_sync(pushed));
+  EXPECT_TRUE(fetch(kB, 8, 20));
+  EXPECT_FALSE(set.on_fetch(pushed, Offset(20), at_end(20)));
+  EXPECT_FALSE(set.is_pushed_in_sync(pushed));
+  EXPECT_EQ(watermark(20), Offset(8));
 }
 
 TEST_F(InSyncSetTest, TheSlowestInSyncReplicaDecides) {

@@ -226,12 +226,20 @@ Result<PartitionRead> Partition::describe_read(const ReadRequest& request) {
 Result<> Partition::note_follower(const ReadRequest& request) {
   if (request.current_leader_epoch == kNoLeaderEpoch) return {};
   DOHLE_INVARIANT(request.current_leader_epoch == epoch_ && request.from <= log_->log_end());
+  const PushToken token = in_sync_.push_token_of(request.follower->follower);
   if (!in_sync_.on_fetch(*request.follower, request.from, circumstances())) return fail(Errc::kNotLeader);
+  if (token != kNoPushToken && token != request.follower->push_token) wake(end_watches_);
   if (deletions_ != nullptr) deletions_->reached(in_sync_.low_watermark(log_->log_start(), *host_));
   review_isr(false);
   advance_high_watermark();
   if (handover_.is_active()) review_handover();
   return {};
+}
+
+Result<> Partition::acknowledge(LeaderEpoch epoch, const FollowerFetch& follower, Offset end) {
+  DOHLE_TRY(check_leader(epoch));
+  if (end > log_->log_end()) return fail(Errc::kOffsetOutOfRange);
+  return note_follower({.from = end, .current_leader_epoch = epoch, .follower = follower});
 }
 
 storage::ReadLimits Partition::limits_of(const ReadRequest& request) const {

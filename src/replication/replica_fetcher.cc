@@ -17,9 +17,8 @@
 #include <runtime/clock.h>
 #include <transport/peer.h>
 
-#include "fetch_state.h"
-#include "fetch_window.h"
 #include "fetcher_session.h"
+#include "followed.h"
 
 namespace dohle::replication {
 namespace {
@@ -36,9 +35,6 @@ constexpr std::int16_t kFirstVersionWithReplicaState = 15;
 // All partitions of an answer share a sync, after which the leader is to know at once. Those of another, slower disk
 // are not waited for much longer.
 constexpr milliseconds kPatience{50};
-// A response holds its slot of the pipeline for this many of those waits, which slows the leader down to a busy disk's
-// pace. Its unflushed partitions are then paused, so that records do not pile up before a disk that hangs.
-constexpr int kMaxWaitsInPipeline = 10;
 constexpr milliseconds kFirstPause{20};
 
 Task<void> open_connection(std::shared_ptr<transport::Peer> peer, Duration timeout, runtime::Gate::Pass /*pass*/) {
@@ -51,60 +47,19 @@ LeaderMarks marks_of(const FetchResponse::PartitionData& data) {
 
 }  // namespace
 
-// One partition under one leader epoch.
-struct ReplicaFetcher::Followed {
-  std::shared_ptr<Partition> partition;
-  FetchState state;
-  std::unique_ptr<runtime::Mutex> appends;  // keeps the rows in order; null before the first
-  int failures = 0;                         // in a row
-  std::string logged_reason;                // of these failures
-
-  void clear_failures() {
-    failures = 0;
-    logged_reason.clear();
-  }
-};
-
-// What a piece of work on a partition holds.
-struct ReplicaFetcher::Claim {
-  std::shared_ptr<Followed> followed;
-  FetchState::Ticket ticket{};
-};
-
 // An answer, and what it was asked for.
 struct ReplicaFetcher::Answer {
   transport::Reply<FetchRequest> reply;
   std::vector<FetcherSession::Given> given;
 };
 
-// The partitions of an answer that something is done for.
-struct ReplicaFetcher::Round {
-  std::size_t missing = 0;
-  std::vector<Claim> streaming;  // by row, while it is not flushed and the leader sends more behind it; else empty
-  runtime::Promise<> done;
-
-  [[nodiscard]] bool is_streaming() const {
-    return missing > 0 && std::ranges::any_of(streaming, [](const Claim& claim) { return claim.followed != nullptr; });
-  }
-
-  Task<void> wait(runtime::Executor& executor, Duration limit) {
-    if (missing == 0) co_return;
-    done = {};
-    const auto timer = executor.start_timer(limit, [this] { done.try_set(); });
-    co_await done.future();
-    executor.cancel_timer(timer);
-  }
-};
-
-ReplicaFetcher::ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerId leader, FetcherConfig config,
-                               BusySessions& busy_sessions)
+ReplicaFetcher::ReplicaFetcher(runtime::Shard& shard, ReplicaHost& host, BrokerId leader, FetcherConfig config)
     : shard_(shard),
       host_(host),
       leader_(leader),
       config_(std::move(config)),
-      session_(std::make_unique<FetcherSession>(config_.partition_bytes, config_.max_in_flight > 1)),
-      window_(std::make_unique<FetchWindow>(config_.max_in_flight, config_.response_bytes)),
-      share_(busy_sessions.with(leader)) {}
+      session_(std::make_unique<FetcherSession>(config_.partition_bytes)),
+      last_token_(shard.random().below(INT64_MAX)) {}
 
 ReplicaFetcher::~ReplicaFetcher() = default;
 
@@ -116,7 +71,6 @@ void ReplicaFetcher::reach(const std::optional<runtime::Endpoint>& endpoint) {
   options.client_id = fmt::format("broker-{}-fetcher-{}", host_.self().value(), shard_.id());
   options.security = config_.security;
   peer_ = std::make_shared<transport::Peer>(shard_, *endpoint, std::move(options));
-  retry_at_ = {};
   news_.set();
 }
 
@@ -145,19 +99,14 @@ void ReplicaFetcher::move_to(ReplicaFetcher& other, const TopicIdPartition& id) 
   const auto node = followed_.extract(id);
   if (!node) return;
   session_->leave(id);
-  if (const std::uint64_t last = session_->last_request(); !session_->is_settled(last)) {
-    moved_.push_back({last, id, other.weak_from_this()});
-  }
+  if (is_request_in_flight_) moved_.push_back({id, other.weak_from_this()});
   other.add(std::move(node.mapped()));
 }
 
 // The leader keeps the position that arrives last, and an old one on this connection may have come after a newer one.
 void ReplicaFetcher::repeat_moved_positions() {
-  for (; !moved_.empty() && session_->is_settled(moved_.front().last_request); moved_.pop_front()) {
-    const auto other = moved_.front().to.lock();
-    if (other == nullptr) continue;
-    other->session_->repeat(moved_.front().id);
-    other->send_changes();
+  for (const auto& [id, to] : std::exchange(moved_, {})) {
+    if (const auto other = to.lock()) other->session_->repeat(id);
   }
 }
 
@@ -217,7 +166,7 @@ Task<void> ReplicaFetcher::resume(Claim claim, Result<> before) {
     }
     const Offset end = partition.log().log_end();
     ++in_work_;
-    before = co_await partition.secure();
+    before = co_await flush(followed);
     --in_work_;
     // An append of an earlier epoch may have ended meanwhile.
     if (!before || !is_current(claim) || partition.log().log_end() != end) continue;
@@ -225,11 +174,11 @@ Task<void> ReplicaFetcher::resume(Claim claim, Result<> before) {
       co_await stay_away(throttled);
       continue;
     }
-    followed.state.resume();
-    session_->want(partition.id(), partition.position(),
-                   is_throttled(partition) ? std::optional(host_.fetch_limit(partition)) : std::nullopt);
+    followed.state.resume(PushToken{++last_token_});
+    session_->want(partition.id(), partition.position(), host_.fetch_limit(partition));
+    offer(followed);
     store_log_start_soon(partition);
-    co_return send_changes();
+    co_return news_.set();
   }
 }
 
@@ -255,46 +204,21 @@ Task<void> ReplicaFetcher::stay_away(Duration pause) {
 Task<void> ReplicaFetcher::run() {
   const auto self = shared_from_this();
   const auto pass = gate_.enter();
-  const auto due_at = [this]() -> std::optional<runtime::MonotonicTime> {
-    const auto at = peer_ != nullptr && session_->wanted() > 0 ? window_->next_request_at() : std::nullopt;
-    return at ? std::optional(std::max(*at, retry_at_)) : std::nullopt;
-  };
-  while (!stop_.stopped()) {
-    if (const auto at = due_at(); !at || *at > host_.now()) {
-      co_await wait_for_news(at);
+  for (int failures = 0; !stop_.stopped();) {
+    if (peer_ == nullptr || session_->wanted() == 0) {
+      news_.reset();
+      co_await news_.wait();
       continue;
     }
     const auto peer = peer_;
-    const auto ready = co_await peer->ready(config_.timeout);
-    if (peer != peer_) continue;
-    const auto version =
-        ready ? peer->versions().usable(FetchRequest::kApiKey, kFirstVersionWithTopicIds, FetchRequest::kMaxVersion)
-              : std::unexpected(ready.error());
-    if (!version) {
-      back_off(version.error());
-    } else if (due_at()) {
-      runtime::spawn(exchange(peer, *version));
+    const Result<> done = co_await exchange(peer);
+    if (done || peer != peer_) {
+      failures = 0;
+      continue;
     }
+    if (failures == 0) log::info("replication", "No response from broker {}: {}", leader_.value(), done.error().message);
+    co_await runtime::sleep_for(pause_after(++failures), &stop_);
   }
-}
-
-Task<void> ReplicaFetcher::wait_for_news(std::optional<runtime::MonotonicTime> until) {
-  runtime::Executor& executor = shard_.executor();
-  news_.reset();
-  const auto timer = until ? executor.start_timer(*until - host_.now(), [this] { news_.set(); }) : runtime::kNoTimer;
-  co_await news_.wait();
-  executor.cancel_timer(timer);
-}
-
-void ReplicaFetcher::back_off(const Error& error) {
-  if (stop_.stopped()) return;
-  if (failures_ == 0) log::info("replication", "No response from broker {}: {}", leader_.value(), error.message);
-  retry_at_ = host_.now() + pause_after(++failures_);
-}
-
-void ReplicaFetcher::send_changes() {
-  if (session_->has_changes()) window_->expedite();
-  news_.set();
 }
 
 Duration ReplicaFetcher::pause_after(int failures) const {
@@ -304,20 +228,15 @@ Duration ReplicaFetcher::pause_after(int failures) const {
 // Who comes back soon is not to wait for an answer that has nothing to tell.
 std::int32_t ReplicaFetcher::longest_wait_ms() const {
   Duration wait = milliseconds(config_.wait_max_ms);
-  if (session_->is_pipelined()) return std::max(config_.wait_max_ms, 1);  // a later request ends the wait
   const auto source = source_.lock();
-  if (in_work_ > 0 || (source != nullptr && !source->is_idle())) wait = std::min<Duration>(wait, kPatience);
+  const bool expects_partitions = in_work_ > 0 || stream_ != kNoStream || (source != nullptr && !source->is_idle());
+  if (expects_partitions) wait = std::min<Duration>(wait, kPatience);
   if (!back_at_.empty()) wait = std::min(wait, *back_at_.begin() - host_.now());
   return std::max(static_cast<std::int32_t>(std::chrono::duration_cast<milliseconds>(wait).count()), 1);
 }
 
-// One request, for as long as it occupies a slot of the window.
-Task<void> ReplicaFetcher::exchange(std::shared_ptr<transport::Peer> peer, std::int16_t version) {
-  const auto self = shared_from_this();
-  const auto pass = gate_.enter();
-  window_->on_request(host_.now());
+FetchRequest ReplicaFetcher::next_request(std::int16_t version) {
   FetchRequest request = session_->next_request();
-  const std::uint64_t number = session_->last_request();
   if (version < kFirstVersionWithReplicaState) {
     request.replica_id = host_.self().value();
   } else {
@@ -326,101 +245,81 @@ Task<void> ReplicaFetcher::exchange(std::shared_ptr<transport::Peer> peer, std::
   }
   request.max_wait_ms = longest_wait_ms();
   request.min_bytes = config_.min_bytes;
-  request.max_bytes = window_->response_bytes();
+  request.max_bytes = config_.response_bytes;
+  if (config_.push) add_push_offer(request.unknown_tags, {.stream = stream_, .limits = *config_.push});
+  return request;
+}
+
+// One request, and the appends and flushes of its response.
+Task<Result<>> ReplicaFetcher::exchange(std::shared_ptr<transport::Peer> peer) {
+  DOHLE_CO_TRY(co_await peer->ready(config_.timeout));
+  DOHLE_CO_ASSIGN(const std::int16_t version,
+                  peer->versions().usable(FetchRequest::kApiKey, kFirstVersionWithTopicIds, FetchRequest::kMaxVersion));
+  if (peer != peer_ || session_->wanted() == 0) co_return Result<>{};
+  const FetchRequest request = next_request(version);
+  is_request_in_flight_ = true;
   auto reply = co_await peer->call(request, config_.timeout, version);
-  auto answer = std::make_shared<Answer>();
-  if (reply) {
-    answer->reply = std::move(*reply);
-    answer->given = session_->take(number, answer->reply.message);
-    const auto error = protocol::error_code_from(answer->reply.message.error_code);
-    if (error == ErrorCode::kNone) failures_ = 0;
-    // A session that is gone is begun anew at once; a leader that refuses that as well has some other trouble.
-    if (error != ErrorCode::kNone && request.session_epoch == 0) {
-      back_off({Errc::kInvalidRequest, fmt::format("it responded to a fetch with {}", protocol::name(error))});
-    }
-  } else if (session_->lose(number)) {
-    back_off(reply.error());
-  }
+  is_request_in_flight_ = false;
   repeat_moved_positions();
-  window_->set_pipelined(session_->is_pipelined());
-  window_->on_response(!answer->given.empty(), answer->reply.bytes.size(), share_.on_response(host_.now()));
-  if (session_->wanted() == 0) share_.leave();
-  news_.set();
+  if (!reply) {
+    session_->lose();
+    co_return fail(std::move(reply).error());
+  }
+  auto answer = std::make_shared<Answer>(std::move(*reply));
+  answer->given = session_->take(answer->reply.message);
+  const auto error = protocol::error_code_from(answer->reply.message.error_code);
+  // A session that is gone is begun anew at once; a leader that refuses that as well has some other trouble.
+  if (error != ErrorCode::kNone && request.session_epoch == 0) {
+    co_return fail(Errc::kInvalidRequest, fmt::format("it responded to a fetch with {}", protocol::name(error)));
+  }
   co_await accept(std::move(answer));
-  window_->on_processed();
-  if (!window_->should_merge_acknowledgements()) send_changes();
+  co_return Result<>{};
 }
 
 Task<void> ReplicaFetcher::accept(std::shared_ptr<const Answer> answer) {
-  std::vector<std::pair<std::size_t, Claim>> busy;
-  for (std::size_t row = 0; row < answer->given.size(); ++row) {
-    const auto& [id, asked, data, next] = answer->given[row];
-    const std::shared_ptr<Followed>& followed = followed_.at(id);
+  const auto round = std::make_shared<Round>();
+  for (std::size_t row = 0; row < answer->given.size() && !stop_.stopped(); ++row) {
+    const auto& [id, asked, data] = answer->given[row];
+    const auto at = followed_.find(id);
+    if (at == followed_.end()) continue;  // an earlier row has failed its directory
+    const std::shared_ptr<Followed>& followed = at->second;
     Partition& partition = *followed->partition;
-    if (next == asked.from && followed->state.phase() == FetchState::Phase::kIdle && partition.stands_at(asked)) {
+    const bool has_only_offsets =
+        data->error_code == 0 && data->diverging_epoch.epoch < 0 && (!data->records || data->records->empty());
+    if (has_only_offsets && followed->state.token() != kNoPushToken && partition.stands_at(asked)) {
       followed->clear_failures();
       partition.take_marks(marks_of(*data));
-      session_->acknowledge(id, partition.position());
       store_log_start_soon(partition);
+      if (followed->state.has_token(find_push_token(data->unknown_tags))) on_pushed(*followed);
     } else {
-      followed->state.on_row_received();
-      if (followed->appends == nullptr) followed->appends = std::make_unique<runtime::Mutex>();
-      busy.emplace_back(row, Claim{followed, followed->state.ticket()});
+      ++round->missing;
+      runtime::spawn(work(answer, row, pause(followed), round));
     }
   }
-  if (busy.empty()) co_return;
-  const auto round = std::make_shared<Round>();
-  round->missing = busy.size();
-  round->streaming.resize(answer->given.size());
-  for (auto& [row, claim] : busy) {
-    if (answer->given[row].next != kNoOffset) round->streaming[row] = claim;
-    runtime::spawn(work(answer, row, std::move(claim), round));
-  }
   answer.reset();
-  for (int waits = 0; waits < kMaxWaitsInPipeline; ++waits) {
-    co_await round->wait(shard_.executor(), kPatience);
-    if (!round->is_streaming()) co_return;
-    send_changes();
-  }
-  for (const Claim& claim : round->streaming) {
-    if (claim.followed != nullptr && is_current(claim)) runtime::spawn(resume(pause(claim.followed), {}));
-  }
+  co_await round->wait(shard_.executor(), kPatience);
 }
 
-// Appends a row, and reports it once it is durable. The partition's next row is appended during that flush.
+// Applies a row, and returns the partition to the session once its log is durable.
 Task<void> ReplicaFetcher::work(std::shared_ptr<const Answer> answer, std::size_t row, Claim claim,
                                 std::shared_ptr<Round> round) {
   const auto self = shared_from_this();
   const auto pass = gate_.enter();
   Followed& followed = *claim.followed;
-  Partition& partition = *followed.partition;
   Result<> done;
-  std::optional<FetchPosition> appended;  // if the log ends at the leader's cursor
   ++in_work_;
   {
-    const auto hold = co_await followed.appends->lock();
-    if (is_current(claim)) done = co_await carry_out(*answer, row, partition);
-    if (is_current(claim)) {
-      if (done && partition.log().log_end() == answer->given[row].next) appended = partition.position();
-      if (!appended) claim = pause(claim.followed);
-    }
+    const auto hold = co_await followed.lock_appends();
+    if (is_current(claim)) done = co_await carry_out(*answer, row, *followed.partition);
   }
   answer.reset();
-  if (done) done = co_await partition.secure();
+  if (done) done = co_await flush(followed);
   --in_work_;
   if (is_current(claim)) {
     if (done) followed.clear_failures();
-    // A later row may have truncated the log, or a throttle may have begun.
-    if (done && appended && appended->from <= partition.log().log_end() && !is_throttled(partition)) {
-      followed.state.on_row_durable();
-      session_->acknowledge(partition.id(), *appended);
-      store_log_start_soon(partition);
-    } else {
-      runtime::spawn(resume(pause(claim.followed), std::move(done)));
-    }
+    runtime::spawn(resume(std::move(claim), std::move(done)));
   }
-  round->streaming[row] = {};
-  if (--round->missing == 0) round->done.try_set();
+  round->finish_row();
 }
 
 void ReplicaFetcher::store_log_start_soon(const Partition& partition) {
@@ -437,7 +336,6 @@ Task<void> ReplicaFetcher::store_log_start(TopicIdPartition id) {
     if (at == followed_.end()) break;
     storage::Log& log = at->second->partition->log();
     session_->report_log_start(id, log.stored_log_start());
-    send_changes();
     if (log.stored_log_start() == log.log_start()) break;
     is_stored = (co_await log.store_log_start()).has_value();
   }
@@ -449,7 +347,7 @@ bool ReplicaFetcher::is_throttled(const Partition& partition) const {
 }
 
 Task<Result<>> ReplicaFetcher::carry_out(const Answer& answer, std::size_t row, Partition& partition) {
-  const auto& [id, asked, data, next] = answer.given[row];
+  const auto& [id, asked, data] = answer.given[row];
   const auto error = protocol::error_code_from(data->error_code);
   if (error == ErrorCode::kOffsetOutOfRange) co_return co_await fit_into_leader(partition, asked);
   if (error == ErrorCode::kOffsetMovedToTieredStorage) co_return co_await skip_tiered(partition, asked);
@@ -459,19 +357,19 @@ Task<Result<>> ReplicaFetcher::carry_out(const Answer& answer, std::size_t row, 
     co_return co_await partition.cut_diverging(
         asked, {LeaderEpoch(data->diverging_epoch.epoch), Offset(data->diverging_epoch.end_offset)});
   }
-  if (!data->records || data->records->empty()) {
-    if (partition.stands_at(asked)) partition.take_marks(marks_of(*data));
-    co_return Result<>{};
-  }
+  if (!data->records || data->records->empty()) co_return Result<>{};
   if (partition.needs_purged_end(marks_of(*data))) {
     DOHLE_CO_ASSIGN(const Offset end, co_await query_purged_end(peer_, partition.name()));
     DOHLE_CO_TRY(co_await partition.take_purged_end(asked, end));
     if (!partition.stands_at(asked)) co_return Result<>{};
   }
-  Slice records = answer.reply.bytes.sub(data->records->bytes());
+  co_return co_await append(partition, asked, answer.reply.bytes.sub(data->records->bytes()), marks_of(*data));
+}
+
+Task<Result<>> ReplicaFetcher::append(Partition& partition, FetchPosition asked, Slice records, LeaderMarks marks) {
   bytes_received_ += records.size();
   host_.count_fetched(partition, records.size());
-  co_return co_await partition.take_fetched(asked, std::move(records), marks_of(*data));
+  return partition.take_fetched(asked, std::move(records), marks);
 }
 
 // Our position is not in the leader's log: what is?

@@ -19,6 +19,19 @@ constexpr std::chrono::milliseconds kFirstCall{4};
 constexpr std::chrono::milliseconds kLastCall{256};
 constexpr std::chrono::milliseconds kLongestThrottle{500};  // then the rate may be another one
 constexpr std::uint64_t kMinBacklogRowBytes = 64U << 10U;
+constexpr std::uint64_t kMaxPushRequestBytes = 8U << 20U;
+constexpr std::chrono::milliseconds kPushPatienceWithOtherDisks{50};
+
+std::optional<PushLimits> push_limits(const LocalBroker& broker) {
+  const FetcherConfig& config = broker.replication_config().fetcher;
+  if (config.max_in_flight == 1) return std::nullopt;
+  const auto request_bytes = static_cast<std::int32_t>(std::min(broker.max_push_request_bytes(), kMaxPushRequestBytes));
+  return PushLimits{.max_frames = config.max_in_flight,
+                    .max_window_bytes = config.window_bytes,
+                    .max_frame_bytes = request_bytes - kPushFrameOverheadBytes};
+}
+
+Task<PushResults> reject_rows(std::size_t rows) { co_return PushResults(rows, kNoOffset); }
 
 }  // namespace
 
@@ -29,7 +42,8 @@ Replicator::Replicator(ShardReplicas& here, ReplicaHealth& health, std::function
       lag_time_max_(here.broker().replication_config().lag_time_max),
       isr_updater_(here.broker(),
                    [this](const auto& id, const auto& proposal, const auto& answer) { settle(id, proposal, answer); }),
-      pace_watch_(here) {}
+      pace_watch_(here),
+      push_sender_(here) {}
 
 BrokerId Replicator::self() const { return here_.broker().id(); }
 std::int64_t Replicator::broker_epoch() const { return here_.broker().epoch(); }
@@ -58,13 +72,14 @@ HandoverNeed Replicator::handover_need(const Partition& partition) {
 Replicator::Fetchers Replicator::make_fetchers(BrokerId leader) {
   FetcherConfig config = here_.broker().replication_config().fetcher;
   config.security = here_.broker().peer_security();
-  const auto make = [&] {
-    auto fetcher =
-        std::make_shared<ReplicaFetcher>(here_.shard(), *this, leader, config, here_.broker().busy_sessions());
+  if (here_.broker().replication_config().log_dirs.size() > 1) config.push_patience = kPushPatienceWithOtherDisks;
+  const auto make = [&](std::optional<PushLimits> push) {
+    config.push = push;
+    auto fetcher = std::make_shared<ReplicaFetcher>(here_.shard(), *this, leader, config);
     fetcher->reach(here_.endpoint_of(*here_.image(), leader));
     return fetcher;
   };
-  Fetchers fetchers{make(), make()};
+  Fetchers fetchers{make(push_limits(here_.broker())), make(std::nullopt)};
   fetchers.in_sync->expect_partitions_from(fetchers.catching_up);
   return fetchers;
 }
@@ -100,6 +115,16 @@ void Replicator::unfollow(const TopicIdPartition& id) {
   if (!in_sync->is_idle() || !catching_up->is_idle()) return;
   runtime::spawn(close_fetchers(std::move(entry->second)));
   fetchers_.erase(entry);
+}
+
+void Replicator::on_heartbeat(BrokerId leader, StreamId stream) {
+  if (const auto entry = fetchers_.find(leader); entry != fetchers_.end()) entry->second.in_sync->on_heartbeat(stream);
+}
+
+Task<PushResults> Replicator::take_pushed(BrokerId leader, StreamId stream, Slice frame, std::span<const PushRow> rows) {
+  const auto entry = fetchers_.find(leader);
+  if (entry == fetchers_.end()) return reject_rows(rows.size());
+  return entry->second.in_sync->take_pushed(stream, std::move(frame), rows);
 }
 
 Task<void> Replicator::close_fetchers(Fetchers fetchers) {
@@ -149,7 +174,9 @@ void Replicator::on_brokers_changed(const metadata::MetadataUpdate& update) {
     entry->second.in_sync->reach(endpoint);
     entry->second.catching_up->reach(endpoint);
   }
-  if (!reviews_ || update.changes->brokers.empty()) return;
+  if (update.changes->brokers.empty()) return;
+  push_sender_.on_brokers_changed();
+  if (!reviews_) return;
   for (const auto& [id, partition] : here_.replicas()) partition->review_isr(false);
 }
 
@@ -216,6 +243,7 @@ void Replicator::settle(const TopicIdPartition& id, const IsrProposal& proposal,
 Task<void> Replicator::close() {
   stop_.stop();
   co_await pace_watch_.close();
+  co_await push_sender_.close();
   co_await isr_updater_.close();
   followed_.clear();
   for (auto& [leader, both] : std::exchange(fetchers_, {})) co_await close_fetchers(std::move(both));

@@ -58,7 +58,6 @@ Result<bool> ServerConnection::start_sasl(const Slice& frame) {
   if (frame.size() > server_->options().max_unauthenticated_frame_bytes) {
     return fail(Errc::kMalformed, "a SASL message is larger than sasl.server.max.receive.size");
   }
-  polls.release_all();
   last_started_ = answers_.begin();
   counted_waiting_ = false;
   ++running_;

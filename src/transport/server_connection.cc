@@ -8,7 +8,6 @@
 #include <base/reader.h>
 #include <protocol/api_table.h>
 #include <protocol/messages/broker_heartbeat_request.h>
-#include <protocol/messages/fetch_request.h>
 #include <runtime/sync.h>
 #include <runtime/turn.h>
 #include <tls/tls_connection.h>
@@ -73,7 +72,6 @@ void ServerConnection::close(std::string_view why) {
   if (!why.empty()) log::warn("transport", "closed the connection of {} on {}: {}", peer_.to_string(), listener_, why);
   connection_->close();
   closed_.stop();
-  polls.release_all();
   changed_.pass();
 }
 
@@ -172,7 +170,6 @@ Result<> ServerConnection::start(Slice frame) {
     return fail(Errc::kMalformed, header ? "a malformed request header" : header.error().message);
   }
   const Bytes body = reader.rest();
-  if (header->api_key != protocol::FetchRequest::kApiKey) polls.release_all();
   last_started_ = answers_.begin();
   counted_waiting_ = false;
   ++running_;
@@ -219,11 +216,6 @@ bool ServerConnection::must_wait(Wait wait) {
   return wait == Wait::kMemory ? waiting_for_memory_ : !may_start() || !has_room();
 }
 
-// The next request cannot start. Unless the connection makes progress anyway, the oldest poll must make room for it.
-void ServerConnection::release_blocking_poll() {
-  if (last_enqueued_ == last_started_ && !sending_) polls.release_oldest();
-}
-
 Task<ShardServer*> ServerConnection::run() {
   if (security_ != nullptr && security_->tls == nullptr && security_->sasl.empty()) {
     report_failure("the listener is closed, because its security settings cannot be loaded");
@@ -253,10 +245,7 @@ Task<ShardServer*> ServerConnection::run() {
       is_awaiting_bytes_ = false;
       if (ShardServer* const target = try_to_leave()) co_return target;
     } else {
-      while (must_wait(*wait) && !is_closed_) {
-        release_blocking_poll();
-        co_await changed_.wait();
-      }
+      while (must_wait(*wait) && !is_closed_) co_await changed_.wait();
       last_active_ = server_->now();
     }
     if (!privileged_ && !is_replica) co_await runtime::yield_if_backlogged();

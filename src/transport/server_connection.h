@@ -75,7 +75,6 @@ class ServerConnection final : public ConnectionContext,
   [[nodiscard]] Result<std::optional<Wait>> read_frame();
   [[nodiscard]] Result<Wait> serve_received();
   [[nodiscard]] bool must_wait(Wait wait);
-  void release_blocking_poll();
   [[nodiscard]] bool get_memory(std::uint64_t bytes);
   void end(const Error& why);
   [[nodiscard]] bool is_between_requests() const;

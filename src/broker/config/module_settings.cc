@@ -194,12 +194,14 @@ replication::ReplicationConfig replication_config(const ServerConfig& server, st
                       .min_bytes = v.get_int("replica.fetch.min.bytes"),
                       .partition_bytes = partition_bytes,
                       .response_bytes = shard_bytes,
+                      .window_bytes = node_bytes,
                       .max_in_flight = v.get_int("replica.fetch.max.in.flight"),
                       .backoff = std::chrono::milliseconds(v.get_int("replica.fetch.backoff.ms")),
                       .timeout = std::chrono::milliseconds(v.get_int("replica.socket.timeout.ms"))},
           .lag_time_max = v.get_duration("replica.lag.time.max.ms"),
           .inter_broker_listener = server.inter_broker_listener(),
-          .log_dirs = server.log_dirs()};
+          .log_dirs = server.log_dirs(),
+          .has_follower_readers = prefers_near_replicas(server)};
 }
 
 bool prefers_near_replicas(const ServerConfig& server) {

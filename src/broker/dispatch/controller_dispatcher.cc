@@ -11,9 +11,9 @@
 #include <protocol/api_table.h>
 #include <protocol/messages/api_versions_request.h>
 #include <protocol/messages/describe_configs_request.h>
+#include <runtime/transit.h>
 
 #include "dispatch/dispatcher.h"
-#include "fetch/transit.h"
 #include "handlers/api_versions.h"
 #include "handlers/config_resources.h"
 
@@ -31,7 +31,7 @@ struct Passed {
   bool token_authenticated = false;
   metadata::ClosedFlag connection;
 };
-using Answered = std::expected<std::vector<TransitFragment>, std::string_view>;
+using Answered = std::expected<std::vector<runtime::TransitFragment>, std::string_view>;
 constexpr std::string_view kDoesNotParse = "a malformed request";
 
 bool is_served(std::int16_t api_key) {
@@ -93,7 +93,7 @@ runtime::Task<Answered> serve_at_home(ControllerDispatcher::Home& home, Passed p
  .connection = std::move(passed.connection)});
   }
   if (!answer) co_return std::unexpected(kDoesNotParse);
-  co_return share_fragments(answer->finish_frame());
+  co_return runtime::share_fragments(answer->finish_frame());
 }
 
 }  // namespace
@@ -111,7 +111,7 @@ runtime::Task<void> ControllerDispatcher::handle(std::unique_ptr<transport::Requ
     request->close_connection(answered.error());
     co_return;
   }
-  request->respond(take_fragments(std::move(*answered)));
+  request->respond(runtime::take_fragments(std::move(*answered)));
 }
 
 }  // namespace dohle::broker

@@ -6,10 +6,12 @@
 
 #include <protocol/header.h>
 #include <protocol/messages/api_versions_response.h>
+#include <protocol/push_api.h>
 
 #include "audit/change_events.h"
 #include "clients/client_table.h"
 #include "dispatch/handler_table.h"
+#include "dispatch/push_dispatch.h"
 #include "handlers/api_versions.h"
 #include "handlers/request_context.h"
 #include "handlers/throttling.h"
@@ -95,6 +97,7 @@ runtime::Task<void> reject_unserved(std::unique_ptr<transport::Request> request)
 runtime::Task<void> Dispatcher::handle(std::unique_ptr<transport::Request> request) {
   if (!is_open_) return handle_once_open(std::move(request));
   const auto& header = request->header();
+  if (header.api_key == protocol::kPushApiKey) return serve_push(here_, services_, std::move(request));
   const HandlerRow* row = find_handler(header.api_key);
   const bool served =
       row != nullptr && header.api_version >= row->min_version && header.api_version <= row->max_version;

@@ -7,9 +7,9 @@
 #include <replication/remote_tier.h>
 #include <runtime/shard.h>
 #include <runtime/start_all.h>
+#include <runtime/transit.h>
 
 #include "fetch/session_home.h"
-#include "fetch/transit.h"
 #include "shard/broker.h"
 #include "shard/broker_shard.h"
 
@@ -31,12 +31,12 @@ std::vector<Indices> spread(BrokerShard& here, const std::vector<ReadItem>& item
 // What another shard has read, on its way here.
 struct Transit {
   std::vector<ReadOutcome> outcomes;  // without their records
-  std::vector<std::vector<TransitFragment>> records;
+  std::vector<std::vector<runtime::TransitFragment>> records;
 };
 
 runtime::Task<Transit> read_for_others(BrokerShard& owner, const std::vector<ReadItem>& items, ReadBudget budget) {
   Transit out{.outcomes = co_await read_partitions(owner, items, budget), .records = {}};
-  for (auto& outcome : out.outcomes) out.records.push_back(share_fragments(std::exchange(outcome.records, {})));
+  for (auto& outcome : out.outcomes) out.records.push_back(runtime::share_fragments(std::exchange(outcome.records, {})));
   co_return out;
 }
 
@@ -44,7 +44,7 @@ runtime::Task<std::vector<ReadOutcome>> read_on(BrokerShard& owner, std::vector<
   auto read = co_await runtime::submit_to(
       owner.shard(), [&owner, items = std::move(items), budget] { return read_for_others(owner, items, budget); });
   for (std::size_t i = 0; i < read.outcomes.size(); ++i) {
-    read.outcomes[i].records = take_fragments(std::move(read.records[i]));
+    read.outcomes[i].records = runtime::take_fragments(std::move(read.records[i]));
   }
   co_return std::move(read.outcomes);
 }
@@ -169,7 +169,7 @@ runtime::Task<FetchRound> read_round(BrokerShard& here, const std::vector<ReadIt
     round.available += outcome.available;
     budget.bytes -= static_cast<std::uint32_t>(std::min<std::uint64_t>(outcome.bytes, budget.bytes));
     const bool is_final = outcome.error != protocol::ErrorCode::kNone || outcome.better_replica != kNoBroker;
-    if (is_final || outcome.diverging || outcome.is_replay) round.answer_now = true;
+    if (is_final || outcome.is_pushed || outcome.diverging || outcome.is_replay) round.answer_now = true;
     if (outcome.download) round.download_wait = outcome.download->max_wait;
   }
   // Records that are ready never wait for the store.

@@ -20,7 +20,7 @@ FetchPlan refused(ErrorCode error) {
 }
 
 bool is_worth_telling(const FetchedState& told, const FetchedState& state, bool fresh) {
-  return fresh || state.has_records || state.diverging || state.has_preferred_replica ||
+  return fresh || state.has_records || state.diverging || state.has_preferred_replica || state.is_pushed ||
          state.error != ErrorCode::kNone || told.error != state.error || told.high_watermark != state.high_watermark ||
          told.log_start_offset != state.log_start_offset;
 }
@@ -66,7 +66,6 @@ FetchPlan FetchSessions::resume(Sessions::iterator at, FetchSessionRequest reque
   if (session.next_epoch != request.epoch) return refused(ErrorCode::kInvalidFetchSessionEpoch);
   if (session.uses_topic_ids != request.uses_topic_ids) return refused(ErrorCode::kFetchSessionTopicIdError);
 
-  session.is_pipelined = request.is_pipelined;
   for (const auto& gone : request.forgotten) remove(session, gone);
   for (auto& target : request.targets) put(session, std::move(target), session.next_epoch);
   // What had nothing for the one way to read may have something for the other.
@@ -77,7 +76,7 @@ FetchPlan FetchSessions::resume(Sessions::iterator at, FetchSessionRequest reque
   session.last_used = now;
   const std::int32_t epoch = session.next_epoch;
   session.next_epoch = epoch == INT32_MAX ? 1 : epoch + 1;
-  if (!session.order.empty() || session.is_pipelined) return plan_of(at->first, session, epoch);
+  if (!session.order.empty()) return plan_of(at->first, session, epoch);
   end(at);  // nothing left to fetch
   return {};
 }
@@ -86,7 +85,6 @@ FetchPlan FetchSessions::plan_of(std::int32_t id, const Session& session, std::i
   FetchPlan plan;
   plan.session_id = id;
   plan.incremental = true;
-  plan.is_pipelined = session.is_pipelined;
   plan.next_epoch = session.next_epoch;
   plan.wakes = session.wakes;
   plan.from_follower = session.from_follower;
@@ -97,7 +95,7 @@ FetchPlan FetchSessions::plan_of(std::int32_t id, const Session& session, std::i
   for (const auto& [place, entry] : session.awake) {
     FetchTarget& target = plan.targets.emplace_back(entry->target);
     // What a follower said when its leader did not lead yet was not heard; it need not say it again.
-    target.is_news = !target.is_cursor && (entry->named_in == now || entry->told.error != ErrorCode::kNone);
+    target.is_news = entry->named_in == now || entry->told.error != ErrorCode::kNone;
     target.told_high_watermark = entry->told.high_watermark;
     plan.places.push_back(place);
   }
@@ -124,7 +122,6 @@ std::vector<bool> FetchSessions::finish(const FetchPlan& plan, const std::vector
     entry->fresh = states[i].error != ErrorCode::kNone;
     if (plan.incremental && states[i].has_records) move_to_end(session, *entry);
     if (resting != nullptr) resting->place = entry->place;
-    if (plan.is_pipelined) move_cursor(session, *entry);
   }
   if (is_latest(session, plan)) rest(at->first, session, std::move(at_end));
   return carried;
@@ -231,18 +228,6 @@ void FetchSessions::remove(Session& session, const FetchTarget& target) {
   session.by_key.erase(known);
   session.awake.erase(place);
   session.order.erase(place);
-}
-
-// The requests that are already waiting must not repeat what the follower has just been sent.
-void FetchSessions::move_cursor(Session& session, Entry& entry) {
-  const FetchedState& sent = entry.told;
-  if (sent.next_offset != kNoOffset) {
-    entry.target.fetch_offset = sent.next_offset;
-    entry.target.last_fetched_epoch = -1;  // the records before the cursor are the leader's own
-    entry.target.is_cursor = true;
-  } else if (sent.has_records || sent.diverging || sent.error != ErrorCode::kNone) {
-    remove(session, entry.target);
-  }
 }
 
 void FetchSessions::move_to_end(Session& session, Entry& entry) {

@@ -14,6 +14,7 @@
 
 #include <base/ids.h>
 #include <protocol/error_code.h>
+#include <replication/push_ids.h>
 #include <runtime/clock.h>
 #include <runtime/random.h>
 
@@ -35,9 +36,7 @@ struct FetchTarget {
   std::int32_t max_bytes = 0;
   Offset log_start = kNoOffset;  // of a follower
   bool is_news = true;           // said by this request, or by one before it that was refused
-  // In a pipeline: `fetch_offset` is where the leader has read to, and says nothing about what the follower holds.
-  bool is_cursor = false;
-  bool is_single_read = false;  // see replication::PipelineFlag
+  replication::PushToken push_token = replication::kNoPushToken;  // of a follower that wants it pushed
   // What whoever fetches was told last; none: nothing yet.
   Offset told_high_watermark = kNoOffset;
 };
@@ -50,7 +49,7 @@ struct FetchedState {
   bool has_records = false;
   bool diverging = false;
   bool has_preferred_replica = false;  // the leader withholds the records, so every response must name that replica
-  Offset next_offset = kNoOffset;      // after the records, if a pipeline may continue there
+  bool is_pushed = false;              // likewise: it has joined a stream
 };
 
 struct FetchSessionRequest {
@@ -65,7 +64,6 @@ struct FetchSessionRequest {
   // A consumer's fetch that does not wait. It reads the resting partitions too, because news of a record that was
   // acknowledged before it may still be on its way from another shard.
   bool is_immediate = false;
-  bool is_pipelined = false;  // see <replication/fetch_pipeline.h>
 };
 
 // In the order of a session; one that was answered with records gets a new one behind all others.
@@ -84,7 +82,6 @@ struct SeenSession {
 struct FetchPlan : SeenSession {
   protocol::ErrorCode error = protocol::ErrorCode::kNone;
   bool incremental = false;  // leave out partitions without news
-  bool is_pipelined = false;
   std::vector<FetchTarget> targets;
   std::vector<FetchPlace> places;  // of the targets, in a session
   std::size_t resting = 0;         // partitions of the session that are not among the targets
@@ -126,7 +123,6 @@ class FetchSessions {
   [[nodiscard]] FetchPlan begin(FetchSessionRequest request, runtime::MonotonicTime now);
   // Records what is answered for each target of the plan, in its order; returns which of them the answer must carry.
   // Targets that carry records move to the end of the session's order, so that none starves behind the byte limit.
-  // In a pipeline they continue at their next offset; without one, or after an error, they leave the session.
   // `at_end`: targets that may rest from now on, in the order of the plan.
   [[nodiscard]] std::vector<bool> finish(const FetchPlan& plan, const std::vector<FetchedState>& states,
                                          std::vector<RestingPartition> at_end = {});
@@ -161,7 +157,6 @@ class FetchSessions {
     bool uses_topic_ids = false;
     bool from_follower = false;
     bool read_committed = false;
-    bool is_pipelined = false;
     std::uint64_t acl_version = 0;
     runtime::MonotonicTime created;
     runtime::MonotonicTime last_used;
@@ -187,7 +182,6 @@ class FetchSessions {
   void end(Sessions::iterator session);
   static FetchPlace put(Session& session, FetchTarget target, std::int32_t now);
   static void remove(Session& session, const FetchTarget& target);
-  static void move_cursor(Session& session, Entry& entry);
   static void wake_all(Session& session);
   static void move_to_end(Session& session, Entry& entry);
   // No other fetch of the session has begun since.

@@ -6,6 +6,7 @@
 
 #include <metadata/kafka_rollback.h>
 #include <protocol/error_map.h>
+#include <replication/push_sender.h>
 #include <replication/read_verifier.h>
 #include <replication/remote_tier.h>
 #include <runtime/turn.h>
@@ -45,10 +46,6 @@ ReadOutcome outcome_of(replication::Partition& partition, const ReadItem& item,
   out.last_stable_offset = read->last_stable_offset;
   out.log_start = read->log_start;
   out.log_end = read->log_end;
-  // A follower stops at a gap that compaction has left, and would discard what was sent beyond it.
-  if (item.read.follower && !partition.has_failed() && item.read.from >= partition.log().cleaned_end()) {
-    out.next_offset = read->next_offset;
-  }
   out.diverging = read->diverging;
   out.aborted = std::move(read->aborted);
   return out;
@@ -131,6 +128,24 @@ std::optional<ReadOutcome> send_to_near_replica(BrokerShard& shard, replication:
   out.log_start = partition.log().log_start();
   out.log_end = partition.log().log_end();
   return out;
+}
+
+// Nothing is read for a follower that gets the records on its stream.
+std::optional<ReadOutcome> join_stream(BrokerShard& shard, replication::Partition& partition, const ReadItem& item) {
+  if (!item.read.follower || !item.read.is_news) return std::nullopt;
+  replication::ReadRequest fetch = item.read;
+  fetch.follower->push_token = item.push_token;
+  auto offsets = shard.broker().push_senders().at(shard.index()).join(partition, fetch, item.stream);
+  if (!offsets) return std::nullopt;
+  ReadOutcome out = outcome_of(partition, item, 0, std::move(*offsets));
+  out.is_pushed = true;
+  return out;
+}
+
+// The outcome of a reader that gets its records elsewhere.
+std::optional<ReadOutcome> redirect(BrokerShard& shard, replication::Partition& partition, const ReadItem& item) {
+  if (item.push_token != replication::kNoPushToken) return join_stream(shard, partition, item);
+  return item.near != nullptr ? send_to_near_replica(shard, partition, item) : std::nullopt;
 }
 
 bool is_from_file(const Result<replication::PartitionRead>& read) {
@@ -232,11 +247,9 @@ runtime::Task<std::vector<ReadOutcome>> read_partitions(BrokerShard& shard, std:
       outcomes.emplace_back().error = found.error();
       continue;
     }
-    if (item.near != nullptr) {
-      if (auto sent_on = send_to_near_replica(shard, **found, item)) {
-        outcomes.push_back(std::move(*sent_on));
-        continue;
-      }
+    if (auto redirected = redirect(shard, **found, item)) {
+      outcomes.push_back(std::move(*redirected));
+      continue;
     }
     auto request = item.read;
     request.max_bytes = std::min(request.max_bytes, budget.bytes);

@@ -22,6 +22,9 @@ struct ReadItem {
   bool is_repair = false;            // another replica asks for what is damaged in its own log
   const NearReader* near = nullptr;  // who may be sent to a replica near him; outlives the read
   replication::ReadRequest read;
+  // With which a follower asks for the partition to be pushed.
+  replication::PushToken push_token = replication::kNoPushToken;
+  replication::StreamId stream = replication::kNoStream;
 };
 
 // How much one answer may hold. The first batch that is found comes whole, however large, unless `hard` is set.
@@ -54,12 +57,12 @@ struct ReadOutcome {
   bool is_replay = false;       // it has records of a closed or remote segment, so fetch.min.bytes does not apply
   bool is_provisional = false;  // it has remote records, which stay in memory until they are read again
   bool is_deferred = false;     // it has only offsets: see ReadBudget::defers_cold_reads
+  bool is_pushed = false;       // it has only offsets, because the partition has joined a stream
   std::optional<PendingDownload> download;
   Offset high_watermark = kNoOffset;
   Offset last_stable_offset = kNoOffset;
   Offset log_start = kNoOffset;
   Offset log_end = kNoOffset;
-  Offset next_offset = kNoOffset;       // where a pipeline may continue after the records
   BrokerId better_replica = kNoBroker;  // for who asks; then there is nothing else
   std::optional<storage::EpochEndOffset> diverging;
   std::vector<storage::AbortedTransaction> aborted;

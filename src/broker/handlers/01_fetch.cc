@@ -10,7 +10,7 @@
 
 #include <base/collections.h>
 #include <protocol/messages/fetch_request.h>
-#include <replication/fetch_pipeline.h>
+#include <replication/push_sender.h>
 #include <replication/replica_repair.h>
 #include <runtime/turn.h>
 
@@ -30,7 +30,6 @@ namespace {
 using protocol::ErrorCode;
 using protocol::FetchRequest;
 using protocol::FetchResponse;
-using replication::PipelineFlag;
 
 constexpr std::int16_t kFirstVersionWithRacks = 11;
 constexpr std::int16_t kFirstVersionWithTopicIds = 13;
@@ -44,10 +43,6 @@ std::int32_t replica_of(const FetchRequest& request) {
   return std::max(request.replica_id, request.replica_state.replica_id);
 }
 
-bool has_flag(const auto& message, PipelineFlag flag) {
-  return !message.unknown_tags.empty() && replication::has_pipeline_flag(message.unknown_tags, flag);
-}
-
 FetchTarget target_of(const FetchRequest::FetchTopic& topic, const FetchRequest::FetchPartition& partition) {
   return {.topic_id = {topic.topic_id},
           .topic = topic.topic.str(),
@@ -57,7 +52,7 @@ FetchTarget target_of(const FetchRequest::FetchTopic& topic, const FetchRequest:
           .last_fetched_epoch = partition.last_fetched_epoch,
           .max_bytes = partition.partition_max_bytes,
           .log_start = Offset(partition.log_start_offset),
-          .is_single_read = has_flag(partition, PipelineFlag::kSingleRead)};
+          .push_token = replication::find_push_token(partition.unknown_tags)};
 }
 
 FetchSessionRequest session_request(const RequestContext& ctx, const FetchRequest& request) {
@@ -69,12 +64,10 @@ FetchSessionRequest session_request(const RequestContext& ctx, const FetchReques
   out.read_committed = is_read_committed(request);
   out.acl_version = ctx.here.image()->security().acls.version();
   out.is_immediate = !out.from_follower && (request.max_wait_ms <= 0 || request.min_bytes <= 0);
-  out.is_pipelined = out.from_follower && out.epoch > kInitialFetchEpoch && has_flag(request, PipelineFlag::kAccepted);
   // A partition named twice is one, and what is said last of it counts, as in Kafka. One of name and id is empty.
   FirstPlaces<std::tuple<std::string_view, Uuid, std::int32_t>> places;
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) {
-      if (out.is_pipelined && has_flag(partition, PipelineFlag::kAcknowledgement)) continue;
       const auto [place, first] =
           places.add({topic.topic.get(), topic.topic_id, partition.partition}, out.targets.size());
       if (first) out.targets.emplace_back();
@@ -137,6 +130,7 @@ struct Asker {
   bool is_repair = false;
   replication::Isolation isolation = replication::Isolation::kReadUncommitted;
   std::optional<replication::FollowerFetch> follower;
+  std::optional<replication::PushOffer> push;
   std::optional<NearReader> near;  // a client that may be sent to another replica
 };
 
@@ -147,6 +141,7 @@ Asker asker_of(const RequestContext& ctx, const FetchRequest& request, const Acc
     out.is_broker = access.allows_cluster(AclOperation::kClusterAction);
     out.isolation = Isolation::kLogEnd;
     out.follower = {.follower = BrokerId(replica), .broker_epoch = request.replica_state.replica_epoch};
+    if (out.is_broker) out.push = replication::find_push_offer(request.unknown_tags);
     return out;
   }
   out.isolation = is_read_committed(request) ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
@@ -211,53 +206,11 @@ Resolved resolve(const metadata::MetadataImage& image, const FetchPlan& plan, st
                          .negative_limit = std::min(target.max_bytes, max_bytes) < 0,
                          .is_repair = asker.is_repair,
                          .near = asker.near ? &*asker.near : nullptr,
-                         .read = read_request(target, asker)});
+                         .read = read_request(target, asker),
+                         .push_token = target.push_token,
+                         .stream = asker.push ? asker.push->stream : replication::kNoStream});
   }
   return out;
-}
-
-// Counts the acknowledgements of a pipelined request, ahead of the requests that wait before it. One that is rejected
-// becomes an ordinary row of `update`, so that the follower gets its error.
-runtime::Task<void> take_acknowledgements(RequestContext& ctx, const FetchRequest& request, Asker asker,
-                                          FetchSessionRequest& update) {
-  FetchPlan plan;
-  for (const auto& topic : request.topics) {
-    for (const auto& partition : topic.partitions) {
-      if (has_flag(partition, PipelineFlag::kAcknowledgement)) plan.targets.push_back(target_of(topic, partition));
-    }
-  }
-  if (plan.targets.empty()) co_return;
-  asker.follower->is_acknowledgement = true;
-  Resolved resolved = resolve(*ctx.here.image(), plan, 0, asker);
-  FetchRound round = co_await read_round(ctx.here, resolved.items, {.bytes = 0, .hard = true});
-  note_outcomes(round, resolved);
-  for (std::size_t i = 0; i < plan.targets.size(); ++i) {
-    const auto [error, read] = resolved.found[i];
-    if (error != ErrorCode::kNone || read->diverging) update.targets.push_back(std::move(plan.targets[i]));
-  }
-}
-
-// Lets the connection's next request start, and completes when the earlier ones have their responses.
-runtime::Task<void> wait_in_pipeline(RequestContext& ctx, const FetchRequest& request, const Asker& asker,
-                                     SessionHome& session, FetchSessionRequest& update,
-                                     std::optional<transport::PollQueue::Place>& place) {
-  // A follower that has replaced the session may have truncated its log since it sent this request.
-  const bool has_session =
-      co_await runtime::submit_to(session.shard, [&] { return session.sessions.contains(request.session_id); });
-  if (has_session) co_await take_acknowledgements(ctx, request, asker, update);
-  transport::ConnectionContext& connection = ctx.request.connection();
-  if (!has_session || !update.targets.empty()) connection.polls.release_all();
-  place.emplace(connection.polls);
-  if (connection.closed().stopped()) place->released().stop();
-  ctx.request.enqueued();
-  co_await place->turn();
-}
-
-// A connection moves to its session's shard only between requests, so it gets that chance first.
-bool accepts_pipeline(const RequestContext& ctx, const FetchRequest& request, const Asker& asker,
-                      const SessionHome& session) {
-  if (!asker.follower || !asker.is_broker || !has_flag(request, PipelineFlag::kOffered)) return false;
-  return session.shard.id() == ctx.here.index() || request.session_epoch > 2 * transport::ShardAffinity::kLead;
 }
 
 struct Reading {
@@ -299,8 +252,8 @@ void keep_unheard(const Reading& before, FetchPlan& renewed) {
 
 // Passes over the partitions until there is enough, an error, or no more time.
 runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest& request, const Asker& asker,
-                                         SessionHome& session, FetchPlan plan, AllShards<FetchSessions> sessions,
-                                         runtime::StopSource& released) {
+                                         SessionHome& session, FetchPlan plan, AllShards<FetchSessions> sessions) {
+  runtime::StopSource& closed = ctx.request.connection().closed();
   auto max_bytes = static_cast<std::uint32_t>(std::clamp(request.max_bytes, 0, ctx.broker.settings().fetch_max_bytes));
   const bool has_quota = !asker.follower && ctx.client_quotas.has(metadata::QuotaKind::kFetch);
   if (has_quota) max_bytes = static_cast<std::uint32_t>(std::min<std::uint64_t>(max_bytes, most_to_fetch(ctx)));
@@ -308,7 +261,7 @@ runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest
   Reading out{.plan = std::move(plan)};
   co_await runtime::maybe_yield();
   out.resolved = resolve(*ctx.here.image(), out.plan, request.max_bytes, asker);
-  const bool may_wait = !out.resolved.items.empty() || out.plan.resting > 0 || out.plan.is_pipelined;
+  const bool may_wait = !out.resolved.items.empty() || out.plan.resting > 0;
   runtime::Clock& clock = ctx.here.shard().clock();
   std::optional<runtime::MonotonicTime> deadline;
   for (;;) {
@@ -319,13 +272,12 @@ runtime::Task<Reading> read_until_enough(RequestContext& ctx, const FetchRequest
     if (asker.follower) note_heard(out.resolved);
     const auto now = clock.now();
     // As in Kafka, remote.fetch.max.wait.ms replaces the request's own wait.
-    const auto since = out.plan.is_pipelined ? ctx.request.received_at() : now;
-    if (!deadline) deadline = since + out.round.download_wait.value_or(std::chrono::milliseconds(std::max(request.max_wait_ms, 0)));
+    if (!deadline) deadline = now + out.round.download_wait.value_or(std::chrono::milliseconds(std::max(request.max_wait_ms, 0)));
     if (asker.follower && std::ranges::any_of(out.round.outcomes, &ReadOutcome::is_throttled)) {
       deadline = std::min(*deadline, now + ctx.broker.quotas().leader.pause(now));
     }
-    if (now >= *deadline || released.stopped()) break;
-    if (!co_await wait_for_news(ctx.here, sessions, out.resolved.items, out.round, out.plan, *deadline - now, released)) {
+    if (now >= *deadline || closed.stopped()) break;
+    if (!co_await wait_for_news(ctx.here, sessions, out.resolved.items, out.round, out.plan, *deadline - now, closed)) {
       // The high watermark may have moved meanwhile, for which a follower is not woken.
       if (asker.follower || out.round.download_wait) {
         out.round = co_await read_round(ctx.here, out.resolved.items, {.bytes = max_bytes, .waits_for_download = false});
@@ -396,7 +348,7 @@ int rank_of(const Found& found) {
 }
 
 void add_row(RequestContext& ctx, const FetchRequest& request, const FetchTarget& target, const Found& found,
-             bool is_pipelined, FetchResponse& out) {
+             FetchResponse& out) {
   const bool same_topic = !out.responses.empty() && out.responses.back().topic_id == target.topic_id.uuid &&
                           out.responses.back().topic.get() == target.topic;
   if (!same_topic) {
@@ -406,9 +358,7 @@ void add_row(RequestContext& ctx, const FetchRequest& request, const FetchTarget
   }
   auto row = make_row(ctx, target, found, is_read_committed(request));
   add_leader_hint(ctx, target, replica_of(request) < 0, row, out);
-  if (is_pipelined && found.read != nullptr && found.read->bytes > 0) {
-    replication::set_cursor_move(row.unknown_tags, {.from = target.fetch_offset, .next = found.read->next_offset});
-  }
+  if (found.read != nullptr && found.read->is_pushed) replication::add_push_token(row.unknown_tags, target.push_token);
   if (row.error_code != 0) count_error(ctx, row.error_code);
   out.responses.back().partitions.push_back(std::move(row));
 }
@@ -423,7 +373,7 @@ FetchedState state_of(const Found& found) {
   state.has_records = read->bytes > 0;
   state.diverging = read->diverging.has_value();
   state.has_preferred_replica = read->better_replica != kNoBroker;
-  state.next_offset = read->next_offset;
+  state.is_pushed = read->is_pushed;
   return state;
 }
 
@@ -432,9 +382,7 @@ std::vector<RestingPartition> read_to_end(const Reading& reading) {
   if (reading.plan.session_id == kNoFetchSession) return out;
   for (std::size_t i = 0; i < reading.round.outcomes.size(); ++i) {
     const auto& outcome = reading.round.outcomes[i];
-    const bool moves_cursor_to_end =
-        reading.plan.is_pipelined && outcome.next_offset != kNoOffset && outcome.next_offset == outcome.log_end;
-    if (!outcome.at_end && !moves_cursor_to_end) continue;
+    if (!outcome.at_end) continue;
     const auto& item = reading.resolved.items[i];
     out.push_back({.place = reading.plan.places[item.target],
                    .id = item.id,
@@ -495,31 +443,20 @@ Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& requ
   SessionHome session = session_home(ctx, request, sessions);
   FetchSessionRequest update = session_request(ctx, request);
   const Asker asker = asker_of(ctx, request, access);
-  std::optional<transport::PollQueue::Place> place;
-  if (update.is_pipelined) {
-    co_await wait_in_pipeline(ctx, request, asker, session, update, place);
-  } else {
-    ctx.request.connection().polls.release_all();
-  }
+  if (asker.push) ctx.broker.push_senders().at(ctx.here.index()).open_stream(asker.follower->follower, asker.push->limits);
   co_await runtime::maybe_yield();
   FetchPlan begun = co_await runtime::submit_to(
       session.shard, [&] { return session.sessions.begin(std::move(update), session.shard.clock().now()); });
   if (begun.error != ErrorCode::kNone) co_return reject_request(request, begun.error);
   out.session_id = begun.session_id;
-  if (accepts_pipeline(ctx, request, asker, session)) replication::set_pipeline_flag(out.unknown_tags, PipelineFlag::kAccepted);
 
-  Reading reading = co_await read_until_enough(ctx, request, asker, session, std::move(begun), sessions,
-                                               place ? place->released() : ctx.request.connection().closed());
+  Reading reading = co_await read_until_enough(ctx, request, asker, session, std::move(begun), sessions);
   auto& [plan, resolved, round] = reading;
   auto& found = resolved.found;
   note_outcomes(round, resolved);
   ctx.is_exempt = asker.is_broker;
   if (!ctx.is_exempt && ctx.client_quotas.has(metadata::QuotaKind::kFetch)) {
     if (!co_await admit_fetch(ctx, round.bytes)) withhold_records(round);
-  }
-  for (std::size_t i = 0; i < round.outcomes.size(); ++i) {
-    ReadOutcome& read = round.outcomes[i];
-    if (read.bytes == 0 || plan.targets[resolved.items[i].target].is_single_read) read.next_offset = kNoOffset;
   }
   const auto states = to_vector(found, state_of);
   auto at_end = read_to_end(reading);
@@ -535,7 +472,7 @@ Answer<FetchResponse> handle_fetch(RequestContext& ctx, const FetchRequest& requ
   for (int rank = 0; rank < kRanks; ++rank) {
     for (std::size_t i = 0; i < found.size(); ++i) {
       if (!carried[i] || rank_of(found[i]) != rank) continue;
-      add_row(ctx, request, plan.targets[i], found[i], plan.is_pipelined, out);
+      add_row(ctx, request, plan.targets[i], found[i], out);
       co_await runtime::maybe_yield();
     }
   }

@@ -25,6 +25,8 @@ enum class Metric : std::uint16_t {
   kSchemaLookups,
   kReplicationBytesIn,
   kReplicationBytesOut,
+  kPushedReplicas,
+  kPushedFrames,
   kRequests,
   kFetchRequests,
   kRequestErrors,

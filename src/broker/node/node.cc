@@ -590,6 +590,9 @@ runtime::Task<Result<>> NodeOfRoles::join_quorum(Uuid incarnation) {
                                                            .tiered_storage = tiered_storage_.get()});
   broker_->broker().set_node_security(*security_);
   broker_->broker().set_peer_security(security_->to_brokers());
+  const transport::ServerOptions limits = config::server_options(config_);
+  broker_->broker().set_max_push_request_bytes(
+      std::min<std::uint64_t>(limits.max_frame_bytes, memory_ ? memory_->privileged_bytes : limits.privileged_bytes));
   connect_audit_log();
   co_await broker_->build();
   std::vector<metadata::ShardMetadata*> images;

@@ -108,6 +108,8 @@ void add_replication(BrokerShard& shard, const replication::Replicator& replicat
   const replication::ReplicaTraffic& traffic = shard.traffic();
   out.add(Metric::kReplicationBytesIn, static_cast<double>(replicator.bytes_received()));
   out.add(Metric::kReplicationBytesOut, static_cast<double>(traffic.bytes_out));
+  out.add(Metric::kPushedReplicas, static_cast<double>(replicator.push_sender().pushed_replicas()));
+  out.add(Metric::kPushedFrames, static_cast<double>(traffic.pushed_frames));
   out.add(Metric::kIsrShrinks, static_cast<double>(traffic.isr_shrinks));
   out.add(Metric::kIsrExpands, static_cast<double>(traffic.isr_expands));
   out.add(Metric::kIsrFailures, static_cast<double>(traffic.isr_failures));

@@ -303,6 +303,7 @@ TEST_P(Replication, RecordsOfARestingPartitionAreDeletedEverywhere) {
 TEST_P(Replication, ANewLeaderDoesNotSayWhereThePartitionEndsTooEarly) {
   ReplicaWorld world(3, shards());
   world.create_topic("t", {1, 2, 3}, configs(1));
+  world.advance(std::chrono::seconds(2));  // a partition that joins a stream gets the high watermark at once
   ASSERT_EQ(world.produce(1, "t", "a").error, ErrorCode::kNone);
   world.stop(1, CrashLoss::kNothing);
   world.cut_off(3, true);

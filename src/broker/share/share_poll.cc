@@ -7,8 +7,8 @@
 #include <utility>
 
 #include <runtime/shard.h>
+#include <runtime/transit.h>
 
-#include "fetch/transit.h"
 #include "share/shard_shares.h"
 
 namespace dohle::broker {
@@ -80,7 +80,7 @@ class SharePoll {
       is_last = clock.now() >= deadline;
     }
     leave_shards();
-    for (std::size_t i = 0; i < reads_.size(); ++i) reads_[i].records = take_fragments(std::move(records_[i]));
+    for (std::size_t i = 0; i < reads_.size(); ++i) reads_[i].records = runtime::take_fragments(std::move(records_[i]));
     co_return std::move(reads_);
   }
 
@@ -125,7 +125,7 @@ class SharePoll {
       if (only_counts_bytes) visit->counted_bytes += std::exchange(read.bytes, 0);
       if (read.acquired.empty()) continue;
       is_done_ = true;
-      records_[index] = share_fragments(std::exchange(read.records, {}));
+      records_[index] = runtime::share_fragments(std::exchange(read.records, {}));
       left_.min_one_batch = false;
       left_.max_bytes -= static_cast<std::uint32_t>(std::min<std::uint64_t>(read.bytes, left_.max_bytes));
       for (const AcquiredRange& range : read.acquired) left_.limits.max_records -= range.last - range.first + 1;
@@ -175,7 +175,7 @@ class SharePoll {
   std::vector<ShardVisit> visits_;
   std::shared_ptr<PollSignal> signal_;
   std::vector<ShareRead> reads_;  // without their records, until the end
-  std::vector<std::vector<TransitFragment>> records_;
+  std::vector<std::vector<runtime::TransitFragment>> records_;
   ShareReadRequest left_;
   bool is_done_ = false;
 };

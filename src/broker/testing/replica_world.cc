@@ -564,6 +564,7 @@ void ReplicaWorld::rot(std::int32_t broker, const std::string& topic) {
 replication::ReplicaTraffic ReplicaWorld::replica_traffic(std::int32_t broker) {
   replication::ReplicaTraffic out;
   for (const auto& part : member(broker).process->parts) {
+    out.pushed_frames += part->shard().traffic().pushed_frames;
     out.repaired_offsets += part->shard().traffic().repaired_offsets;
     out.lost_offsets += part->shard().traffic().lost_offsets;
   }

@@ -56,6 +56,7 @@ class ReplicaWorld {
   void break_disk(std::int32_t broker);
   // A bit in the middle of what it has of the topic turns over.
   void rot(std::int32_t broker, const std::string& topic);
+  [[nodiscard]] sim::Machine& machine(std::int32_t broker) { return *member(broker).machine; }
   [[nodiscard]] runtime::MemoryFileSystem& disk(std::int32_t broker) { return member(broker).machine->disk(); }
   // The object store of brokers whose settings enable tiered storage.
   [[nodiscard]] objects::MemoryBucket& bucket() { return bucket_; }

@@ -24,6 +24,7 @@ def check(history):
     broken = nodes * (nodes - 1) // 2 + (nodes - 1) * len(history.of('power'))
     shards = sum({event['w']: event.get('shards', 1) - 1 for event in history.of('boot')}.values())
     allowed = dict(ALLOWED, connections=ALLOWED['connections'] + CONNECTIONS_OF_A_PAIR * broken + CONNECTIONS_OF_A_SHARD * shards * nodes)
+    allowed['connections'] += nodes * (nodes - 1)  # a stream from each leader to each follower
     if any(settings.get('remote.storage.enable') == 'true' for settings in history.topics().values()):
         allowed['connections'] += CONNECTIONS_OF_TIERING * (shards + nodes) * nodes
     allowed['timers'] += TIMERS_OF_A_CONNECTION * max(0, after['connections'] - before['connections'])

@@ -87,7 +87,9 @@ void Simulation::make_nodes(std::size_t shards) {
     return store_faults_ ? store_faults_(operation, key) : objects::Fault();
   };
   for (std::int32_t id = 1; id <= count; ++id) {
-    nodes_.push_back(std::make_unique<SimNode>(world_, history_, id, shards, scenario_.settings, plan));
+    const auto own = scenario_.settings.find("shards@" + std::to_string(id));
+    const std::size_t own_shards = own == scenario_.settings.end() ? shards : std::stoul(own->second);
+    nodes_.push_back(std::make_unique<SimNode>(world_, history_, id, own_shards, scenario_.settings, plan));
     nodes_.back()->set_bucket(bucket_);
     if (random_.below(2) == 0) nodes_.back()->machine().set_hop_delay(milliseconds(1 + random_.below(20)));
   }
@@ -345,7 +347,7 @@ bool Simulation::run() {
       },
       kFinishLimit);
   note(finished ? "finished" : "stuck");
-  if (nodes_.size() > 1) world_.advance(seconds(1));  // until the followers' pipelined fetches have expired
+  if (nodes_.size() > 1) world_.advance(seconds(1));  // until the followers have the high watermarks
   note_resources("resources");
   if (scenario_.settle_seconds > 0) {
     run_to_end(make_inspector(surroundings("inspector", nullptr)), seconds(scenario_.settle_seconds));

@@ -99,7 +99,7 @@ def draw_cluster(rng: random.Random) -> Cluster:
 
 
 def draw_fetch_depths(cluster: Cluster, rng: random.Random) -> list[str]:
-    """A follower with a depth of 1 fetches as Apache Kafka does."""
+    """A follower with a window of 1 takes no pushed records, as Apache Kafka."""
     if not cluster.replicated or rng.random() >= 0.5:
         return []
     return [f'set replica.fetch.max.in.flight@{node}={rng.choice((1, 2, 5, 16))}' for node in cluster.brokers]

@@ -101,7 +101,7 @@ def latency(it: Incident) -> str | None:
 
 
 def late_requests(it: Incident) -> str | None:
-    return f'hold api={it.rng.choice((0, 1, 1, 8, 21, 24, 26, 27, 52, 53, 56, 62, 63, 68))} by={it.between(0.5, 6)} for={it.seconds}'
+    return f'hold api={it.rng.choice((0, 1, 10009, 8, 21, 24, 26, 27, 52, 53, 56, 62, 63, 68))} by={it.between(0.5, 6)} for={it.seconds}'
 
 
 def broken_connections(it: Incident) -> str | None:

@@ -18,6 +18,7 @@
 
 #include <base/ids.h>
 #include <protocol/error_code.h>
+#include <replication/push_ids.h>
 #include <runtime/clock.h>
 
 namespace dohle::replication {
@@ -73,7 +74,8 @@ struct FollowerFetch {
   BrokerId follower = kNoBroker;
   std::int64_t broker_epoch = -1;  // -1: it did not say
   Offset log_start = kNoOffset;
-  bool is_acknowledgement = false;  // of a pipeline: more records may be on their way to it
+  PushToken push_token = kNoPushToken;  // with which the partition joins a stream, or is on it
+  bool is_acknowledgement = false;      // of a pushed row: more records may be on their way to it
 };
 
 struct InSyncReplica {
@@ -131,6 +133,10 @@ class InSyncSet {
   [[nodiscard]] bool is_follower(BrokerId broker) const { return find(broker) != nullptr; }
   // As the controller has it.
   [[nodiscard]] bool is_in_sync(BrokerId broker) const;
+  // Whether the follower is in the ISR, and has not fetched since it joined a stream with this token.
+  [[nodiscard]] bool is_pushed_in_sync(const FollowerFetch& follower) const;
+  // kNoPushToken if its last Fetch had none.
+  [[nodiscard]] PushToken push_token_of(BrokerId follower) const;
   [[nodiscard]] std::size_t replica_count() const { return followers_.size() + 1; }
   [[nodiscard]] std::size_t isr_size() const { return isr_.size(); }
   // The followers that the controller may have in the ISR: its members, and those of the open proposal.
@@ -148,7 +154,8 @@ class InSyncSet {
 
   // The log goes on from `before`: who held all of it had caught up until now.
   void on_append(Offset before, runtime::MonotonicTime now);
-  // A follower holds everything below `from`. False for one that is no follower, or that has another life since.
+  // A follower holds everything below `from`. False for one that is no follower, or that has another life since;
+  // and for an acknowledgement that a Fetch has overtaken, because the follower may have truncated its log in between.
   bool on_fetch(const FollowerFetch& fetch, Offset from, const Circumstances& at);
   // The follower is being sent everything up to the log end. Once it acknowledges that, it had caught up at this time.
   void on_read_to_end(BrokerId follower, const Circumstances& at);
@@ -197,7 +204,8 @@ class InSyncSet {
     std::optional<std::int64_t> broker_epoch;            // of whom was heard; -1 when it did not say
     std::optional<runtime::MonotonicTime> caught_up_at;  // when it last held everything
     runtime::MonotonicTime heard_at;
-    // When it asked last, and where the leader's log ended then. In a pipeline, the oldest read to the log end that it
+    PushToken push_token = kNoPushToken;  // of its last Fetch
+    // When it asked last, and where the leader's log ended then. On a stream, the oldest read to the log end that it
     // has yet to acknowledge.
     runtime::MonotonicTime asked_at;
     Offset end_when_asked = kNoOffset;

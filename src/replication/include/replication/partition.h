@@ -163,6 +163,8 @@ class Partition final : public std::enable_shared_from_this<Partition> {
 
   // The replicas, as their leader sees them.
   [[nodiscard]] const InSyncSet& in_sync() const { return in_sync_; }
+  // A follower has flushed the pushed rows below `end`. An error if that does not count.
+  [[nodiscard]] Result<> acknowledge(LeaderEpoch epoch, const FollowerFetch& follower, Offset end);
   // Asks the controller for another in-sync set if one is due. `drop_laggards`: see InSyncSet::propose().
   void review_isr(bool drop_laggards);
   void settle_isr(std::uint64_t proposal, const IsrAnswer& answer);
@@ -223,7 +225,7 @@ class Partition final : public std::enable_shared_from_this<Partition> {
   // changes, or at close().
   void watch(Offset seen, Watch& watch);
   // For a follower: the same when the log goes on behind `seen_end`, and when the high watermark moves from
-  // `seen_high_watermark`, if there is one.
+  // `seen_high_watermark`, if there is one. Also when a Fetch ends the stay of a follower on a stream.
   void watch_end(Offset seen_end, Offset seen_high_watermark, Watch& watch);
 
   // Ends everything that waits, and waits for what is in flight. The log may go after that.

@@ -6,12 +6,14 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include <base/ids.h>
 #include <metadata/publisher.h>
 #include <replication/isr_updater.h>
 #include <replication/pace_watch.h>
+#include <replication/push_sender.h>
 #include <replication/replica_fetcher.h>
 #include <replication/replica_health.h>
 #include <replication/replica_host.h>
@@ -36,6 +38,11 @@ class Replicator final : public ReplicaHost {
   void leads(const PartitionRef& partition, bool is_new);
   // Brokers have come, gone, moved, or may be in sync again.
   void on_brokers_changed(const metadata::MetadataUpdate& update);
+  // A leader's stream: see ReplicaFetcher.
+  void on_heartbeat(BrokerId leader, StreamId stream);
+  [[nodiscard]] runtime::Task<PushResults> take_pushed(BrokerId leader, StreamId stream, Slice frame,
+                                                       std::span<const PushRow> rows);
+  [[nodiscard]] const PushSender& push_sender() const { return push_sender_; }
   [[nodiscard]] PaceWatch& pace_watch() { return pace_watch_; }
   // Of records from other brokers, so far.
   [[nodiscard]] std::uint64_t bytes_received() const;
@@ -87,6 +94,7 @@ class Replicator final : public ReplicaHost {
   const runtime::Duration lag_time_max_;
   IsrUpdater isr_updater_;
   PaceWatch pace_watch_;
+  PushSender push_sender_;
   std::map<BrokerId, Fetchers> fetchers_;  // by leader
   std::map<TopicIdPartition, BrokerId> followed_;
   std::uint64_t bytes_before_ = 0;  // of fetchers that are gone

@@ -35,6 +35,7 @@ namespace dohle::replication {
 // The replication metrics of one shard.
 struct ReplicaTraffic {
   std::uint64_t bytes_out = 0;  // to followers
+  std::uint64_t pushed_frames = 0;
   std::uint64_t isr_shrinks = 0;
   std::uint64_t isr_expands = 0;
   std::uint64_t isr_failures = 0;  // changes that the controller did not make

@@ -14,7 +14,6 @@
 #include <runtime/fragment.h>
 #include <runtime/network.h>
 #include <runtime/sync.h>
-#include <transport/poll_queue.h>
 #include <transport/shard_affinity.h>
 
 namespace dohle::transport {
@@ -43,11 +42,11 @@ class ConnectionContext {
   std::string principal = "User:ANONYMOUS";
   bool token_authenticated = false;
   void set_authenticated() { authenticated_ = true; }
+  // Its further frames take the memory of privileged listeners, and so never wait for the requests of clients.
+  void set_privileged() { privileged_ = true; }
   // Handlers vote for the shards on which they work. Between two requests the server may move the connection to the
   // preferred one, unless a callback is registered with closed().
   ShardAffinity affinity;
-  // For pipelined Fetch requests. The server releases them when they would hold up a later request, and on closing.
-  PollQueue polls;
   // Lets a shard's table of clients find this connection's entry without a search. Only that table interprets it.
   struct CachedClient {
     const void* table = nullptr;

@@ -1,33 +1,33 @@
-#include "fetch/transit.h"
+#include <runtime/transit.h>
 
 #include <utility>
 
-namespace dohle::broker {
+namespace dohle::runtime {
 
-std::vector<TransitFragment> share_fragments(runtime::Fragments fragments) {
+std::vector<TransitFragment> share_fragments(Fragments fragments) {
   std::vector<TransitFragment> out;
   out.reserve(fragments.size());
   for (auto& fragment : fragments) {
     if (auto* slice = std::get_if<Slice>(&fragment)) {
       out.emplace_back(slice->share());
     } else {
-      out.emplace_back(std::get<runtime::FileRange>(std::move(fragment)));
+      out.emplace_back(std::get<FileRange>(std::move(fragment)));
     }
   }
   return out;
 }
 
-runtime::Fragments take_fragments(std::vector<TransitFragment> fragments) {
-  runtime::Fragments out;
+Fragments take_fragments(std::vector<TransitFragment> fragments) {
+  Fragments out;
   out.reserve(fragments.size());
   for (auto& fragment : fragments) {
     if (auto* slice = std::get_if<ForeignSlice>(&fragment)) {
       out.emplace_back(Slice::adopt(std::move(*slice)));
     } else {
-      out.emplace_back(std::get<runtime::FileRange>(std::move(fragment)));
+      out.emplace_back(std::get<FileRange>(std::move(fragment)));
     }
   }
   return out;
 }
 
-}  // namespace dohle::broker
+}  // namespace dohle::runtime

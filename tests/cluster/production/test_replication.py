@@ -1,4 +1,4 @@
-"""Kafka's own producer benchmark through the replication pipeline."""
+"""Kafka's own producer benchmark through pushed replication."""
 
 import re
 
