@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -132,6 +133,8 @@ class FakeKafka final : public TaskClients {
       return TopicIdentity{"cluster", topic};
     }
     void update_retentions(const std::vector<kafka::TopicPartition>& /*partitions*/, Retentions& /*known*/) override {}
+    std::vector<kafka::TopicPartition> unread() override { return {}; }
+    void pause_only(const std::set<kafka::TopicPartition>& /*partitions*/) override {}
     ConsumerLag lag(bool /*confirm*/) override {
       return {.partitions = {{"in", 0}},
               .records = std::ssize(kafka_.input) - position_,

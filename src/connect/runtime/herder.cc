@@ -55,6 +55,9 @@ Herder::Herder(HerderOptions options)
     if (locked([&] { return statuses_.topics(id.connector).contains(topic); })) return;
     statuses_log_->write_soon(StatusState::topic_record(id, topic, services_.clock.wall_ms()));
   };
+  services_.inherited_topics = [this](const std::string& connector) {
+    return locked([&] { return statuses_.inherited_topics(connector); });
+  };
   services_.replace_config = [this](const std::string& name, const PropertyMap& expected, const PropertyMap& config) {
     const auto is_current = [&] { return configs_.find(name) != nullptr && configs_.find(name)->config == expected; };
     return locked(is_current) ? put_config(name, config, std::nullopt) : Result<>();

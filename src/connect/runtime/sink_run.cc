@@ -129,8 +129,12 @@ Result<> SinkRun::poll_until_stopped() {
 }
 
 Result<> SinkRun::poll_and_deliver() {
-  const auto records = consumer_->poll(kPoll);
+  const bool is_merged = task_->needs_timestamp_order();
+  if (is_merged) consumer_->pause_only(merge_.waiting());
+  auto records = consumer_->poll(kPoll);
   DOHLE_TRY(close_revoked_partitions());
+  if (is_merged && records && (!records->empty() || merge_.held() > 0))
+    records = merge_.merge(*records, consumer_->unread());
   measure_lag();
   // This measurement says nothing about the records that end the wait, and their put() may block for ever.
   if (!records || records->empty()) next_measurement_ = {};
@@ -189,7 +193,7 @@ void SinkRun::report_health(RecordSpan held, std::string trouble) {
                       .measure_interval = kEndOffsetsInterval,
                       .incomplete_because = positions_->gap()};
   if (!confirmed_at_ && health.unknown_because.empty()) health.unknown_because = "The brokers have not reported the end offsets yet";
-  if (lag_.records) health.lag = *lag_.records + std::ssize(held);
+  if (lag_.records) health.lag = *lag_.records + merge_.held() + std::ssize(held);
   if (!held.empty() || health.lag > 0) {
     health.backlog = Backlog::kSome;
     const std::int64_t timestamp_ms = held.empty() ? last_timestamp_ms_ : held.front().timestamp_ms;
@@ -213,6 +217,7 @@ bool SinkRun::may_fail_again(const BufferedOffsets& buffered) const {
 Result<> SinkRun::close_revoked_partitions() {
   for (const kafka::TopicPartition& partition : std::exchange(revoked_, {})) {
     positions_->forget(partition);
+    merge_.forget(partition);
     next_measurement_ = {};
     DOHLE_TRY(run_.gate_.call([&] {
       task_->close({partition.topic, partition.partition});
@@ -396,7 +401,10 @@ void SinkRun::go_back(RecordSpan records) {
   for (const auto& record : records) {
     first.try_emplace({std::string(record.topic), record.partition}, kafka::CommittedOffset{.offset = record.offset});
   }
-  for (const auto& [partition, place] : first) consumer_->seek(partition, place.offset);
+  for (const auto& [partition, place] : first) {
+    merge_.forget(partition);
+    consumer_->seek(partition, place.offset);
+  }
 }
 
 void SinkRun::note_delivered(RecordSpan& left, std::size_t count) {

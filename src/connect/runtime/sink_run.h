@@ -15,6 +15,7 @@
 #include "runtime/sink_offsets.h"
 #include "runtime/sink_positions.h"
 #include "runtime/task_run.h"
+#include "runtime/timestamp_merge.h"
 
 namespace dohle::connect {
 
@@ -66,6 +67,7 @@ class SinkRun {
   std::unique_ptr<TaskConsumer> consumer_;
   SinkOffsets offsets_;
   std::optional<SinkPositions> positions_;
+  TimestampMerge merge_;
   std::vector<kafka::TopicPartition> revoked_;  // during the last poll
   // Skipped records that may be polled again: topic, partition and offset.
   std::set<std::tuple<std::string, std::int32_t, std::int64_t>> given_up_;

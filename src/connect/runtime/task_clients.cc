@@ -141,6 +141,20 @@ class KafkaTaskConsumer final : public TaskConsumer {
     const auto assigned = consumer_.assignment();
     if (std::ranges::find(assigned, partition) != assigned.end()) consumer_.seek(partition, offset);
   }
+  std::vector<kafka::TopicPartition> unread() override {
+    std::vector<kafka::TopicPartition> out = consumer_.assignment();
+    std::erase_if(out, [this](const auto& partition) { return consumer_.lag(partition).value_or(1) <= 0; });
+    return out;
+  }
+  void pause_only(const std::set<kafka::TopicPartition>& partitions) override {
+    std::vector<kafka::TopicPartition> paused;
+    std::vector<kafka::TopicPartition> resumed;
+    for (auto& partition : consumer_.assignment()) {
+      (partitions.contains(partition) ? paused : resumed).push_back(std::move(partition));
+    }
+    consumer_.pause(std::move(paused));
+    consumer_.resume(std::move(resumed));
+  }
   ConsumerLag lag(bool confirm) override {
     ConsumerLag out{.partitions = consumer_.assignment(), .records = 0};
     if (out.partitions.empty()) return lag_without_partitions(confirm);

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,10 @@ class TaskConsumer {
                                                          runtime::Cancellation& interruption) = 0;
   // Does nothing for a partition that is no longer assigned.
   virtual void seek(const kafka::TopicPartition& partition, std::int64_t offset) = 0;
+  // The assigned partitions whose lag is not known to be 0. Does not wait for the brokers.
+  [[nodiscard]] virtual std::vector<kafka::TopicPartition> unread() = 0;
+  // Pauses these partitions if they are assigned, and resumes the others.
+  virtual void pause_only(const std::set<kafka::TopicPartition>& partitions) = 0;
   // Does not wait for the brokers. With `confirm`, it asks them for the end offsets, which a later call uses.
   [[nodiscard]] virtual ConsumerLag lag(bool confirm) = 0;
   [[nodiscard]] virtual Result<TopicIdentity> identify(const std::string& topic,

@@ -280,7 +280,8 @@ TaskContext TaskRun::context() {
           .files = services_.files,
           .clock = services_.clock,
           .stored_offsets = [this] { return services_.offsets->all(id_.connector); },
-          .sensors = &sensors_};
+          .sensors = &sensors_,
+          .inherited_topics = services_.inherited_topics(id_.connector)};
 }
 
 }  // namespace dohle::connect

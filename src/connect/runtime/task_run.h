@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include <connect/connector.h>
@@ -62,6 +63,7 @@ struct TaskServices : HerderOptions {
   StateLog* offsets_log = nullptr;
   Sensors* worker_sensors = nullptr;
   std::function<void(const TaskId& id, const std::string& topic)> uses_topic = {};
+  std::function<std::set<std::string>(const std::string& connector)> inherited_topics = {};
   // Stores a connector's new settings if it still has the `expected` ones. Blocks.
   std::function<Result<>(const std::string& connector, const PropertyMap& expected, const PropertyMap& config)>
       replace_config = {};

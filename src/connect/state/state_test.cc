@@ -88,6 +88,10 @@ TEST(StatusState, TellsTasksAndTopics) {
   EXPECT_EQ(state.all("a-b").size(), 2U);
   EXPECT_EQ(state.find({"a-b", 2})->trace, "why");
   EXPECT_THAT(state.topics("a-b"), ElementsAre("orders"));
+  state.apply({"status-topic-old:connector-a-b", R"({"topic":{"name":"old","connector":"a-b","task":0}})"});
+  EXPECT_THAT(state.inherited_topics("a-b"), ElementsAre("old"));
+  state.apply(StatusState::topic_removal("a-b", "old"));
+  EXPECT_TRUE(state.inherited_topics("a-b").empty());
   state.apply(StatusState::record({"a-b", 2}, std::nullopt));
   state.apply(StatusState::topic_removal("a-b", "orders"));
   EXPECT_EQ(state.find({"a-b", 2}), nullptr);

@@ -4,6 +4,7 @@
 
 #include <connect/json_text.h>
 
+#include "api/lossless_offset.h"
 #include "data/json_members.h"
 
 namespace dohle::connect {
@@ -26,12 +27,15 @@ void StatusState::apply(const StateRecord& record) {
   if (key.starts_with(kTopic)) {
     const auto at = key.find(kOfConnector);
     if (at == std::string_view::npos) return;
-    auto& topics = topics_[std::string(key.substr(at + kOfConnector.size()))];
+    const std::string connector(key.substr(at + kOfConnector.size()));
     const std::string topic(key.substr(kTopic.size(), at - kTopic.size()));
     if (record.value) {
-      topics.insert(topic);
+      topics_[connector].insert(topic);
+      const auto value = parse_json(*record.value);
+      if (value && value->find(kLosslessMark) == nullptr) inherited_topics_[connector].insert(topic);
     } else {
-      topics.erase(topic);
+      topics_[connector].erase(topic);
+      inherited_topics_[connector].erase(topic);
     }
     return;
   }
@@ -71,7 +75,7 @@ StateRecord StatusState::record(const TaskId& id, const std::optional<Status>& s
 
 StateRecord StatusState::topic_record(const TaskId& id, const std::string& topic, std::int64_t now_ms) {
   const Value::Map use{{"name", topic}, {"connector", id.connector}, {"task", id.task}, {"discoverTimestamp", now_ms}};
-  return {topic_removal(id.connector, topic).key, to_json(object({{"topic", use}}))};
+  return {topic_removal(id.connector, topic).key, to_json(object({{"topic", use}, {kLosslessMark, true}}))};
 }
 
 StateRecord StatusState::topic_removal(const std::string& connector, const std::string& topic) {

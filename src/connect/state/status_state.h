@@ -35,6 +35,10 @@ class StatusState {
   // Of one connector, ascending; the connector itself first.
   [[nodiscard]] std::map<TaskId, Status> all(const std::string& connector) const;
   [[nodiscard]] const std::set<std::string>& topics(const std::string& connector) const;
+  // Those of topics() that a worker of Kafka, or of release 1.3 or earlier, has recorded.
+  [[nodiscard]] std::set<std::string> inherited_topics(const std::string& connector) const {
+    return find_or(inherited_topics_, connector);
+  }
 
   // Nothing: it is gone.
   [[nodiscard]] static StateRecord record(const TaskId& id, const std::optional<Status>& status);
@@ -44,6 +48,7 @@ class StatusState {
  private:
   std::map<TaskId, Status> statuses_;
   std::map<std::string, std::set<std::string>> topics_;
+  std::map<std::string, std::set<std::string>> inherited_topics_;
 };
 
 }  // namespace dohle::connect

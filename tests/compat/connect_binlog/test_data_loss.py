@@ -95,7 +95,7 @@ def test_dropped_partition_is_reported_until_accepted(server, cdc):
         alter table t drop partition old""")
     eventually(lambda: cdc.offset().get('unlogged_table'))
     cdc.restart()
-    cdc.wait_for('A partition of shop.t was dropped', health='FAILING')
+    cdc.wait_for('Rows of shop.t have no records', health='FAILING')
     cdc.configure({'unlogged.changes.handling.mode': 'ignore'})
     cdc.wait_for(health='HEALTHY')
 

@@ -92,6 +92,36 @@ def test_sink_gets_no_aborted_record_and_none_of_the_workers_topics(kafka, worke
     assert 'is nested' in sink.wait_for(state='FAILED')['trace']
 
 
+def test_sink_keeps_a_null_and_fails_a_value_that_a_transform_would_change(kafka, worker, tmp_path):
+    fields = [
+        {'field': 'n', 'type': 'int64'},
+        {'field': 'day', 'type': 'string'},
+        {'field': 'note', 'type': 'string', 'optional': True, 'default': 'fallback'},
+    ]
+    transforms = {
+        'rename': {'type': 'ReplaceField', 'renames': 'note:remark'},
+        'cast': {'type': 'Cast', 'spec': 'n:int32'},
+        'date': {'type': 'TimestampConverter', 'field': 'day', 'target.type': 'Date', 'format': 'yyyy-MM-dd'},
+    }
+    settings = {'transforms': ','.join(transforms), 'value.converter.schemas.enable': 'true'}
+    for alias, own in transforms.items():
+        own['type'] = f'org.apache.kafka.connect.transforms.{own["type"]}$Value'
+        settings |= {f'transforms.{alias}.{key}': value for key, value in own.items()}
+
+    def record(**changes):
+        payload = {'n': 1, 'day': '2020-01-01', 'note': None} | changes
+        return json.dumps({'schema': {'type': 'struct', 'fields': fields}, 'payload': payload})
+
+    for topic, changes in {'wrapped': {'n': 3_000_000_000}, 'overflowed': {'day': '2020-01-35'}}.items():
+        produce(kafka, topic, [record()])
+        sink = Recorder(worker, tmp_path, topic, 'Sink', settings).start()
+        sink.wait_for(records=1)
+        produce(kafka, topic, [record(**changes)])
+        assert 'lenient' in sink.wait_for(state='FAILED')['trace']
+        [call] = sink.calls('task put')
+        assert 'n=1' in call and 'fallback' not in call
+
+
 def test_lists_and_validates_the_jars(worker):
     plugins = worker.call('GET', '/connector-plugins?connectorsOnly=false')
     assert {'class': SOURCE, 'type': 'source', 'version': '7'} in plugins

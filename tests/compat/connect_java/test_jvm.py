@@ -224,11 +224,12 @@ def test_standalone_worker_resumes_on_a_jre_without_a_compiler(dohle_broker, set
 
 def test_schemaless_dates_and_floats_pass_through_built_in_classes(dohle_broker, settings, tmp_path):
     worker = Worker(dohle_broker.start_connect(settings))
-    produce(dohle_broker, 'typed', ['{"at": 864000000, "price": 0.1}'])
+    produce(dohle_broker, 'typed', ['{"at": "1970-01-11 00:00:00.999999", "price": 0.1}'])
     transforms = {
         'transforms': 'date,float,route',
         'transforms.date.type': 'org.apache.kafka.connect.transforms.TimestampConverter$Value',
         'transforms.date.field': 'at',
+        'transforms.date.format': 'yyyy-MM-dd HH:mm:ss.SSSSSS',
         'transforms.date.target.type': 'Timestamp',
         'transforms.float.type': 'org.apache.kafka.connect.transforms.Cast$Value',
         'transforms.float.spec': 'price:float32',
@@ -238,4 +239,4 @@ def test_schemaless_dates_and_floats_pass_through_built_in_classes(dohle_broker,
     }
     sink = Recorder(worker, tmp_path, 'typed', 'Sink', transforms).start()
     [call] = eventually(lambda: sink.calls('task put'))
-    assert re.search(r'at=\w+ Jan .* 1970', call) and re.search(r'price=0\.1\b', call)
+    assert re.search(r'at=\w+ Jan .*0:00 \w+ 1970', call) and re.search(r'price=0\.1\b', call)

@@ -101,11 +101,11 @@ class Pipeline:
             'transforms.row.type': 'io.debezium.transforms.ExtractNewRecordState',
         }
 
-    def start(self):
-        self.connectors = [
-            self.worker.create(f'{self.name}-source', self.source_settings() | self.converters),
-            self.worker.create(f'{self.name}-sink', self.sink_settings() | self.converters),
-        ]
+    def start_source(self):
+        self.source = self.worker.create(f'{self.name}-source', self.source_settings() | self.converters)
+
+    def start_sink(self):
+        self.sink = self.worker.create(f'{self.name}-sink', self.sink_settings() | self.converters)
 
     def value(self, name):
         if name not in self.required and self.random.random() < 0.25:
@@ -136,6 +136,36 @@ class Pipeline:
         self.ids.clear()
         self.server.run(f'truncate {self.name};\n{self.insert()}')
 
+    def create_like(self, table, model):
+        return f'create table {table} (like {model} {"including all" * self.is_postgres})'
+
+    def recreate(self):
+        self.ids.clear()
+        name, model = self.name, f'{self.name}_model'
+        statements = [self.create_like(model, name), f'drop table {name}', self.create_like(name, model), self.insert()]
+        self.server.run(';\n'.join(statements))
+
+    def swap(self):
+        """Another table, which has only some of the rows, gets the name."""
+        name, self.ids = self.name, self.ids[len(self.ids) // 2 :]
+        renames = [f'alter table {name} rename to {name}_old; alter table {name}_new rename to {name}']
+        if not self.is_postgres:
+            renames.append(f'rename table {name} to {name}_old, {name}_new to {name}')
+        self.server.run(f"""
+            {self.create_like(f'{name}_new', name)};
+            insert into {name}_new select * from {name} where id >= {self.ids[0]};
+            {self.random.choice(renames)}; drop table {name}_old""")
+
+    def replace_table(self, how):
+        """While the source is stopped. The binlog does not show whether a renamed table has the same rows."""
+        self.source.stop()
+        how(self)
+        self.source.resume()
+        if how is Pipeline.swap and not self.is_postgres:
+            self.source.wait_for('a table was renamed to it', health='FAILING')
+            self.source.configure({'unlogged.changes.handling.mode': 'ignore'})
+            self.truncate()
+
     def is_same(self, name, kind):
         if not self.is_postgres:
             return f'cast(a.{name} as binary) <=> cast(b.{name} as binary)'
@@ -158,8 +188,11 @@ class Pipeline:
         found = self.server.run(';\n'.join(queries))
         return [(self.columns[name].sql, str(ours)[:60], str(theirs)[:60]) for name, ours, theirs in found]
 
+    def records_sent(self):
+        return self.source.summary().get('records', 0)
+
     def failure(self):
-        summaries = (connector.summary() for connector in self.connectors)
+        summaries = (connector.summary() for connector in (self.source, self.sink))
         return next((summary.get('trace') for summary in summaries if summary['state'] == 'FAILED'), None)
 
     def outcome(self):
@@ -172,6 +205,20 @@ class Pipeline:
 def assert_equal(pipelines):
     failures = {pipeline.name: failure for pipeline in pipelines if (failure := pipeline.outcome())}
     assert not failures, '\n'.join(f'{name}: {failure}' for name, failure in failures.items())
+
+
+def change_until_sent(pipelines):
+    before = [pipeline.records_sent() for pipeline in pipelines]
+    for pipeline in pipelines:
+        pipeline.change()
+    for pipeline, count in zip(pipelines, before):
+        eventually(pipeline.records_sent, count.__lt__)
+
+
+def add_partitions(broker, pipelines, count):
+    admin = AdminClient(broker.client_config())
+    for added in admin.create_partitions([NewPartitions(pipeline.topic, count) for pipeline in pipelines]).values():
+        added.result()
 
 
 def case(flavor, seed):
@@ -193,7 +240,8 @@ def test_copy_is_exact_or_its_task_fails(flavor, seed, request, private_broker, 
     pipelines = [Pipeline(server, worker, route, converter, seed) for route in ROUTES for converter in CONVERTERS]
     for pipeline in pipelines:
         pipeline.change()
-        pipeline.start()
+        pipeline.start_source()
+        pipeline.start_sink()
     assert_equal(pipelines)
 
     for pipeline in pipelines:
@@ -202,18 +250,31 @@ def test_copy_is_exact_or_its_task_fails(flavor, seed, request, private_broker, 
         pipeline.change()
     assert_equal(pipelines)
 
-    assert worker.stop() == 0
-    admin = AdminClient(private_broker.client_config())
-    for added in admin.create_partitions([NewPartitions(pipeline.topic, 3) for pipeline in pipelines]).values():
-        added.result()
-    for pipeline in pipelines:
+    events = [pipeline for pipeline in pipelines if pipeline.route == 'events']
+    random.Random(seed).shuffle(events)
+    for pipeline, how in zip(events, itertools.cycle([Pipeline.recreate, Pipeline.swap])):
+        pipeline.replace_table(how)
         pipeline.change()
-    worker.start()
+    assert_equal(pipelines)
+
+    # The sinks lag while partitions are added twice, which also moves keys between the older ones.
     for pipeline in pipelines:
-        pipeline.start()
+        pipeline.sink.delete()
+    for partitions in (2, 3):
+        change_until_sent(pipelines)
+        assert worker.stop() == 0
+        add_partitions(private_broker, pipelines, partitions)
+        for pipeline in pipelines:
+            pipeline.change()
+        worker.start()
+        for pipeline in pipelines:
+            pipeline.start_source()
+    change_until_sent(pipelines)
+    for pipeline in pipelines:
+        pipeline.start_sink()
     assert_equal(pipelines)
     for pipeline in pipelines:
-        for connector in pipeline.connectors:
+        for connector in (pipeline.source, pipeline.sink):
             connector.wait_for(health='HEALTHY')
 
     # No sink can now order a truncation among the other changes, and a flat record cannot express one.

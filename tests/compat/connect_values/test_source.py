@@ -1,9 +1,12 @@
 """A source reads each row of the chosen tables, or reports it."""
 
+import json
 import os
 
 import pytest
-from fixtures.jdbc import DEAD_LETTERS, ONCE, WITHOUT_V
+from fixtures import eventually
+from fixtures.connect import STORES
+from fixtures.jdbc import DEAD_LETTERS, ONCE, WITHOUT_V, Jdbc
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
 
@@ -155,6 +158,40 @@ def test_stored_source_keeps_milliseconds_and_fails_a_finer_value(postgres, jdbc
     topics['t'].wait_for('{"id":3,"v":3}')
     source.configure({'timestamp.granularity': 'connect_logical'})
     topics['t'].wait_for('{"id":4,"v":4}')
+
+
+def test_bulk_source_keeps_the_schema_that_its_topic_has(postgres, start_worker, topics):
+    for table in ('old', 'new'):
+        postgres.run(f"create table {table} (v timestamp); insert into {table} values ('1970-01-01 00:00:00.003')")
+    worker = start_worker(distributed=True)
+    assert worker.stop() == 0
+    as_kafka_tracks_it = {'topic': {'name': 'old', 'connector': 'source-1', 'task': 0, 'discoverTimestamp': 1}}
+    topics[STORES['status']].write([json.dumps(as_kafka_tracks_it)], key='status-topic-old:connector-source-1')
+    worker.start()
+    source = Jdbc(worker).source(postgres.jdbc(), 'old,new', ONCE)
+
+    # The offsets and the tracked topics each suffice.
+    for count, (method, path) in enumerate([('DELETE', 'offsets'), ('PUT', 'topics/reset'), ('GET', '')], 1):
+        eventually(lambda: len(source.request('GET', 'offsets').json()['offsets']) == 2)
+        for table, value in ('old', 3), ('new', '1970-01-01T00:00:00.003000Z'):
+            topics[table].wait_for_count(count)
+            assert [json.loads(text)['payload']['v'] for text in topics[table].values()] == [value] * count
+        source.stop()
+        source.request(method, path)
+        source.resume()
+
+
+def test_timestamp_in_the_servers_zone_needs_a_setting(mariadb, jdbc, topics):
+    mariadb.set_global('time_zone', '+09:00')
+    mariadb.run('create table t (v timestamp); create table copy like t; insert into t values (from_unixtime(86400))')
+    source = jdbc.source(mariadb.jdbc(), 't', ONCE | {'timestamp.granularity': 'connect_logical'})
+    source.wait_for('Set db.timezone', state='FAILED')
+    source.configure({'db.timezone': '+09:00'})
+    topics['t'].wait_for('{"v":86400000}')
+    sink = jdbc.sink(mariadb.jdbc(), 't', {'table.name.format': 'copy'})
+    sink.wait_for('Set db.timezone', state='FAILED')
+    sink.configure({'db.timezone': '+09:00'})
+    eventually(lambda: mariadb.column('select count(*) from t join copy using (v)') == [1])
 
 
 def test_protobuf_subject_without_labels_keeps_its_schema_and_fails_a_null(postgres, jdbc, private_broker):

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include <fmt/format.h>
+
 namespace dohle::connect {
 namespace {
 
@@ -63,13 +65,23 @@ Result<ZoneTimes> DatabaseClock::times_for(Database& database, const SqlRows::Co
       {configured, server, utc}, assumes_session ? ZoneTimes::kServer : ZoneTimes::kConfigured, is_zone_set_};
 }
 
-Result<std::vector<std::string>> session_zone_columns(Database& database, const std::string& from) {
-  std::vector<std::string> out;
-  if (&database.dialect() != &mariadb_dialect()) return out;
+Result<bool> has_local_session(Database& database) {
+  if (&database.dialect() != &mariadb_dialect()) return false;
   // The zone SYSTEM has no usable name, so compare a day in winter and one in summer.
   DOHLE_ASSIGN(const SqlRows is_utc, database.run("SELECT UNIX_TIMESTAMP('2026-01-01') = 1767225600 AND "
                                                   "UNIX_TIMESTAMP('2026-07-01') = 1782864000"));
-  if (is_utc.text(0, 0) == "1") return out;
+  return is_utc.text(0, 0) != "1";
+}
+
+Error unknown_session_zone(const std::string& table, const std::string& column) {
+  return {Errc::kInvalidConfig,
+          fmt::format("column {} of {} is a TIMESTAMP, and the server's time zone is not UTC. Set db.timezone to that "
+                      "zone for exact instants, or to UTC to take the server's local time for UTC",
+                      column, table)};
+}
+
+Result<std::vector<std::string>> session_zone_columns(Database& database, const std::string& from) {
+  std::vector<std::string> out;
   DOHLE_ASSIGN(const SqlRows none, database.run("SELECT * FROM " + from + " WHERE 1 = 0"));
   for (const SqlRows::Column& column : none.columns()) {
     if (column.is_in_session_zone) out.push_back(column.name);

@@ -37,7 +37,12 @@ class DatabaseClock {
   ZoneTime server_;
 };
 
-// The TIMESTAMP columns of a table or subquery, if MySQL or MariaDB shows them in a zone other than UTC. Blocks.
+// Whether MySQL or MariaDB shows and reads TIMESTAMP columns in a zone other than UTC. Blocks.
+[[nodiscard]] Result<bool> has_local_session(Database& database);
+// The error for such a column of Connect's Timestamp while db.timezone is unset. Confluent's connectors and release 1.3
+// take its local time for UTC, and only the user knows whether the other side of the topic relies on that.
+[[nodiscard]] Error unknown_session_zone(const std::string& table, const std::string& column);
+// The TIMESTAMP columns of a table or subquery. Blocks.
 [[nodiscard]] Result<std::vector<std::string>> session_zone_columns(Database& database, const std::string& from);
 
 }  // namespace dohle::connect

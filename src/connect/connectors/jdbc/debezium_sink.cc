@@ -146,6 +146,7 @@ class DebeziumSinkTask final : public SinkTask {
     return rows.empty() ? Result<>() : sink_->put(rows);
   }
   void cancel() override { sink_->cancel(); }
+  [[nodiscard]] bool needs_timestamp_order() const override { return sink_->needs_timestamp_order(); }
 
  private:
   DebeziumRecords records_;

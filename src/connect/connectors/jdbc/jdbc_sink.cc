@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 
 #include "api/joined_keys.h"
+#include "connectors/jdbc/database_clock.h"
 #include "connectors/jdbc/database_session.h"
 #include "connectors/jdbc/jdbc_connectors.h"
 #include "connectors/jdbc/sink_table.h"
@@ -122,6 +123,9 @@ class JdbcSinkTask final : public SinkTask {
   }
 
   void cancel() override { session_.cancel(); }
+  [[nodiscard]] bool needs_timestamp_order() const override {
+    return options_.insert != InsertMode::kInsert || options_.deletes;
+  }
 
  private:
   enum class Grouping : std::uint8_t { kMultiRow, kRowByRow };
@@ -315,9 +319,17 @@ class JdbcSinkTask final : public SinkTask {
       DOHLE_TRY(change(table, sql, [&] { return table.missing().size() < before; }));
     }
     DOHLE_TRY(check_rollback(table.name()));
+    DOHLE_TRY(check_session_zone(table));
     if (checked_.size() >= kMaxTables) checked_.clear();
     if (checked_.insert(name).second) DOHLE_TRY(check_type(table));
     return options_.insert == InsertMode::kUpsert && !table.deletes() && !table.truncates() ? check_index(table) : Result<>();
+  }
+
+  Result<> check_session_zone(const SinkTable& table) {
+    const SinkTable::Column* column = table.session_zone_column(kTimestamp);
+    if (column == nullptr || table.needs_utc_session() || !config_.text("db.timezone").empty()) return {};
+    DOHLE_ASSIGN(const bool is_local, has_local_session(session_.database()));
+    return is_local ? fail(unknown_session_zone(session_.dialect().quoted(table.name()), column->name)) : Result<>();
   }
 
   Result<> check_rollback(const TableName& table) {

@@ -32,15 +32,6 @@ namespace {
 
 using enum KeyType;
 
-// An empty db.timezone is UTC too, but shows that the user has not chosen it.
-ConfigKeys source_connection_keys() {
-  ConfigKeys keys = connection_keys();
-  ConfigKey& zone = *find_by(keys, &ConfigKey::name, std::string_view("db.timezone"));
-  zone.otherwise = "";
-  zone.about = "The time zone of columns that have none, such as Europe/Berlin. The default is UTC.";
-  return keys;
-}
-
 ConfigKeys type_mapping_keys() {
   return {
       {.name = "numeric.mapping",
@@ -54,7 +45,7 @@ ConfigKeys type_mapping_keys() {
       {.name = "timestamp.granularity",
        .otherwise = "",
        .about = "What timestamps become: Connect's Timestamp in ms, numbers or strings. If unset, lossless: Timestamp, or "
-                "a string for a finer column. A table with an offset of another implementation keeps Timestamp.",
+                "a string for a finer column. A table that another implementation has read keeps Timestamp.",
        .allowed = {"connect_logical", "micros_long", "nanos_long", "micros_string", "nanos_string",
                    "nanos_iso_datetime_string", "micros_iso_datetime_string", "lossless"}},
   };
@@ -121,7 +112,7 @@ const ConfigKeys& jdbc_source_keys() {
        .about = "The interval between checks for new tables.",
        .min = 1},
   };
-  static const ConfigKeys kKeys = joined_keys({source_connection_keys(), TableChoice::keys(), kOwn, type_mapping_keys()});
+  static const ConfigKeys kKeys = joined_keys({connection_keys(), TableChoice::keys(), kOwn, type_mapping_keys()});
   return kKeys;
 }
 
@@ -331,6 +322,7 @@ class JdbcSourceTask final : public SourceTask {
     }
     const auto max_rows = static_cast<std::size_t>(config_.number("batch.max.rows"));
     DOHLE_ASSIGN(SqlPart part, session_.database().fetch_part(max_rows, kMaxPartBytes));
+    DOHLE_TRY(check_instants(*open_, part.rows));
     if (is_reading_missed_) return read_missed(part);
     // Before the position moves, so that these rows are read again after a failure.
     if (part.is_last && (open_->had_rows || part.rows.size() > 0))
@@ -339,6 +331,9 @@ class JdbcSourceTask final : public SourceTask {
     DOHLE_ASSIGN(std::vector<SourceRecord> out, 
                  open_->rows.convert(part, mode_ == SourceMode::kBulk ? nullptr : &open_->delivered));
     add_identity(*open_, part.rows, out);
+    // A bulk source has no position. This offset keeps its schemas if its tracked topics are reset.
+    if (mode_ == SourceMode::kBulk && !out.empty() && !std::exchange(open_->stored_identity, ""))
+      out.back().offset = object({{kLosslessMark, open_->rows.is_lossless()}});
     if (part.rows.size() > 0) open_->had_rows = true;
     if (mode_ >= SourceMode::kTimestamp && part.rows.size() > 0)
       open_->time_column = time_column_in(part.rows, open_->rows.query());
@@ -349,9 +344,22 @@ class JdbcSourceTask final : public SourceTask {
   // A bulk query runs as it is written, so no column can be appended to it.
   Result<> find_instants(Reading& reading) {
     const bool is_verbatim = mode_ == SourceMode::kBulk && reading.table.name.empty();
-    if (is_verbatim || !reading.rows.is_lossless() || !config_.text("db.timezone").empty()) return {};
-    DOHLE_ASSIGN(auto columns, session_zone_columns(session_.database(), current_query(reading).from));
+    if (!config_.text("db.timezone").empty()) return {};
+    DOHLE_ASSIGN(has_local_session_, has_local_session(session_.database()));
+    std::vector<std::string> columns;
+    if (has_local_session_ && !is_verbatim && reading.rows.is_lossless()) {
+      DOHLE_ASSIGN(columns, session_zone_columns(session_.database(), current_query(reading).from));
+    }
     reading.rows.set_instants(std::move(columns));
+    return {};
+  }
+
+  Result<> check_instants(const Reading& reading, const SqlRows& rows) const {
+    if (!has_local_session_) return {};
+    for (const SqlRows::Column& column : rows.columns()) {
+      if (column.is_in_session_zone && std::ranges::count(reading.rows.query().instants, column.name) == 0)
+        return fail(unknown_session_zone(reading.label(), column.name));
+    }
     return {};
   }
 
@@ -590,8 +598,9 @@ class JdbcSourceTask final : public SourceTask {
     const auto max_recounted = static_cast<std::size_t>(config_.number("recount.max.rows"));
     const std::string name = table.full_name();
     SourceRows::Options options = options_;
+    const bool is_lossless = has_lossless_schemas(context_, offset, origin.topic);
     if (config_.text("timestamp.granularity").empty())
-      options.form = has_lossless_schemas(offset) ? TimestampForm::kLossless : TimestampForm::kCheckedLogical;
+      options.form = is_lossless ? TimestampForm::kLossless : TimestampForm::kCheckedLogical;
     readings_.emplace(name, Reading{std::move(table),
                                     {options, std::move(origin), std::move(query), position, session_.dialect()},
                                     {context_.clock, writers_, poll_interval()},
@@ -713,6 +722,7 @@ class JdbcSourceTask final : public SourceTask {
   std::string missing_;      // the tables last reported as missing
   Reading* open_ = nullptr;  // the one whose query is open
   bool is_reading_missed_ = false;  // that query is for missed rows
+  bool has_local_session_ = false;  // for that query, while db.timezone is unset
   std::optional<SourceRecord> bad_row_;
   std::int64_t failures_ = 0;
 };

@@ -284,11 +284,15 @@ void SinkTable::set_columns(const std::vector<TableColumn>& there) {
 }
 
 bool SinkTable::needs_utc_session() const {
-  if (dialect_ != &mariadb_dialect() || !options_.times.zone.is_utc()) return false;
+  return options_.times.zone.is_utc() && session_zone_column("io.debezium.time.ZonedTimestamp") != nullptr;
+}
+
+const SinkTable::Column* SinkTable::session_zone_column(std::string_view logical_type) const {
+  if (dialect_ != &mariadb_dialect()) return nullptr;
   for (std::size_t i = 0; i < columns_.size(); ++i) {
-    if (columns_[i].schema->is("io.debezium.time.ZonedTimestamp") && stored_[i].type.starts_with("timestamp")) return true;
+    if (columns_[i].schema->is(logical_type) && stored_[i].type.starts_with("timestamp")) return &columns_[i];
   }
-  return false;
+  return nullptr;
 }
 
 std::vector<SinkTable::Column> SinkTable::missing() const {

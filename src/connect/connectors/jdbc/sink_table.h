@@ -68,6 +68,8 @@ class SinkTable {
   [[nodiscard]] bool keeps_columns() const { return !kept_fields_.empty(); }
   // After set_columns(): whether instants in UTC go to a TIMESTAMP of MariaDB, which reads them in the session's zone.
   [[nodiscard]] bool needs_utc_session() const;
+  // After set_columns(): a column with this logical type that is a TIMESTAMP of MariaDB, or null.
+  [[nodiscard]] const Column* session_zone_column(std::string_view logical_type) const;
   [[nodiscard]] bool truncates() const { return value_schema_ == truncate_marker(); }
   // After set_columns(). kMalformed, with the column's name, if a value would not be stored exactly.
   [[nodiscard]] Result<SqlParameters> row(const SinkRecord& record) const;

@@ -101,8 +101,8 @@ SourceHealth BinlogStream::health(const runtime::Clock& clock) const {
                    .position = changes_.progress()};
   if (const std::string& table = changes_.position().unlogged_table; !table.empty()) {
     out.incomplete_because = fmt::format(
-        "A partition of {} was dropped, truncated or exchanged, and its rows have no records. Rebuild the copy, or "
-        "accept this with unlogged.changes.handling.mode=ignore",
+        "Rows of {} have no records, because a table was renamed to it, or a partition was dropped, truncated or "
+        "exchanged. Rebuild the copy, or accept this with unlogged.changes.handling.mode=ignore",
         table);
   }
   if (!measured_at_) return out;

@@ -42,7 +42,8 @@ ConfigKeys server_keys() {
                    "schema_only_recovery"}},
       {.name = "unlogged.changes.handling.mode",
        .otherwise = "report",
-       .about = "Whether the task's health reports changes that the binlog lacks: cascades, and moved partitions.",
+       .about = "Whether the task's health reports changes that the binlog lacks: cascades, moved partitions, and "
+                "renamed tables.",
        .allowed = {"report", "ignore"}},
       {.name = "zero.date.handling.mode",
        .otherwise = "fail",

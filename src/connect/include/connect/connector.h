@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -47,6 +48,8 @@ struct TaskContext {
   Sensors* sensors = nullptr;  // of the task; a worker always sets it
   // For a sink: asks the brokers how many partitions a topic has. Blocks.
   std::function<Result<std::size_t>(const std::string& topic)> partition_count = {};
+  // The tracked topics of the connector that it first used on a worker of Kafka, or of release 1.3 or earlier.
+  std::set<std::string> inherited_topics = {};
 };
 
 struct SourceRecord {
@@ -135,6 +138,9 @@ class SinkTask {
   [[nodiscard]] virtual Result<> put(const std::vector<SinkRecord>& records) = 0;
   // Makes a blocked call return soon. The contract is that of SourceTask::cancel().
   virtual void cancel() {}
+
+  // Whether a record can overwrite an earlier one. The records of a topic's partitions then come by their timestamps.
+  [[nodiscard]] virtual bool needs_timestamp_order() const { return false; }
 
   // The rest is for a sink whose put() only buffers records.
 

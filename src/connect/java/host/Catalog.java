@@ -98,15 +98,19 @@ final class Catalog {
 
   private void substitute(Map<String, String> config, String key, String prefix, Class<?> proxy) {
     String name = config.getOrDefault(key, "").trim();
-    // Kafka's MaskField silently passes a record whose fields it does not find.
-    boolean isStrictMask = name.startsWith("org.apache.kafka.connect.transforms.MaskField$")
-        && !Boolean.parseBoolean(config.getOrDefault(prefix + "lenient", "").trim());
-    if (onlyBuiltIn.contains(name) || isStrictMask) {
+    boolean isStrict =
+        hasStrictBuiltIn(name) && !Boolean.parseBoolean(config.getOrDefault(prefix + "lenient", "").trim());
+    if (onlyBuiltIn.contains(name) || isStrict) {
       config.put(key, proxy.getName());
       config.put(prefix + BUILT_IN_CLASS, name);
     } else {
       keepNulls(name, prefix, config);
     }
+  }
+
+  /** Kafka's classes wrap numbers, accept invalid dates, and pass fields that they do not find unmasked. */
+  static boolean hasStrictBuiltIn(String className) {
+    return className.matches("org\\.apache\\.kafka\\.connect\\.transforms\\.(Cast|MaskField|TimestampConverter)\\$.*");
   }
 
   /** Keeps a converter or transform from replacing null by a field's default, unless its settings ask for that. */

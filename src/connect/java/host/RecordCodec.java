@@ -119,11 +119,20 @@ final class RecordCodec {
         value.value(), timestamp, headers);
   }
 
-  /** Keeps a schemaless value that came back unchanged, because the pipe loses the classes of its numbers and dates. */
-  private SchemaAndValue decodeOrKeep(JsonNode data, Schema sentSchema, Object sentValue) {
-    boolean isUnchanged = sentSchema == null && sentValue != null && !data.hasNonNull("schema")
-        && encodeValue(null, sentValue).toString().equals(data.get("value").toString());
-    return isUnchanged ? new SchemaAndValue(null, sentValue) : decode(data);
+  private SchemaAndValue decodeOrKeep(JsonNode data, Schema originSchema, Object originValue) {
+    SchemaAndValue out = decode(data);
+    if (originSchema != null || out.schema() != null) return out;
+    return new SchemaAndValue(null, withClassesOf(originValue, out.value()));
+  }
+
+  /** The pipe loses the classes of schemaless numbers and dates, so they are taken from `model`. */
+  private static Object withClassesOf(Object model, Object value) {
+    if (encodeValue(null, model).toString().equals(encodeValue(null, value).toString())) return model;
+    if (model instanceof java.util.Date && value instanceof Long ms) return new java.util.Date(ms);
+    if (!(model instanceof Map<?, ?> models && value instanceof Map<?, ?> map)) return value;
+    Map<Object, Object> out = new LinkedHashMap<>();
+    map.forEach((key, entry) -> out.put(key, key == null ? entry : withClassesOf(models.get(key), entry)));
+    return out;
   }
 
   static byte[] bytes(JsonNode base64) {

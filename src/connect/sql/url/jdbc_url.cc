@@ -244,8 +244,8 @@ const ConfigKeys& connection_keys() {
        .about = "With never, identifiers are not quoted, so PostgreSQL folds them to lower case.",
        .allowed = {"always", "never"}},
       {.name = "db.timezone",
-       .otherwise = "UTC",
-       .about = "The time zone of columns that have none, such as Europe/Berlin."},
+       .otherwise = "",
+       .about = "The time zone of columns that have none, such as Europe/Berlin. The default is UTC."},
   };
   return kKeys;
 }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <memory>
 #include <utility>
 
@@ -24,6 +23,7 @@
 #include "connectors/debezium/postgres/replica_identity.h"
 #include "connectors/debezium/postgres/server_checks.h"
 #include "connectors/debezium/postgres/settings.h"
+#include "connectors/debezium/postgres/table_oids.h"
 #include "connectors/debezium/postgres/wal_identity.h"
 #include "connectors/debezium/shared_settings.h"
 #include "connectors/debezium/signal_topic.h"
@@ -168,7 +168,8 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     for (const TableId& table : std::exchange(new_tables_, {})) {
       if (!snapshot_) incremental_->request_blocking_snapshot(table.name);
     }
-    if (out.empty() && (snapshot_ || !(snapshot_state() == saved_state_))) out.push_back(envelope_.progress());
+    const bool has_new_state = (stored_ && oids_.has_changed()) || !(snapshot_state() == saved_state_);
+    if (out.empty() && (snapshot_ || has_new_state)) out.push_back(envelope_.progress());
     return with_position(std::move(out), position);
   }
 
@@ -182,7 +183,8 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     new_tables_ = std::move(unpublished.addable);
     for (const TableId& table : tables) {
       // A table that is published already can replace another, by a rename or in a publication FOR ALL TABLES.
-      const bool is_replaced = first_oids_.try_emplace(table.name, table.oid).first->second != table.oid;
+      oids_.note(table.name.text(), table.oid);
+      const bool is_replaced = oids_.is_replaced(table.name.text(), table.oid);
       if (is_replaced && !envelope_.style().skips('t') && !find_by(unpublished.others, &TableId::name, table.name))
         new_tables_.push_back(table);
     }
@@ -254,6 +256,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     if (out.empty()) return out;
     offset_ = position.offset();
     if (follows_) offset_.as<Value::Map>()->push_back({kSourceIdentity, identity_.text()});
+    oids_.save(offset_);
     if (is_lossless_) mark_lossless(offset_);
     offset_ = snapshot_state(std::move(offset_));
     saved_state_ = snapshot_state();
@@ -272,6 +275,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       offset_ = context_.stored_offset(object({{"server", envelope_.style().server}}));
       if (!offset_.is_null()) stored_ = Position::of(offset_);
     }
+    oids_ = TableOids(offset_);
     incremental_ = std::make_unique<IncrementalSnapshot>(config_, envelope_, offset_);
     signals_ = std::make_unique<SignalTopic>(config_, offset_);
     saved_state_ = snapshot_state();
@@ -403,7 +407,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
 
   // The rows of the dropped table got no delete events.
   void add_truncation_if_recreated(const TableId& id, std::vector<SourceRecord>& out) {
-    if (std::exchange(first_oids_.try_emplace(id.name, id.oid).first->second, id.oid) == id.oid || !reading_) return;
+    if (!oids_.replace(id.name.text(), id.oid) || !reading_) return;
     const Value source = postgres_source_block(envelope_.style(), snapshot_position_, id.name.schema, id.name.table, "false");
     envelope_.add(*reading_, {.operation = "t"}, {source, context_.clock.wall_ms()}, out);
   }
@@ -454,6 +458,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
 
   Result<std::shared_ptr<const TableShape>> shape_of(const Relation& relation) {
     if (!filter_.takes(relation.schema, relation.table)) return nullptr;
+    oids_.note(TableName{relation.schema, relation.table}.text(), relation.id);
     DOHLE_ASSIGN(const CatalogTable table, read_table(*database_, relation.id, {relation.schema, relation.table}));
     return source_->shape_of(table, relation.columns);
   }
@@ -512,7 +517,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   std::string publication_gap_;
   std::string signal_warning_;
   std::vector<TableId> new_tables_;  // that the publication lacks, until their snapshot is requested
-  std::map<TableName, std::uint32_t> first_oids_;  // of each name since its last snapshot
+  TableOids oids_;
   std::string untracked_key_;
   std::string missing_tables_;
   runtime::MonotonicTime tables_check_at_;
@@ -534,7 +539,8 @@ Result<std::unique_ptr<SourceTask>> make_postgres_task(TaskContext context) {
   const ConfigErrors errors = check_postgres_settings(config);
   if (!errors.empty()) return fail(Errc::kInvalidConfig, errors.front().why);
   DOHLE_ASSIGN(CaptureFilter filter, CaptureFilter::of(config));
-  const bool is_lossless = has_lossless_schemas(context.stored_offset(object({{"server", config.text("topic.prefix")}})));
+  const bool is_lossless =
+      has_lossless_schemas(context, context.stored_offset(object({{"server", config.text("topic.prefix")}})));
   PropertyMap values = config.all();
   for (const auto& [key, value] : {std::pair("interval.handling.mode", "string"), std::pair("include.unknown.datatypes", "text")}) {
     if (is_lossless && values[key].empty()) values[key] = value;

@@ -1,5 +1,7 @@
 #include "connectors/mysql/ddl/logged_statement.h"
 
+#include "connectors/mysql/ddl/table_edits.h"
+
 namespace dohle::connect::debezium::mysql {
 namespace {
 
@@ -30,12 +32,26 @@ bool may_define(const Statement& statement, const std::string& name, bool is_mar
 std::vector<TableName> tables_with_moved_rows(const Statement& statement, bool is_mariadb) {
   SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode});
   in.skip_statement_prefix();
+  if (in.take("RENAME TABLE") || in.take("RENAME TABLES")) {
+    std::vector<TableName> targets;
+    while (!in.at_end()) {
+      if (in.take("TO")) {
+        targets.push_back(in.table_name(statement.database));
+      } else {
+        in.next();
+      }
+    }
+    return targets;
+  }
   if (!in.take("ALTER")) return {};
   while (in.take("ONLINE") || in.take("IGNORE")) {
   }
   if (!in.take("TABLE")) return {};
   in.take("IF EXISTS");
   std::vector<TableName> out{in.table_name(statement.database)};
+  SqlTokens alterations = in;
+  const std::optional<TableName> new_name = parse_alterations(alterations, statement.database).new_name;
+  if (new_name && *new_name != out.front()) return {*new_name};
   bool moves_rows = false;
   while (!in.at_end()) {
     if (in.take("DROP PARTITION") || in.take("TRUNCATE PARTITION") || in.take("EXCHANGE PARTITION") ||

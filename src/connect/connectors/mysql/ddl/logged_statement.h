@@ -13,7 +13,8 @@ namespace dohle::connect::debezium::mysql {
 // may write to any other table as well. Nothing for a statement that changes no rows.
 [[nodiscard]] std::optional<TableName> written_by(const Statement& statement, bool is_mariadb);
 
-// The tables that lose or gain rows because the statement drops, truncates, exchanges or converts a partition.
+// The tables that lose or gain rows because the statement drops, truncates, exchanges or converts a partition, or
+// gives their name to another table.
 [[nodiscard]] std::vector<TableName> tables_with_moved_rows(const Statement& statement, bool is_mariadb);
 
 // Whether a CREATE TABLE has a foreign key whose action changes the table's rows.
