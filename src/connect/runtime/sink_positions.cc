@@ -9,6 +9,7 @@
 
 #include "api/source_identity.h"
 #include "data/json_members.h"
+#include "runtime/first_of_partitions.h"
 
 namespace dohle::connect {
 namespace {
@@ -24,12 +25,11 @@ Value acknowledged_entry(const Value& entry) { return with_note(entry, "acknowle
 
 Result<> SinkPositions::verify(const ConsumerLag& lag, RecordSpan records) {
   FirstOffsets doubtful;
-  for (std::size_t i = 0; i < records.size(); ++i) {
-    if (!starts_partition(records, i)) continue;
-    kafka::TopicPartition partition{std::string(records[i].topic), records[i].partition};
+  for (const kafka::ConsumerRecord* first : first_of_partitions(records)) {
+    kafka::TopicPartition partition{std::string(first->topic), first->partition};
     const auto known = states_.find(partition);
-    if (known != states_.end() && known->second.has_records && records[i].offset >= known->second.next) continue;
-    doubtful.try_emplace(std::move(partition), records[i].offset);
+    if (known != states_.end() && known->second.has_records && first->offset >= known->second.next) continue;
+    doubtful.try_emplace(std::move(partition), first->offset);
   }
   for (const kafka::TopicPartition& partition : lag.partitions) {
     if (!states_.contains(partition)) doubtful.try_emplace(partition);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ranges>
 #include <utility>
 
 #include <base/java_regex.h>
@@ -11,6 +12,7 @@
 #include "config/worker_settings.h"
 #include "data/record_budget.h"
 #include "java/java_stage.h"
+#include "runtime/first_of_partitions.h"
 
 namespace dohle::connect {
 namespace {
@@ -409,15 +411,16 @@ void SinkRun::go_back(RecordSpan records) {
 
 void SinkRun::note_delivered(RecordSpan& left, std::size_t count) {
   std::size_t skipped = 0;
-  for (std::size_t i = 0; i < count; ++i) {
-    const auto& record = left[i];
+  for (const auto& record : left.first(count)) {
     if (!given_up_.empty()) skipped += given_up_.erase({std::string(record.topic), record.partition, record.offset});
-    if (i + 1 < count && !starts_partition(left, i + 1)) continue;
+    last_timestamp_ms_ = record.timestamp_ms;
+  }
+  for (const kafka::ConsumerRecord* last : first_of_partitions(left.first(count) | std::views::reverse)) {
+    const auto& record = *last;
     const kafka::TopicPartition partition{std::string(record.topic), record.partition};
     offsets_.accept(partition, record.offset + 1);
     offsets_.set_leader_epoch(partition, record.leader_epoch);
     positions_->advance(partition, record.offset + 1);
-    last_timestamp_ms_ = record.timestamp_ms;
     const auto failed = run_.failed_offsets_.find({partition.topic, partition.partition});
     if (failed != run_.failed_offsets_.end() && record.offset >= failed->second) run_.failed_offsets_.erase(failed);
     run_.services_.uses_topic(run_.id_, partition.topic);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <memory>
-#include <tuple>
+#include <string_view>
 
 #include <base/collections.h>
 
@@ -37,20 +37,28 @@ kafka::Records TimestampMerge::merge(const kafka::Records& polled, const std::ve
     std::vector<kafka::Records> polls;
   };
   const auto out = std::make_shared<Merged>();
-  std::vector<Held> due;
+  // The records of a topic stay together, so that a sink can write them in one statement.
+  std::map<std::string_view, std::vector<Held>> topics;
+  std::size_t count = 0;
   for (auto& [partition, queue] : queues_) {
     const Rank limit = find_or(limits, partition.topic, Rank(INT64_MAX, INT32_MAX));
     const auto end = std::ranges::upper_bound(queue.records, limit, {}, &Held::rank);
     if (end == queue.records.begin()) continue;
+    std::vector<Held>& due = topics[partition.topic];
+    count += static_cast<std::size_t>(end - queue.records.begin());
     due.insert(due.end(), queue.records.begin(), end);
     queue.records.erase(queue.records.begin(), end);
     out->polls.insert(out->polls.end(), queue.polls.begin(), queue.polls.end());
     if (queue.records.empty()) queue.polls.clear();
   }
-  // The records of a topic stay together, so that a sink can write them in one statement.
-  const auto order = [](const Held& held) { return std::tie(held.record->topic, held.rank, held.record->offset); };
-  if (!std::ranges::is_sorted(due, {}, order)) std::ranges::sort(due, {}, order);
-  out->records = to_vector(due, [](const Held& held) { return *held.record; });
+  const auto precedes = [](const Held& a, const Held& b) {
+    return a.rank == b.rank ? a.record->offset < b.record->offset : a.rank < b.rank;
+  };
+  out->records.reserve(count);
+  for (auto& [topic, due] : topics) {
+    if (!std::ranges::is_sorted(due, precedes)) std::ranges::sort(due, precedes);
+    for (const Held& held : due) out->records.push_back(*held.record);
+  }
   return {out->records, out};
 }
 
