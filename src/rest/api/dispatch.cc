@@ -142,6 +142,9 @@ Handled run_call(const Binding& binding, Call& call) {
     DOHLE_CO_TRY(read_query(call, binding.query_shape));
     DOHLE_CO_TRY(read_body(call, binding.body_shape));
     DOHLE_CO_TRY(co_await check_cluster_id(call));
+  } else if (call.route.path != "/health" && call.request.user.empty()) {
+    // Unless the listener has a login of its own, a propagated one also protects the metrics.
+    DOHLE_CO_TRY(co_await call.proxy.identities.find(call.request));
   }
   co_return co_await call.route.handler(call);
 }
