@@ -18,6 +18,7 @@
 #include <fmt/format.h>
 #include <http/server.h>
 #include <http/url.h>
+#include <security/rest_security.h>
 
 #include "dohle/backup_commands.h"
 #include "dohle/backup_pruning.h"
@@ -56,6 +57,8 @@ struct BackupSchedule {
   std::optional<std::int64_t> every_ms;
   std::optional<PruneCommand> prune;
   std::optional<runtime::Endpoint> metrics;
+  bool metrics_use_https = false;
+  PropertyMap metrics_settings;
 };
 
 Checked<std::optional<std::int64_t>> duration_option(const ParsedOptions& options, std::string_view name) {
@@ -124,10 +127,14 @@ Checked<BackupSchedule> schedule_of(const ParsedOptions& options) {
   schedule.options.is_full = options.has("full");
   if (const auto listener = options.text("metrics-listener")) {
     DOHLE_TRY(require(options, {"every"}));
-    const auto url = http::parse_url("http://" + *listener, http::UrlForm::kListener);
+    const auto url =
+        http::parse_url(listener->contains("://") ? *listener : "http://" + *listener, http::UrlForm::kListener);
     if (!url) return complain("--metrics-listener must be HOST:PORT: " + url.error().message);
     schedule.metrics = {url->host.empty() ? "0.0.0.0" : url->host, url->port};
+    schedule.metrics_use_https = ascii_lower(*listener).starts_with("https://");
   }
+  if (options.has("metrics-config")) DOHLE_TRY(require(options, {"metrics-listener"}));
+  DOHLE_ASSIGN(schedule.metrics_settings, file_properties(options, "metrics-config"));
   return schedule;
 }
 
@@ -220,9 +227,13 @@ class BackupLoop {
     losses_ = (co_await backup::read_loss_state(session_.archive)).value_or(backup::LossState{});
     http::Routes routes;
     routes.add("GET", "/metrics", [this](const http::Request& /*request*/) { return metrics_page(); });
-    http::Server server(session_.shard, std::move(routes), {.limits = {.body_bytes = 0}, .max_connections = 16});
+    http::ServerOptions options{.limits = {.body_bytes = 0}, .max_connections = 16};
+    DOHLE_CO_ASSIGN(
+        options.security,
+        security::metrics_security({schedule_.metrics_settings, schedule_.metrics_use_https, session_.shard.files()}));
+    http::Server server(session_.shard, std::move(routes), std::move(options));
     if (schedule_.metrics) {
-      const auto port = server.listen(*schedule_.metrics);
+      const auto port = server.listen(*schedule_.metrics, schedule_.metrics_use_https);
       if (!port) {
         co_await server.stop();
         co_return fail(port.error());
@@ -380,7 +391,8 @@ int run_backup(const Arguments& arguments) {
        {"schemas-topic", Takes::kText, "topic", "The Schema Registry's topic; _schemas by default."},
        {"full", Takes::kNothing, "", "Copy everything again, without relying on earlier restore points."},
        {"throttle", Takes::kLong, "bytes per second", "Read no faster than this."},
-       {"metrics-listener", Takes::kText, "host:port", "With --every: serve /metrics here."},
+       {"metrics-listener", Takes::kText, "host:port", "With --every: serve /metrics here. May begin with https://."},
+       {"metrics-config", Takes::kText, "file", "The listener's ssl.* settings and metrics.password.file."},
        {"list", Takes::kNothing, "", "List the restore points."},
        {"history", Takes::kText, "topic", "List how many records of this topic each restore point has."},
        {"verify", Takes::kNothing, "", "Read all of the newest restore point, and check its checksums."},
