@@ -39,6 +39,22 @@ def test_lint():
     helm('lint', '--strict', CHART)
 
 
+def test_services_get_the_acls_of_the_table_unless_the_values_have_others():
+    def acls(*settings):
+        secured = (
+            'sasl.secretName=users,authorization.enabled=true,registry.enabled=true,registry.allowWithoutLogin=true'
+        )
+        resources = parse(render(f'--set={secured}', *settings))
+        (text,) = (each['data']['resources.yaml'] for each in resources if 'resources.yaml' in each.get('data', {}))
+        return {
+            user['metadata']['name']: user['spec']['authorization']['acls'] for user in parse(text) if 'spec' in user
+        }
+
+    assert acls() == {'registry': json.loads((CHART / 'service-acls.json').read_text())['registry']}
+    assert acls('--set-json=provisioning.users=[{"name": "registry", "acls": []}]') == {'registry': []}
+    assert acls('--set=authorization.superUsers={registry}') == {}
+
+
 def test_bootstrap_services():
     """They keep their endpoints when full disks make all brokers unready."""
     services = parse(render('--show-only=templates/services.yaml'))

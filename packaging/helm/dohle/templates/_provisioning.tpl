@@ -79,6 +79,18 @@ What earlier revisions of the release have provisioned, as JSON:
   {{- $listedUsers = append $listedUsers .name }}
 {{- end }}
 
+{{- /* These users have no scope, so ACLs that were added for connectors stay. */}}
+{{- if and .Values.authorization.enabled (include "dohle.clientSasl" .) }}
+  {{- range $user, $acls := .Files.Get "service-acls.json" | fromJson }}
+    {{- if and $acls (get $.Values $user | default dict).enabled (not (has $user (concat $listedUsers $.Values.authorization.superUsers))) }}
+      {{- $password := dict "valueFrom" (dict "secretKeyRef" (dict "name" "users" "key" $user)) }}
+      {{- $spec := dict "authorization" (dict "type" "simple" "acls" $acls) "authentication" (dict "type" "scram-sha-512" "password" $password) }}
+      {{- $resources = append $resources (dict "kind" "KafkaUser" "metadata" (dict "name" $user) "spec" $spec) }}
+      {{- $listedUsers = append $listedUsers $user }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- $prune := concat ($values.prune | default list) $before.scopes $scopes | default list }}
 {{- with .Values.sasl.secretName }}
   {{- $active := include "dohle.active" $ | fromJson }}
