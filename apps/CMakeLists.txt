@@ -36,7 +36,7 @@ else()
   target_link_libraries(dohle_tools PUBLIC dohle_node_commands dohle_rebalance)
   dohle_batch(dohle_tools NO_EXCEPTIONS)
   add_executable(dohle ${commands})
-  target_link_libraries(dohle PRIVATE dohle_tools dohle_connect dohle_console dohle_registry dohle_backup dohle_apply dohle_validation dohle_rest)
+  target_link_libraries(dohle PRIVATE dohle_tools dohle_connect dohle_console dohle_registry dohle_backup dohle_apply dohle_init dohle_validation dohle_rest)
   # The program prints the same completion scripts that the packages install.
   set(completion ${PROJECT_SOURCE_DIR}/packaging/completion)
   foreach(shell bash zsh fish)

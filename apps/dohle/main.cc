@@ -7,6 +7,7 @@
 #include "dohle/backup_commands.h"
 #include "dohle/command.h"
 #include "dohle/connect.h"
+#include "dohle/init_command.h"
 #include "dohle/server_process.h"
 #include "tools/doctor/recover.h"
 #include "tools/doctor/restore_disks.h"
@@ -29,6 +30,7 @@ constexpr std::array kPlatformCommands{
     Command{kEveryday, "connectors", "", "list, show, create and change connectors", run_connectors},
     Command{kEveryday, "completion", "", "print the completion script for bash, zsh or fish", complete_any_command},
     Command{kEveryday, "dev", "", "start a broker or the whole platform for development and tests", run_dev},
+    Command{kServers, "init", "", "write the certificates, passwords and settings of a secured cluster", run_init},
     Command{kServers, "console", "", "view and manage clusters in a browser", run_console},
     Command{kServers, "connect-standalone", "", "start a standalone Connect worker, with connectors from files",
             run_connect_standalone},

@@ -3,6 +3,28 @@
 An ACL is (resource type, name, operations). A name that ends with * is a prefix, and * alone is the wildcard.
 """
 
+import json
+import re
+
+from fixtures import ROOT
+
+
+def service(user):
+    """From the table that `dohle init` and the Helm chart use."""
+
+    def words(text):
+        return re.sub('(?<=[a-z])(?=[A-Z])', '_', text)
+
+    table = json.loads((ROOT / 'packaging/helm/dohle/service-acls.json').read_text())
+    return [
+        (
+            words(acl['resource']['type']).lower(),
+            acl['resource'].get('name', 'kafka-cluster'),
+            words(' '.join(acl['operations'])).upper(),
+        )
+        for acl in table[user]
+    ]
+
 
 def on(kind, names, operations):
     return [(kind, name, operations) for name in names]
@@ -30,22 +52,6 @@ def safe_to_stop():
 def balancer():
     """BALANCER.md"""
     return on_cluster('DESCRIBE ALTER ALTER_CONFIGS')
-
-
-def registry():
-    """SCHEMA-REGISTRY.md"""
-    return [
-        ('topic', '_schemas', 'READ WRITE CREATE DESCRIBE_CONFIGS'),
-        ('transactional_id', 'schema-registry-_schemas', 'WRITE'),
-    ]
-
-
-def connect_worker():
-    """CONNECT.md"""
-    return [
-        *on('topic', ['connect-configs', 'connect-offsets', 'connect-status'], 'READ WRITE CREATE DESCRIBE_CONFIGS'),
-        ('group', 'connect-cluster', 'READ'),
-    ]
 
 
 def source_connector(name, topic):
@@ -79,12 +85,11 @@ def mirror_target(topics, groups, source_alias):
 
 
 def backup(topics):
-    """BACKUP.md"""
+    """BACKUP.md, for a backup of only some topics"""
     return [
-        *on('topic', [topics, '_schemas', '__consumer_offsets'], 'READ DESCRIBE_CONFIGS'),
-        ('group', '*', 'DESCRIBE DESCRIBE_CONFIGS'),
-        ('transactional_id', '*', 'DESCRIBE'),
-        *on_cluster('DESCRIBE DESCRIBE_CONFIGS'),
+        (kind, each, operations)
+        for kind, name, operations in service('backup')
+        for each in ([topics, '_schemas', '__consumer_offsets'] if kind == 'topic' else [name])
     ]
 
 

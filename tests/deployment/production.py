@@ -9,6 +9,7 @@ from fixtures.programs import conda_prerequisites
 
 from . import acls
 from .clients import Clients
+from .initialized import LISTENERS, InitializedCluster
 from .network import KEEP_HOST, Api, Network
 from .object_store import ObjectStore
 from .traffic import Traffic
@@ -21,12 +22,8 @@ TIMEOUTS = {
     'controller.quorum.request.timeout.ms': 30_000,
 }
 BROKER_SETTINGS = {
-    'default.replication.factor': 3,
-    'min.insync.replicas': 2,
     'message.max.bytes': 4 << 20,
     'log.message.timestamp.type': 'LogAppendTime',
-    'auto.create.topics.enable': False,
-    'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
     'remote.log.storage.url': f's3://{ObjectStore.bucket}/tiered',
     'rlmm.config.remote.log.metadata.topic.num.partitions': 3,
     # Retention, compaction and uploads take seconds instead of minutes.
@@ -34,7 +31,6 @@ BROKER_SETTINGS = {
     'log.cleaner.backoff.ms': 1000,
     'remote.log.manager.task.interval.ms': 1000,
 }
-CONTROLLER_SETTINGS = {'sasl.mechanism.inter.broker.protocol': None}
 # The balancer must not depend on how full the machine's disk is, or wait a minute after another test's restart.
 BALANCER_SETTINGS = 'balancer.disk.limit.percent=100,balancer.restart.wait.ms=1000'
 DEFAULT_QUOTA = 'producer_byte_rate=5000000,consumer_byte_rate=10000000'
@@ -55,16 +51,15 @@ def production_deployment(brokers_use_proxy=True, zones=None, **options):
             racks=['seoul-a', 'seoul-b', 'seoul-c'],
             log_dirs=2,
             shards=2,
-            listeners=dict.fromkeys(['CLIENT-TLS', 'INTERNAL', 'CONTROLLER'], 'SASL_SSL'),
-            settings={**AUTHORIZER, **TIMEOUTS, 'remote.log.storage.system.enable': True},
+            listeners=LISTENERS,
+            settings={**TIMEOUTS, 'remote.log.storage.system.enable': True},
             broker_settings=BROKER_SETTINGS,
-            controller_settings=CONTROLLER_SETTINGS,
             env={'KAFKA_OPTS': network.jvm_options, **(store if brokers_use_proxy else store.server).env},
             timeout_s=WAIT_S,
         )
         if zones:
             layout['env'] |= zones.env
-        with dohle.Cluster(**layout | options) as cluster:
+        with InitializedCluster(**layout | options) as cluster:
             if zones:
                 zones.separate(cluster)
             cluster.run(
@@ -97,7 +92,7 @@ class Production(Clients):
         """The registry's API. Its process is cluster.registries[0]."""
         server = self.cluster.start_registry(
             {'kafkastore.timeout.ms': 50_000},
-            user=self.add_user('registry', acls.registry()),
+            user=self.add_user('registry', acls.service('registry')),
             https=True,
             logins=dict([REST_LOGIN]),
         )
@@ -117,7 +112,7 @@ class Production(Clients):
         """The worker's API. Its process is cluster.workers[0], and its user `connect` has no ACLs for connectors."""
         settings = {'exactly.once.source.support': 'enabled', 'plugin.path': 'connect-file'}
         server = self.cluster.start_connect(
-            settings, user=self.add_user('connect', acls.connect_worker()), https=True, logins=dict([REST_LOGIN])
+            settings, user=self.add_user('connect', acls.service('connect')), https=True, logins=dict([REST_LOGIN])
         )
         return Api(self.network, self.network.publish(server.url), REST_LOGIN)
 

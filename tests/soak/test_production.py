@@ -25,7 +25,7 @@ from deployment.applications import (
     wait_for_progress,
 )
 from deployment.distance import Zones
-from deployment.production import BROKER_SETTINGS, CONTROLLER_SETTINGS
+from deployment.production import BROKER_SETTINGS
 from deployment.traffic import NOTICES, ORDERS, Feed
 from fixtures import ROOT, WAIT_S, eventually, eventually_equal
 from fixtures.manual_nodes import restart
@@ -180,7 +180,7 @@ def test_nothing_is_lost_and_usage_stays_level(tmp_path):
     zones = Zones(tmp_path)
     with (
         production_deployment(
-            zones=zones, broker_settings=broker_settings, controller_settings=CONTROLLER_SETTINGS | METADATA_RETENTION
+            zones=zones, broker_settings=broker_settings, controller_settings=METADATA_RETENTION
         ) as production,
         dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target,
     ):

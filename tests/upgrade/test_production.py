@@ -21,7 +21,6 @@ from deployment.applications import (
     wait_for_progress,
 )
 from deployment.distance import Zones
-from deployment.production import CONTROLLER_SETTINGS
 from deployment.traffic import Feed
 from fixtures import ROOT, eventually, eventually_equal
 from fixtures.manual_nodes import start_nodes, stop_nodes
@@ -92,7 +91,7 @@ def test_nothing_is_lost_in_a_rolling_upgrade(commit, old_binary, old_word_count
     # The tiered storage of release 1.0 ignores the JVM's proxy options.
     with (
         production_deployment(
-            brokers_use_proxy=is_recent, zones=zones, controller_settings=CONTROLLER_SETTINGS | OLD_CONTROLLER_SETTINGS
+            brokers_use_proxy=is_recent, zones=zones, controller_settings=OLD_CONTROLLER_SETTINGS
         ) as production,
         dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target,
     ):

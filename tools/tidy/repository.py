@@ -7,7 +7,7 @@ import subprocess
 
 # In the order of the house: a module may include only itself and modules above it.
 MODULES = ['base', 'runtime', 'sim', 'tls', 'http', 'records', 'protocol', 'placement', 'security', 'objects', 'transport', 'formats', 'serde',
-           'storage', 'tiering', 'raft', 'metadata', 'replication', 'coordinator', 'broker', 'client', 'rebalance', 'mirror', 'backup', 'apply', 'registry', 'structs', 'streams', 'validation', 'rest', 'connect', 'console']
+           'storage', 'tiering', 'raft', 'metadata', 'replication', 'coordinator', 'broker', 'client', 'rebalance', 'mirror', 'backup', 'apply', 'init', 'registry', 'structs', 'streams', 'validation', 'rest', 'connect', 'console']
 FOUNDATION_AND_WIRE = MODULES[:MODULES.index('storage')]
 ECOSYSTEM = MODULES[MODULES.index('client'):]
 

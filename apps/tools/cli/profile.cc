@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <base/property_lists.h>
+#include <base/property_text.h>
 #include <base/text_encoding.h>
 #include <fmt/core.h>
 
@@ -13,21 +14,6 @@ namespace {
 
 constexpr std::string_view kProfileHeader = "# Dohle profile, format ";
 constexpr std::string_view kProfileFormat = "1";
-
-std::string property_text(std::string_view text, bool is_key) {
-  std::string out;
-  const std::u16string units = to_utf16(replace_invalid_utf8(text)).value();
-  for (const char16_t unit : units) {
-    if (unit < ' ' || unit > '~') {
-      out += fmt::format("\\u{:04x}", static_cast<unsigned>(unit));
-      continue;
-    }
-    const auto c = static_cast<char>(unit);
-    if (c == '\\' || ((is_key || out.empty()) && std::string_view(" =:#!").contains(c))) out += '\\';
-    out += c;
-  }
-  return out;
-}
 
 }  // namespace
 
@@ -48,8 +34,7 @@ Result<> check_profile_name(std::string_view name) {
 
 std::string format_profile(const PropertyMap& settings) {
   std::string out = fmt::format("{}{}\n", kProfileHeader, kProfileFormat);
-  for (const auto& [key, value] : settings)
-    out += fmt::format("{}={}\n", property_text(key, true), property_text(value, false));
+  for (const auto& [key, value] : settings) out += property_line(key, value);
   return out;
 }
 

@@ -110,7 +110,7 @@ def test_the_running_shop_has_rates_and_no_errors(production, data_flow):
         lambda: {key for key, edge in data_flow(ORDERS).items() if edge['bytesPerSecond'] and not edge['error']},
         lambda found: found >= {('producer', PRODUCER, 'write'), ('group', GROUP, 'read')},
     )
-    assert 'User:node' not in {client['principal'] for client in listing(production)['clients']}
+    assert 'User:CN=node' not in {client['principal'] for client in listing(production)['clients']}
 
 
 def test_a_waiting_consumer_fails_until_it_gets_its_acl(production):

@@ -30,9 +30,8 @@ def mirror_command(source, target):
 @pytest.fixture(scope='module')
 def target(production):
     """The new cluster, once --promote has reported that it is safe to switch. The traffic stays stopped for the comparisons."""
-    with dohle.Cluster(
-        security='SASL_SSL', settings={**AUTHORIZER, **TIMEOUTS, 'auto.create.topics.enable': False}, timeout_s=WAIT_S
-    ) as cluster:
+    settings = {'auto.create.topics.enable': False, 'super.users': 'User:admin;User:node;User:CN=node'}
+    with dohle.Cluster(security='SASL_SSL', settings=AUTHORIZER | TIMEOUTS | settings, timeout_s=WAIT_S) as cluster:
         target = Clients(cluster)
         target.add_user(CONSUMER, [])
         production.create_topic(LAST_WRITE)
