@@ -41,9 +41,7 @@ def test_lint():
 
 def test_services_get_the_acls_of_the_table_unless_the_values_have_others():
     def acls(*settings):
-        secured = (
-            'sasl.secretName=users,authorization.enabled=true,registry.enabled=true,registry.allowWithoutLogin=true'
-        )
+        secured = 'sasl.secretName=users,authorization.enabled=true,registry.enabled=true'
         resources = parse(render(f'--set={secured}', *settings))
         (text,) = (each['data']['resources.yaml'] for each in resources if 'resources.yaml' in each.get('data', {}))
         return {
