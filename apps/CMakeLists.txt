@@ -1,6 +1,6 @@
 # Two programs from the same objects: dohle-node has the node and the tools of a first round trip, and dohle has everything.
 file(GLOB_RECURSE tools CONFIGURE_DEPENDS tools/*.cc)
-file(GLOB commands CONFIGURE_DEPENDS dohle/*.cc dohle/dev/*.cc dohle/everyday/*.cc)
+file(GLOB commands CONFIGURE_DEPENDS dohle/*.cc dohle/dev/*.cc dohle/everyday/*.cc dohle/resources/*.cc)
 file(GLOB node_commands CONFIGURE_DEPENDS
      dohle/command.cc dohle/container_bitnami.cc dohle/container_settings.cc dohle/environment.cc dohle/server*.cc tools/cli/*.cc tools/console/*.cc tools/cluster/*api_versions*.cc
      dohle/dev/data_directory.cc dohle/dev/launcher.cc dohle/dev/node_settings.cc dohle/dev/options.cc dohle/dev/plan.cc dohle/everyday/profiles.cc
@@ -17,7 +17,7 @@ list(REMOVE_ITEM commands ${node_commands})
 dohle_optimize_for_size(tools/cli/tool.cc tools/cluster/*.cc tools/configs/*.cc tools/doctor/*.cc tools/groups/*.cc tools/reassignment/*.cc tools/security/*.cc
                         tools/storage/*.cc tools/topics/*.cc tools/cli/options.cc tools/cli/subcommands.cc tools/cli/config_providers.cc tools/cli/json_file.cc
                         tools/cli/name_matcher.cc tools/cli/partition_filter.cc tools/cli/registry_warning.cc tools/perf/verifiable_*.cc tools/perf/test_events.cc dohle/*.cc dohle/dev/*.cc
-                        tools/cli/completion.cc tools/cli/invocation.cc tools/cli/profile*.cc tools/cli/time_options.cc dohle/everyday/*.cc)
+                        tools/cli/completion.cc tools/cli/invocation.cc tools/cli/profile*.cc tools/cli/time_options.cc dohle/everyday/*.cc dohle/resources/*.cc)
 
 add_library(dohle_node_commands STATIC ${node_commands})
 target_include_directories(dohle_node_commands PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/tools)

@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
@@ -27,18 +28,24 @@ namespace {
 using enum CommandGroup;
 
 constexpr std::array kGroupTitles{
-    std::pair{kEveryday, "Everyday commands"},     std::pair{kServers, "Servers"},
-    std::pair{kTopics, "Topics and records"},      std::pair{kGroups, "Groups and transactions"},
-    std::pair{kCluster, "Cluster administration"}, std::pair{kSecurity, "Security"},
-    std::pair{kStorage, "Storage and diagnosis"},  std::pair{kMirroring, "Mirroring and backup"},
-    std::pair{kSchemas, "Records with schemas"},   std::pair{kTesting, "Load and system tests"},
+    std::pair{kEveryday, "Everyday commands"},
+    std::pair{kResources, "Resources, as in `dohle topics list`"},
+    std::pair{kServers, "Servers"},
+    std::pair{kOperations, "Operations"},
+    std::pair{kTopics, "Topics and records"},
+    std::pair{kGroups, "Groups and transactions"},
+    std::pair{kCluster, "Cluster administration"},
+    std::pair{kStorage, "Storage"},
+    std::pair{kConnect, "Connect"},
+    std::pair{kSchemas, "Records with schemas"},
+    std::pair{kTesting, "Load and system tests"},
 };
 
 constexpr std::array kNodeCommands{
     Command{kEveryday, "profile", "", "save the address and login of a cluster for all commands", run_profile},
     Command{kServers, "server", "kafka-server-start", "start a broker, a controller or both from server.properties",
             run_server},
-    Command{kEveryday, "topics", "kafka-topics", "create, delete, describe, list and change topics", run_topics},
+    Command{kTopics, "topics", "kafka-topics", "create, delete, describe, list and change topics", run_topics},
     Command{kTopics, "console-producer", "kafka-console-producer", "write lines of standard input to a topic",
             run_console_producer},
     Command{kTopics, "console-consumer", "kafka-console-consumer", "print the records of topics", run_console_consumer},
@@ -55,20 +62,23 @@ const Command* find_command(std::span<const Command> commands, std::string_view 
   return at == commands.end() ? nullptr : &*at;
 }
 
-void print_help(std::span<const Command> commands, std::FILE* to) {
-  std::fputs(
-      "dohle: Apache Kafka as one native program\n\n"
-      "Usage: dohle COMMAND [ARGUMENTS]\n\n"
-      "Kafka's tools are also available under their own names, e.g. bin/kafka-topics.sh.\n"
-      "`dohle COMMAND --help` shows its options.\n",
-      to);
+enum class HelpPage : std::uint8_t { kMain, kKafkaTools };
+
+void print_help(std::span<const Command> commands, HelpPage page, std::FILE* to) {
+  const bool is_main = page == HelpPage::kMain;
+  std::fputs(is_main ? "dohle: Apache Kafka as one native program. Usage: dohle COMMAND [ARGUMENTS]\n"
+                     : "Kafka's tools take Kafka's flags, as `dohle NAME` and as bin/kafka-NAME.sh.\n"
+                       "So do topics, groups and acls, as in `dohle topics --list`.\n",
+             to);
   for (const auto& [group, title] : kGroupTitles) {
+    if ((group < kTopics) != is_main) continue;
     std::string lines;
     for (const Command& command : commands) {
-      if (command.group == group) lines += fmt::format("  {:28} {}\n", command.name, command.summary);
+      if (command.group == group) lines += fmt::format("  {:{}} {}\n", command.name, is_main ? 20 : 28, command.summary);
     }
     if (!lines.empty()) std::fprintf(to, "\n%s:\n%s", title, lines.c_str());
   }
+  if (is_main) std::fputs("\n`dohle COMMAND --help` shows its options. `dohle help kafka` lists Kafka's tools.\n", to);
 }
 
 // fmt::print() throws if it cannot write, and the tools catch nothing.
@@ -128,6 +138,7 @@ std::vector<Command> all_commands(std::span<const Command> platform_commands) {
   if (platform_commands.empty()) {
     commands.push_back({kEveryday, "dev", "", "start a broker for development and tests", run_dev_without_services});
   }
+  std::erase_if(commands, [&](const Command& own) { return find_command(platform_commands, own.name) != nullptr; });
   commands.insert(commands.end(), platform_commands.begin(), platform_commands.end());
   return commands;
 }
@@ -141,10 +152,14 @@ int run_command_line(int argc, char** argv, std::span<const Command> platform_co
     return run_as(*alias, path, words);
   }
   Arguments arguments = take_leading_profile(words);
+  if (words == Arguments{"help", "kafka"}) {
+    print_help(commands, HelpPage::kKafkaTools, stdout);
+    return 0;
+  }
   if (words.size() == 2 && words.front() == "help") words = {words.back(), "--help"};
   const std::string first = words.empty() ? "" : words.front();
   if (first.empty() || first == "--help" || first == "-h" || first == "help") {
-    print_help(commands, first.empty() ? stderr : stdout);
+    print_help(commands, HelpPage::kMain, first.empty() ? stderr : stdout);
     return first.empty() ? 1 : 0;
   }
   if (first == "--version") {

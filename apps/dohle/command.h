@@ -12,9 +12,9 @@
 
 namespace dohle::app {
 
-// The sections of `dohle --help`.
+// The sections of `dohle --help`, and from kTopics on those of `dohle help kafka`.
 enum class CommandGroup {
-  kEveryday, kServers, kTopics, kGroups, kCluster, kSecurity, kStorage, kMirroring, kSchemas, kTesting
+  kEveryday, kResources, kServers, kOperations, kTopics, kGroups, kCluster, kStorage, kConnect, kSchemas, kTesting
 };
 
 struct Command {
@@ -26,7 +26,7 @@ struct Command {
 };
 
 // Runs the command that the arguments of main() name, and returns its exit code. Every program has the node and the
-// tools of a first round trip; `platform_commands` are the others.
+// tools of a first round trip; `platform_commands` are the others, and replace those of the same name.
 int run_command_line(int argc, char** argv, std::span<const Command> platform_commands);
 [[nodiscard]] std::vector<Command> all_commands(std::span<const Command> platform_commands);
 // Removes and returns a --profile option that precedes the command's name.
@@ -37,9 +37,19 @@ int run_profile(const Arguments& arguments);
 int run_consume(const Arguments& arguments);
 int run_produce(const Arguments& arguments);
 int run_status(const Arguments& arguments);
-int run_schemas(const Arguments& arguments);
-int run_connectors(const Arguments& arguments);
 int run_completion(const Arguments& arguments, std::span<const Command> commands);
+
+// The commands of resources/. Those for topics, groups and ACLs also take the flags of Kafka's tools.
+int manage_topics(const Arguments& arguments);
+int manage_groups(const Arguments& arguments);
+int manage_brokers(const Arguments& arguments);
+int manage_users(const Arguments& arguments);
+int manage_acls(const Arguments& arguments);
+int manage_quotas(const Arguments& arguments);
+int manage_schemas(const Arguments& arguments);
+int manage_connectors(const Arguments& arguments);
+int run_apply(const Arguments& arguments);
+int run_export(const Arguments& arguments);
 
 // The servers, and what comes before one in a container; tools are declared in tools/tools.h.
 int run_server(const Arguments& arguments);

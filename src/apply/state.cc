@@ -6,13 +6,33 @@
 
 #include <base/ascii.h>
 #include <base/collections.h>
+#include <base/trim.h>
 #include <fmt/ranges.h>
+#include <http/url.h>
 
 namespace dohle::apply {
+namespace {
+
+std::string schema_type_of(std::string_view path, std::string_view text) {
+  if (path.ends_with(".avsc")) return "AVRO";
+  if (path.ends_with(".proto") || trimmed(text).find_first_of("{[\"") != 0) return "PROTOBUF";
+  const Json json = parse_json(text).value_or(Json());
+  const bool has_keyword = std::ranges::any_of(std::array{"$schema", "$ref", "properties", "oneOf", "anyOf", "allOf"},
+                                               [&json](const char* name) { return json.find(name) != nullptr; });
+  return json.text_of("type") == "object" || (has_keyword && json.text_of("type") != "record") ? "JSON" : "AVRO";
+}
+
+}  // namespace
 
 std::string topic_owner(std::string_view name) { return fmt::format("topic:{}", name); }
 
 std::string user_owner(std::string_view name) { return fmt::format("user:{}", name); }
+
+std::string group_owner(std::string_view name) { return fmt::format("group:{}", name); }
+
+std::string connector_owner(std::string_view name) { return fmt::format("connector:{}", name); }
+
+std::string subject_owner(std::string_view name) { return fmt::format("subject:{}", name); }
 
 std::string principal_owner(std::string_view principal) {
   const auto [type, name] = security::split_principal(principal);
@@ -48,6 +68,30 @@ std::string Password::variable() const {
   std::string name = ascii_upper(fmt::format("DOHLE_SECRET_{}_{}", secret, key));
   std::ranges::replace_if(name, [](char c) { return c == '-' || c == '.'; }, '_');
   return name;
+}
+
+Json Subject::request_body() const {
+  return Json::object({{"schemaType", type.empty() ? schema_type_of(file, schema) : type},
+                       {"schema", schema},
+                       {"references", references}});
+}
+
+std::string subject_path(std::string_view name) { return "/subjects/" + http::encode_percent(name); }
+
+std::string subject_config_path(std::string_view name) {
+  return name == kDefaultEntityName ? "/config" : "/config/" + http::encode_percent(name);
+}
+
+std::string connector_path(std::string_view name) { return "/connectors/" + http::encode_percent(name); }
+
+bool Edit::deletes(const std::string& owner) const { return find_or(owners, owner, Intent::kAlter) == Intent::kDelete; }
+
+std::vector<std::string> Edit::names_of(std::string_view kind) const {
+  std::vector<std::string> names;
+  for (const auto& [owner, intent] : owners) {
+    if (owner.starts_with(kind)) names.push_back(owner.substr(kind.size()));
+  }
+  return names;
 }
 
 std::string located(std::string_view location, std::string_view text) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -15,12 +16,6 @@
 
 namespace dohle::app {
 namespace {
-
-int exit_code_after(const Checked<>& outcome) {
-  if (outcome) return 0;
-  const Complaint& failure = outcome.error();
-  return exit_with(console::printable_lines(failure.cause ? failure.cause->message : failure.message));
-}
 
 Checked<PropertyMap> settings_with_addresses(const ParsedOptions& options) {
   DOHLE_ASSIGN(PropertyMap settings, merged_properties(options, "command-config", "command-property"));
@@ -60,6 +55,12 @@ Task<int> work_with_api(runtime::Shard& shard, const console::ServiceConfig& ser
 
 }  // namespace
 
+int exit_code_after(const Checked<>& outcome) {
+  if (outcome) return 0;
+  const Complaint& failure = outcome.error();
+  return exit_with(console::printable_lines(failure.cause ? failure.cause->message : failure.message));
+}
+
 std::vector<Option> connection_options(const std::vector<std::string_view>& addresses) {
   std::vector<Option> options{{"bootstrap-server", Takes::kText, "HOST:PORT", "The brokers, instead of the profile's."},
                               {"registry", Takes::kText, "URL", "The Schema Registry, instead of the profile's."},
@@ -84,7 +85,7 @@ Checked<int> run_with_registry(const PropertyMap& settings, const RecordWork& wo
   return with_cluster(own, [&](Session session) { return work_with_registry(session, service, work); }, stop);
 }
 
-Task<Checked<Json>> RestApi::call(std::string method, std::string target, Json body) {
+Task<Answer<Json>> RestApi::call(std::string method, std::string target, Json body) {
   const std::string text = body.is_null() ? "" : body.dump();
   http::ClientRequest request{.method = std::move(method),
                               .target = std::move(target),
@@ -93,16 +94,24 @@ Task<Checked<Json>> RestApi::call(std::string method, std::string target, Json b
                               .timeout = std::chrono::seconds(100)};  // Connect's own limit is 90
   DOHLE_CO_ASSIGN(const auto response, co_await client_.send(std::move(request)));
   const Result<Json> json = response.body.empty() ? Json() : parse_json(response.body);
-  if (response.status / 100 == 2) co_return with_context(json, "The response is not JSON; check the URL");
+  if (response.status / 100 == 2) {
+    if (json) co_return *json;
+    co_return client::failure(ErrorCode::kInvalidRequest, "The response is not JSON; check the URL: " + json.error().message);
+  }
   const std::string message = json.value_or(Json()).text_of("message", "The request failed");
-  co_return complain(fmt::format("{} (HTTP status {})", message, response.status));
+  const std::map<int, ErrorCode> codes{{404, ErrorCode::kResourceNotFound}, {503, ErrorCode::kNetworkException}};
+  co_return client::failure(find_or(codes, response.status, ErrorCode::kInvalidRequest),
+                            fmt::format("{} (HTTP status {})", message, response.status));
+}
+
+Checked<console::ServiceConfig> service_config(const ProfileService& service, const ParsedOptions& options) {
+  DOHLE_ASSIGN(const PropertyMap settings, settings_with_addresses(options));
+  return console::read_service(settings, std::string(service.url_key.substr(0, service.url_key.rfind('.'))));
 }
 
 Checked<int> run_with_api(const ProfileService& service, const ParsedOptions& options,
                           const std::function<Task<Checked<>>(RestApi&)>& work) {
-  DOHLE_ASSIGN(const PropertyMap settings, settings_with_addresses(options));
-  const std::string prefix(service.url_key.substr(0, service.url_key.rfind('.')));
-  DOHLE_ASSIGN(const auto config, console::read_service(settings, prefix));
+  DOHLE_ASSIGN(const auto config, service_config(service, options));
   if (config.urls.empty()) return missing_address(service.option, "URL");
   runtime::LiveShards shards({.shards = 1});
   return shards.run([&] { return work_with_api(shards.at(0), config, work); });

@@ -30,12 +30,17 @@ class RestApi {
  public:
   RestApi(const console::ServiceConfig& service, runtime::FileSystem& files) : client_(service, files) {}
   // Fails with the server's message unless the status is a success.
-  // A null `body` is not sent, and an empty response is null.
-  [[nodiscard]] Task<Checked<Json>> call(std::string method, std::string target, Json body = {});
+  // A null `body` is not sent, and an empty response is null. The status 404 is kResourceNotFound.
+  [[nodiscard]] Task<Answer<Json>> call(std::string method, std::string target, Json body = {});
 
  private:
   console::RestClient client_;
 };
+
+// The address and login that the options and the profile give a service. It has no URL if they name none.
+[[nodiscard]] Checked<console::ServiceConfig> service_config(const ProfileService& service, const ParsedOptions& options);
+// Prints a failure as plain, printable text, and returns the exit code.
+[[nodiscard]] int exit_code_after(const Checked<>& outcome);
 
 [[nodiscard]] Checked<int> run_with_api(const ProfileService& service, const ParsedOptions& options,
                                         const std::function<Task<Checked<>>(RestApi&)>& work);

@@ -8,6 +8,7 @@
 #include <completion_scripts.h>
 #include <console/terminal_text.h>
 #include <fmt/core.h>
+#include <mirror/describing/cluster_admin.h>
 
 #include "dohle/command.h"
 #include "dohle/everyday/connection.h"
@@ -42,6 +43,16 @@ Task<Checked<>> complete_from_brokers(Admin& admin, Completion::Kind kind, const
   if (kind == Completion::Kind::kGroups) {
     DOHLE_CO_ASSIGN(const auto groups, co_await list_groups(admin, {}, {}));
     word.print_matches(to_vector(groups, &ListRow::group));
+    co_return Checked<>{};
+  }
+  if (kind == Completion::Kind::kUsers) {
+    DOHLE_CO_ASSIGN(const auto users, co_await mirror::list_scram_users(admin));
+    word.print_matches(to_vector(users, &mirror::ScramUsers::value_type::first));
+    co_return Checked<>{};
+  }
+  if (kind == Completion::Kind::kBrokers) {
+    DOHLE_CO_ASSIGN(const auto brokers, co_await admin.brokers());
+    word.print_matches(to_vector(brokers, [](std::int32_t id) { return std::to_string(id); }));
     co_return Checked<>{};
   }
   DOHLE_CO_TRY(co_await admin.refresh_metadata());
@@ -88,11 +99,12 @@ int complete_words(Arguments words, std::span<const Command> commands) {
   const Command* command = find_by(commands, &Command::name, words.front());
   if (command == nullptr) return 1;
   arguments.insert(arguments.end(), words.begin() + 1, words.end());
+  const Arguments typed = arguments;
   arguments.push_back(word.text);
 
   Completion completion;
   const auto on_syntax = [&](const CommandSyntax& syntax) { completion = complete_arguments(syntax, arguments); };
-  Invocation own = std::exchange(invocation(), {.command = command->name, .on_syntax = on_syntax});
+  Invocation own = std::exchange(invocation(), {.command = command->name, .on_syntax = on_syntax, .typed = typed});
   command->run({"--help"});
   invocation() = std::move(own);
   if (completion.kind == Completion::Kind::kFiles) return kExitCompleteFiles;

@@ -18,7 +18,8 @@ Completion::Kind kind_named(std::string_view name) {
   const std::map<std::string, Completion::Kind> kinds{
       {"profile", kProfiles},      {"topic", kTopics},     {"topics", kTopics},
       {"input-topics", kTopics},   {"group", kGroups},     {"groups", kGroups},
-      {"application-id", kGroups}, {"subject", kSubjects}, {"connector", kConnectors}};
+      {"application-id", kGroups}, {"subject", kSubjects}, {"connector", kConnectors},
+{"read", kTopics}, {"write", kTopics}, {"broker", kBrokers}, {"user", kUsers}};
   return find_or(kinds, ascii_lower(trimmed(name, "[].")), kFiles);
 }
 
@@ -76,8 +77,8 @@ Completion complete_arguments(const CommandSyntax& syntax, const Arguments& argu
     complete_value(syntax, typed, out);
   } else if (!is_option && syntax.has_verbs() && verb.empty()) {
     out.words = to_vector(syntax.forms, [](const CommandForm& one) { return std::string(one.verb); });
-  } else if (!is_option && position < operands.size()) {
-    out.kind = kind_named(operands[position]);
+  } else if (!is_option && !operands.empty() && (position < operands.size() || operands.back().ends_with("..."))) {
+    out.kind = kind_named(operands[std::min(position, operands.size() - 1)]);
   } else if (!is_option && syntax.forms.empty()) {
     out.kind = Completion::Kind::kFiles;
   } else {

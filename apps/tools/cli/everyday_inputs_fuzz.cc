@@ -17,6 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     DOHLE_CHECK(parse_profile(format_profile(saved)).value() == saved);
   }
   DOHLE_CHECK(parse_point_in_time_ms(text, 1).value_or(0) >= 0);
+  DOHLE_CHECK(without_unit("retention.bytes", text).starts_with('-') == text.starts_with('-'));
 
   OptionParser parser("About.", {{"topic", Takes::kText}, {"type", Takes::kText, "a|b"}, {"json"}});
   parser.with_forms("fuzz", {{"show", "SUBJECT [VERSION]", "", {"json"}}, {"set", "CONNECTOR [SETTING...]"}});

@@ -14,6 +14,7 @@ struct Invocation {
   bool has_kafka_name = false;  // as kafka-topics.sh, whose flags and output are Kafka's
   // Set for shell completion: a command passes its syntax to it instead of printing its help.
   std::function<void(const CommandSyntax&)> on_syntax;
+  Arguments typed;  // for shell completion: the complete words after the command's name
 };
 
 [[nodiscard]] Invocation& invocation();

@@ -4,6 +4,7 @@
 #include <set>
 
 #include <base/collections.h>
+#include <client/group_deletion.h>
 #include <coordinator/group/subscription_pattern.h>
 #include <fmt/core.h>
 #include <runtime/clock.h>
@@ -214,7 +215,7 @@ Task<Answer<int>> describe(Admin& admin, const ParsedOptions& options, Names nam
 
 Task<int> remove(Admin& admin, Names names) {
   group_tool::DeletionReport report;
-  for (const std::string& name : names) report.add(name, co_await group_tool::delete_group(admin, name));
+  for (const std::string& name : names) report.add(name, co_await client::delete_group(admin, name));
   co_return report.print("consumer");
 }
 

@@ -9,7 +9,6 @@
 #include <client/requests.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
-#include <protocol/messages/delete_groups_request.h>
 #include <protocol/messages/offset_delete_request.h>
 #include <runtime/clock.h>
 
@@ -257,15 +256,6 @@ Task<Answer<PartitionOffsets>> reset_offsets(Admin& admin, const ParsedOptions& 
   if (!offsets || !options.has("execute") || offsets->empty()) co_return offsets;
   DOHLE_CO_TRY(co_await commit_offsets(admin, group, *offsets));
   co_return offsets;
-}
-
-Task<Answer<>> delete_group(Admin& admin, std::string group) {
-  protocol::DeleteGroupsRequest request{.groups_names = {group}};
-  const auto response = co_await admin.call_coordinator(
-      client::CoordinatorType::kGroup, group, std::move(request),
-      [](const auto& body) { return body.results.empty() ? std::int16_t{0} : body.results.front().error_code; });
-  if (!response) co_return std::unexpected(response.error());
-  co_return check_items(response->body.results);
 }
 
 Task<int> delete_offsets(Admin& admin, std::string group, std::vector<std::string> topic_arguments) {

@@ -65,7 +65,6 @@ void print_groups(const std::vector<ListRow>& rows, const ParsedOptions& options
                                                                             const ParsedOptions& options,
                                                                             std::string group, Partitions partitions,
                                                                             const ResetPlan& file_plan);
-[[nodiscard]] runtime::Task<client::Answer<>> delete_group(client::Admin& admin, std::string group);
 // Prints the outcome of each partition and returns the exit status. An argument is "topic" or "topic:0,1".
 [[nodiscard]] Task<int> delete_offsets(Admin& admin, std::string group, Names topic_arguments);
 

@@ -86,23 +86,30 @@ Task<Answer<Json>> group_offsets_json(Admin& admin, bool is_share, const std::st
 
 }  // namespace
 
-void print_groups_as_json(const std::vector<ListRow>& rows) {
-  print_json(Json::array_of(rows, [](const ListRow& row) {
+Json group_list_json(const std::vector<ListRow>& rows) {
+  return Json::array_of(rows, [](const ListRow& row) {
     return Json::object({{"name", row.group}, {"type", row.type}, {"state", row.state}, {"protocol", row.protocol}});
-  }));
+  });
+}
+
+void print_groups_as_json(const std::vector<ListRow>& rows) { print_json(group_list_json(rows)); }
+
+Task<Answer<Json>> describe_group_json(Admin& admin, std::string type, std::string id) {
+  DOHLE_CO_ASSIGN(const DescribedGroup group, co_await describe_group_of_type(admin, type, id));
+  if (group.state == "Dead") co_return client::failure(ErrorCode::kGroupIdNotFound, "Group " + id + " not found.");
+  DOHLE_CO_ASSIGN(Json offsets, co_await group_offsets_json(admin, type == "share", id, group));
+  co_return Json::object({{"name", id},
+                          {"state", group.state},
+                          {"assignor", group.protocol},
+                          {"members", Json::array_of(group.members, group_member_json)},
+                          {"offsets", std::move(offsets)}});
 }
 
 Task<Answer<>> describe_groups_as_json(Admin& admin, std::string type, Names groups) {
   Json out = Json::array();
   for (const std::string& id : groups) {
-    DOHLE_CO_ASSIGN(const DescribedGroup group, co_await describe_group_of_type(admin, type, id));
-    if (group.state == "Dead") co_return client::failure(ErrorCode::kGroupIdNotFound, "Group " + id + " not found.");
-    DOHLE_CO_ASSIGN(Json offsets, co_await group_offsets_json(admin, type == "share", id, group));
-    out.add(Json::object({{"name", id},
-                          {"state", group.state},
-                          {"assignor", group.protocol},
-                          {"members", Json::array_of(group.members, group_member_json)},
-                          {"offsets", std::move(offsets)}}));
+    DOHLE_CO_ASSIGN(Json group, co_await describe_group_json(admin, type, id));
+    out.add(std::move(group));
   }
   print_json(out);
   co_return Answer<>{};

@@ -9,9 +9,12 @@
 
 namespace dohle::app {
 
+[[nodiscard]] Json group_list_json(const std::vector<ListRow>& rows);
 void print_groups_as_json(const std::vector<ListRow>& rows);
 
-// Prints the state, members and offsets of each group. `type` is "consumer", "share" or "streams".
+// The state, members and offsets of a group. `type` is "consumer", "share" or "streams".
+[[nodiscard]] Task<Answer<Json>> describe_group_json(Admin& admin, std::string type, std::string id);
+// Prints them for each group.
 [[nodiscard]] Task<Answer<>> describe_groups_as_json(Admin& admin, std::string type, Names groups);
 
 }  // namespace dohle::app

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <base/collections.h>
+#include <client/group_deletion.h>
 #include <client/share_admin.h>
 #include <fmt/core.h>
 
@@ -172,7 +173,7 @@ Task<int> delete_groups(Admin& admin, Names groups, const std::vector<ListRow>& 
     } else if (row->state != "Empty") {
       done = client::failure(ErrorCode::kNonEmptyGroup, fmt::format("Share group '{}' is not EMPTY.", group));
     } else {
-      done = co_await group_tool::delete_group(admin, group);
+      done = co_await client::delete_group(admin, group);
     }
     report.add(group, done);
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <base/collections.h>
+#include <client/group_deletion.h>
 #include <fmt/core.h>
 
 #include "cli/admin_calls.h"
@@ -187,7 +188,7 @@ Task<Checked<int>> delete_groups(Admin& admin, const ParsedOptions& options, Nam
     } else if (!view->group().members.empty()) {
       done = client::failure(ErrorCode::kNonEmptyGroup, fmt::format("Streams group '{}' is not EMPTY.", group));
     } else {
-      done = co_await group_tool::delete_group(admin, group);
+      done = co_await client::delete_group(admin, group);
     }
     report.add(group, done);
     if (!done || !options.has("delete-all-internal-topics")) continue;

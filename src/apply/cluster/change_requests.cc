@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <type_traits>
 #include <utility>
 
 #include <base/collections.h>
 #include <client/admin_results.h>
+#include <client/group_deletion.h>
 #include <protocol/messages/alter_client_quotas_request.h>
 #include <protocol/messages/alter_user_scram_credentials_request.h>
 #include <protocol/messages/create_acls_request.h>
@@ -16,6 +18,9 @@
 #include <protocol/messages/delete_topics_request.h>
 #include <protocol/messages/describe_cluster_request.h>
 #include <security/digest.h>
+
+#include "cluster/replica_changes.h"
+#include "cluster/services.h"
 
 namespace dohle::apply {
 namespace {
@@ -108,7 +113,7 @@ SendTask send_actions(Admin& admin, std::vector<DeleteTopic> actions, bool valid
 
 SendTask send_actions(Admin& admin, std::vector<AlterSettings> actions, bool validate_only) {
   protocol::IncrementalAlterConfigsRequest request{.validate_only = validate_only};
-  for (const auto& [topic, changes] : actions) {
+  for (const auto& [topic, changes, retention] : actions) {
     const auto type = topic.empty() ? protocol::ConfigScope::kBroker : protocol::ConfigScope::kTopic;
     for (const auto& [key, value] : changes) add_updates(request, type, topic, {{key, value}});
   }
@@ -184,6 +189,38 @@ SendTask send_actions(Admin& admin, std::vector<AlterCredential> actions, bool v
   co_return results.in_order(to_vector(actions, [](const AlterCredential& action) { return action.credential.first; }));
 }
 
+SendTask send_actions(Admin& admin, std::vector<SetReplicas> actions, bool validate_only) {
+  if (validate_only) {
+    DOHLE_CO_ASSIGN(ChangeResults permitted, co_await check_cluster_alter(admin, actions.size()));
+    if (!permitted.front()) co_return permitted;
+  }
+  ChangeResults results;
+  for (const SetReplicas& action : actions) results.push_back(co_await set_replicas(admin, action, validate_only));
+  co_return results;
+}
+
+SendTask send_actions(Admin& admin, std::vector<SetOffsets> actions, bool validate_only) {
+  if (validate_only) co_return ChangeResults(actions.size());
+  ChangeResults results;
+  for (const SetOffsets& action : actions) {
+    results.push_back(co_await mirror::alter_group_offsets(admin, action.group, action.is_share_group, action.offsets));
+  }
+  co_return results;
+}
+
+SendTask send_actions(Admin& admin, std::vector<DeleteGroup> actions, bool validate_only) {
+  if (validate_only) co_return ChangeResults(actions.size());
+  ChangeResults results;
+  for (const DeleteGroup& action : actions) results.push_back(co_await client::delete_group(admin, action.group));
+  co_return results;
+}
+
+SendTask call_services(const Platform& platform, std::vector<CallService> actions, bool validate_only) {
+  ChangeResults results;
+  for (const CallService& action : actions) results.push_back(co_await call_service(platform, action, validate_only));
+  co_return results;
+}
+
 // An estimate of the metadata records that the controller writes for the change.
 std::size_t record_count(const Change& change) {
   constexpr std::size_t kTypical = 10;
@@ -214,10 +251,14 @@ std::vector<ChangeBatch> batch_changes(std::span<const Change> changes) {
   return batches;
 }
 
-SendTask send_changes(Admin& admin, const ChangeBatch& batch, bool validate_only) {
+SendTask send_changes(const Platform& platform, const ChangeBatch& batch, bool validate_only) {
   const auto send_all = [&]<typename Action>(const Action&) {
-    return send_actions(admin, to_vector(batch, [](const Change* change) { return std::get<Action>(change->action); }),
-                        validate_only);
+    auto actions = to_vector(batch, [](const Change* change) { return std::get<Action>(change->action); });
+    if constexpr (std::is_same_v<Action, CallService>) {
+      return call_services(platform, std::move(actions), validate_only);
+    } else {
+      return send_actions(*platform.admin, std::move(actions), validate_only);
+    }
   };
   DOHLE_CO_ASSIGN(ChangeResults results, co_await std::visit(send_all, batch.front()->action));
   if (results.size() == batch.size()) co_return results;

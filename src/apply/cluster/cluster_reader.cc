@@ -109,9 +109,11 @@ Task<Answer<>> read_cluster_resources(Admin& admin, const DeclaredState& declare
                                       ObservedState& out) {
   const auto concerns = [&](const std::string& kind) {
     const auto first = declared.locations.lower_bound(kind);
+    if (declared.edit && !declared.edit->names_of(kind).empty()) return true;
     return scope.has_any(kind) || (first != declared.locations.end() && first->first.starts_with(kind));
   };
-  if (concerns(kClusterOwner) || concerns(setting_name(kClusterOwner, ""))) {
+  const Edit edit = declared.edit.value_or(Edit{});
+  if (!declared.defaults.empty() || edit.removed_settings.contains(kClusterOwner) || concerns(kClusterOwner) || concerns(setting_name(kClusterOwner, ""))) {
     auto response = co_await mirror::describe_exact_settings(admin, ConfigResource::kBroker, {std::string()});
     DOHLE_CO_ASSIGN(auto described, while_reading("the cluster's defaults", "DESCRIBE_CONFIGS", std::move(response)));
     out.defaults = std::move(described[""].values);
@@ -119,7 +121,7 @@ Task<Answer<>> read_cluster_resources(Admin& admin, const DeclaredState& declare
   if (concerns("user:")) {
     DOHLE_CO_ASSIGN(out.credentials, while_reading("the users", "DESCRIBE", co_await mirror::list_scram_users(admin)));
   }
-  if (concerns("user:") || concerns("principal:")) {
+  if (concerns("user:") || concerns("principal:") || !declared.acls.empty() || !edit.removed_acls.empty()) {
     auto acls = while_reading("the ACLs", "DESCRIBE", co_await mirror::list_acls(admin));
     out.has_authorizer = acls || acls.error().code != ErrorCode::kSecurityDisabled;
     if (out.has_authorizer) {
@@ -127,7 +129,7 @@ Task<Answer<>> read_cluster_resources(Admin& admin, const DeclaredState& declare
     }
   }
   // These match both an owner and an entity_text().
-  if (concerns("user") || concerns("client") || concerns("ip") || scope.contains(kClusterOwner)) {
+  if (concerns("user") || concerns("client") || concerns("ip") || scope.contains(kClusterOwner) || !declared.quotas.empty() || !edit.removed_quotas.empty()) {
     DOHLE_CO_ASSIGN(out.quotas, while_reading("the quotas", "DESCRIBE_CONFIGS", co_await mirror::list_quotas(admin)));
   }
   co_return Answer<>{};

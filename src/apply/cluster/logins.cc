@@ -47,18 +47,21 @@ Caller identify_caller(const client::Properties& properties, runtime::FileSystem
   return {"User:" + user, true, Credential{user, mechanism}};
 }
 
+PropertyMap login_settings(const Credential& credential, std::string_view password) {
+  const std::string jaas =
+      fmt::format("org.apache.kafka.common.security.scram.ScramLoginModule required username={} password={};",
+                  jaas_string(credential.first), jaas_string(password));
+  return {{"sasl.mechanism", credential.second}, {"sasl.jaas.config", jaas}};
+}
+
 runtime::Task<client::Answer<PasswordCheck>> check_password(client::Cluster& cluster, Credential credential,
                                                             std::string password) {
   using enum PasswordCheck::Verdict;
-  const auto& [user, mechanism] = credential;
   client::ClientConfig config = cluster.config();
   if (config.security == nullptr || config.security->sasl == nullptr) {
     co_return PasswordCheck{kUnknown, "this listener has no SASL"};
   }
-  const std::string jaas =
-      fmt::format("org.apache.kafka.common.security.scram.ScramLoginModule required username={} password={};",
-                  jaas_string(user), jaas_string(password));
-  const PropertyMap login{{"sasl.mechanism", mechanism}, {"sasl.jaas.config", jaas}};
+  const PropertyMap login = login_settings(credential, password);
   auto sasl = security::read_sasl_client_config(security::lookup_in(login), {});
   if (!sasl) co_return PasswordCheck{kUnknown, sasl.error().message};
   auto secured = std::make_shared<client::SecurityConfig>(*config.security);

@@ -4,6 +4,7 @@
 
 #include <base/ascii.h>
 #include <base/text_encoding.h>
+#include <base/trim.h>
 #include <fmt/format.h>
 
 #include "files/resource_reader.h"
@@ -55,7 +56,20 @@ Result<> find_password(const Sources& sources, runtime::FileSystem& files, Passw
   return {};
 }
 
+Result<> read_schema_file(runtime::FileSystem& files, Subject& subject) {
+  DOHLE_ASSIGN(const std::string bytes, runtime::read_file(files, subject.file, kMaxResourceFileBytes));
+  DOHLE_ASSIGN(subject.schema, schema_text(bytes));
+  return {};
+}
+
 }  // namespace
+
+Result<std::string> schema_text(std::string_view bytes) {
+  std::string text = plain_text(bytes);
+  if (trimmed(text).empty()) return fail(Errc::kMalformed, "The schema is empty.");
+  if (valid_utf8_size(text) != text.size()) return fail(Errc::kMalformed, "The schema is not valid UTF-8.");
+  return text;
+}
 
 DeclaredState read_resource_files(const Sources& sources, runtime::FileSystem& files, Diagnostics& diagnostics) {
   std::vector<std::string> paths;
@@ -66,7 +80,7 @@ DeclaredState read_resource_files(const Sources& sources, runtime::FileSystem& f
       diagnostics.errors.push_back(listed.error().message);
     }
   }
-  ResourceReader reader(diagnostics, sources.cluster_label);
+  ResourceReader reader(diagnostics, sources.cluster_label, sources.connect_label);
   if (sources.standard_input) reader.read("<stdin>", *sources.standard_input);
   for (const std::string& path : paths) {
     if (const auto bytes = runtime::read_file(files, path, kMaxResourceFileBytes); !bytes) {
@@ -87,9 +101,14 @@ DeclaredState read_resource_files(const Sources& sources, runtime::FileSystem& f
       diagnostics.errors.push_back(fmt::format("{}: {}: {}", state.locations[owner], owner, found.error().message));
     }
   }
+  for (auto& [name, subject] : state.subjects) {
+    if (const Result<> read = subject.file.empty() ? Result<>() : read_schema_file(files, subject); !read) {
+      diagnostics.errors.push_back(located(state.locations[subject_owner(name)], read.error().message));
+    }
+  }
   // An empty checkout or a failed template must neither prune everything nor pass --check.
   if (state.locations.empty() && diagnostics.errors.empty()) {
-    diagnostics.errors.emplace_back("the files declare no topic, user, quota or cluster setting");
+    diagnostics.errors.emplace_back("the files declare no topic, user, quota, connector, schema or cluster setting");
   }
   return state;
 }

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include <apply/acl_pattern.h>
 #include <apply/resource_writer.h>
 #include <apply/scope.h>
 #include <base/check.h>
@@ -14,6 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   namespace apply = dohle::apply;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   if (const auto scope = apply::Scope::parse({std::string(text)})) (void)scope->contains(text);
+  (void)apply::parse_acl_rule(text, "User:a", dohle::security::AclPermission::kAllow);
 
   apply::Diagnostics diagnostics;
   apply::ResourceReader first(diagnostics);

@@ -8,7 +8,7 @@
 #include <base/ascii.h>
 #include <base/base64.h>
 #include <base/edit_distance.h>
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <security/ip_address.h>
 
 #include "files/vocabulary.h"
@@ -23,6 +23,7 @@ bool has_annotation(const Field& resource, std::string_view key, std::string_vie
 }  // namespace
 
 void ResourceReader::read(std::string_view file, std::string_view bytes) {
+  directory_ = file.substr(0, file.rfind('/') + 1);
   const auto done = read_yaml(bytes, [&](const YamlNode& node) { read_resource(Field(node, file, *diagnostics_)); });
   if (!done) diagnostics_->errors.push_back(fmt::format("{}:{}: {}", file, done.error().line, done.error().message));
 }
@@ -46,6 +47,8 @@ void ResourceReader::read_resource(const Field& resource) {
   static constexpr std::array kKinds{
       Kind{"KafkaTopic", kStrimziGroup, &ResourceReader::read_topic},
       Kind{"KafkaUser", kStrimziGroup, &ResourceReader::read_user},
+      Kind{"KafkaConnector", kStrimziGroup, &ResourceReader::read_connector},
+      Kind{"KafkaSchema", kDohleApiVersion, &ResourceReader::read_schema},
       Kind{"KafkaPrincipal", kDohleApiVersion, &ResourceReader::read_principal},
       Kind{"KafkaQuota", kDohleApiVersion, &ResourceReader::read_quota},
       Kind{"KafkaClusterConfig", kDohleApiVersion, &ResourceReader::read_cluster_config},
@@ -62,15 +65,16 @@ void ResourceReader::read_resource(const Field& resource) {
   if (kind == nullptr) {
     // Skipping a misspelt resource would make --prune remove what it declares.
     const auto is_similar = [&name](const Kind& known) { return edit_distance(name, known.name) <= 2; };
-    const bool is_mistake = std::ranges::any_of(kKinds, is_similar) || version == kDohleApiVersion ||
+    const bool is_mistake = (name != "KafkaConnect" && std::ranges::any_of(kKinds, is_similar)) || version == kDohleApiVersion ||
                             (version.starts_with(kStrimziGroup) && !name.starts_with("Kafka"));
     if (!is_mistake) return resource["kind"].warn(name + " is not applied");
-    return resource["kind"].reject("must be KafkaTopic, KafkaUser, KafkaPrincipal, KafkaQuota or KafkaClusterConfig");
+    return resource["kind"].reject(fmt::format("must be one of {}", fmt::join(to_vector(kKinds, &Kind::name), ", ")));
   }
   if (!version.starts_with(kind->api_prefix)) {
     return resource["apiVersion"].reject(fmt::format("of a {} must begin with {}", name, kind->api_prefix));
   }
-  if (!is_selected(resource["metadata"]["labels"]["strimzi.io/cluster"])) return;
+  const Field label = resource["metadata"]["labels"]["strimzi.io/cluster"];
+  if (!is_selected(label, name == "KafkaConnector" ? connect_ : kafka_)) return;
   resource.allow_only({"apiVersion", "kind", "metadata", "spec", "status"});
   resource["metadata"].allow_only({"name", "namespace", "labels", "annotations", "finalizers", "ownerReferences", "uid",
                                    "generation", "generateName", "resourceVersion", "creationTimestamp",
@@ -78,20 +82,20 @@ void ResourceReader::read_resource(const Field& resource) {
   (this->*kind->read)(resource);
 }
 
-bool ResourceReader::is_selected(const Field& label) {
+bool ResourceReader::is_selected(const Field& label, LabelFilter& filter) {
   const std::string cluster = label.text_or("");
   if (cluster.empty()) return true;
-  if (!selected_cluster_.empty()) {
-    if (cluster != selected_cluster_ && cluster_labels_.try_emplace(cluster, label.location()).second) {
+  if (!filter.selected.empty()) {
+    if (cluster != filter.selected && filter.seen.try_emplace(cluster, label.location()).second) {
       label.warn(fmt::format("is {}; all resources with this label are skipped", cluster));
     }
-    return cluster == selected_cluster_;
+    return cluster == filter.selected;
   }
-  if (!cluster_labels_.empty() && !cluster_labels_.contains(cluster)) {
-    const auto& [other, location] = *cluster_labels_.begin();
-    label.reject(fmt::format("is {}, but {} in {}; choose one with --strimzi-cluster", cluster, other, location));
+  if (!filter.seen.empty() && !filter.seen.contains(cluster)) {
+    const auto& [other, location] = *filter.seen.begin();
+    label.reject(fmt::format("is {}, but {} in {}; choose one with {}", cluster, other, location, filter.option));
   }
-  cluster_labels_.try_emplace(cluster, label.location());
+  filter.seen.try_emplace(cluster, label.location());
   return true;
 }
 
@@ -265,6 +269,62 @@ void ResourceReader::read_cluster_config(const Field& resource) {
   resource["spec"].allow_only({"config"});
   declare(resource["kind"], kClusterOwner);
   if (is_managed(resource, kClusterOwner)) state_.defaults = read_settings(resource["spec"]["config"], kClusterOwner);
+}
+
+void ResourceReader::read_connector(const Field& resource) {
+  const Field spec = resource["spec"];
+  spec.allow_only(
+      {"class", "tasksMax", "version", "config", "state", "pause", "autoRestart", "listOffsets", "alterOffsets"});
+  const std::string name = resource["metadata"]["name"].text();
+  if (name.empty()) return;
+  const Field label = resource["metadata"]["labels"]["strimzi.io/cluster"];
+  if (label.is_set() && !kafka_.selected.empty() && connect_.selected.empty()) {
+    label.reject("names a Connect cluster, which may belong to another Kafka cluster; choose one with --strimzi-connect");
+  }
+  declare(resource["metadata"]["name"], connector_owner(name));
+  if (!is_managed(resource, connector_owner(name))) return;
+  for (const char* unused : {"autoRestart", "listOffsets", "alterOffsets"}) {
+    if (spec[unused].is_set()) spec[unused].warn("is not applied");
+  }
+  PropertyMap settings = read_settings(spec["config"], connector_owner(name));
+  settings["name"] = name;
+  settings["connector.class"] = spec["class"].text();
+  if (spec["tasksMax"].is_set()) settings["tasks.max"] = std::to_string(spec["tasksMax"].count(INT32_MAX));
+  if (spec["version"].is_set()) settings["connector.plugin.version"] = spec["version"].text();
+  const bool is_paused = ascii_lower(spec["pause"].text_or("")) == "true";
+  Connector connector{Json::object(),
+                      std::string(spec["state"].choice(kConnectorStateTerms, is_paused ? "paused" : "running"))};
+  for (const auto& [key, value] : settings) connector.config.add(key, value);
+  state_.connectors[name] = std::move(connector);
+}
+
+void ResourceReader::read_schema(const Field& resource) {
+  const Field spec = resource["spec"];
+  spec.allow_only({"subject", "type", "schema", "file", "references", "compatibility"});
+  const Field name_field = spec["subject"].is_set() ? spec["subject"] : resource["metadata"]["name"];
+  const std::string name = name_field.text();
+  if (name.empty()) return;
+  declare(name_field, subject_owner(name));
+  if (!is_managed(resource, subject_owner(name))) return;
+  Subject& subject = state_.subjects[name];
+  if (spec["schema"].is_set()) subject.schema = spec["schema"].text();
+  if (spec["file"].is_set()) {
+    const std::string path = spec["file"].text();
+    subject.file = path.starts_with('/') ? path : directory_ + path;
+  }
+  if (spec["type"].is_set()) subject.type = spec["type"].choice(kSchemaTypeTerms);
+  subject.compatibility = ascii_upper(spec["compatibility"].text_or(""));
+  for (const Field& reference : spec["references"].items()) {
+    reference.allow_only({"name", "subject", "version"});
+    if (!reference["version"].is_set()) reference["version"].reject("is required");
+    subject.references.add(Json::object({{"name", reference["name"].text()},
+                                         {"subject", reference["subject"].text()},
+                                         {"version", reference["version"].count(INT32_MAX)}}));
+  }
+  const bool has_schema = spec["schema"].is_set() || spec["file"].is_set();
+  if (spec["schema"].is_set() && spec["file"].is_set()) spec.reject("has both schema and file");
+  if (!has_schema && subject.compatibility.empty()) spec.reject("needs schema, file or compatibility");
+  if (has_schema && name == kDefaultEntityName) spec.reject("of the defaults can have only a compatibility");
 }
 
 void ResourceReader::read_secret(const Field& resource) {

@@ -59,6 +59,16 @@ inline constexpr auto kEntityTerms = std::to_array<Term<std::string_view>>({
     {"clientId", "client-id"},
     {"ip", "ip"},
 });
+inline constexpr auto kConnectorStateTerms = std::to_array<Term<std::string_view>>({
+    {"running", "RUNNING"},
+    {"paused", "PAUSED"},
+    {"stopped", "STOPPED"},
+});
+inline constexpr auto kSchemaTypeTerms = std::to_array<Term<std::string_view>>({
+    {"avro", "AVRO"},
+    {"protobuf", "PROTOBUF"},
+    {"json", "JSON"},
+});
 // The SCRAM mechanism of each type of authentication; empty for a client certificate.
 inline constexpr auto kAuthenticationTerms = std::to_array<Term<std::string_view>>({
     {"scram-sha-512", "SCRAM-SHA-512"},

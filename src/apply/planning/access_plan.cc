@@ -9,12 +9,6 @@
 namespace dohle::apply {
 namespace {
 
-std::string acl_text(const security::Acl& acl) {
-  return fmt::format("ACL {} {} on {} {}{}{}", acl_name(acl.permission), acl_name(acl.operation),
-                     acl_name(acl.resource), acl.pattern == security::AclPattern::kPrefixed ? "prefix " : "", acl.name,
-                     acl.host == security::kWildcard ? "" : " from " + acl.host);
-}
-
 Step creation_step(const security::Acl& acl) {
   if (acl.permission == security::AclPermission::kDeny) return Step::kCreateDenials;
   const bool may_alter =
@@ -45,7 +39,8 @@ void plan_acls(Planner& planner) {
   for (const security::Acl& acl : planner.observed.acls) {
     if (planner.declared.acls.contains(acl)) continue;
     const std::string owner = principal_owner(acl.principal);
-    if (!planner.prunes(owner, acl_text(acl), planner.declared.locations.contains(owner))) continue;
+    if (!planner.edit().removed_acls.contains(acl) && !planner.prunes(owner, acl_text(acl), planner.declares(owner)))
+      continue;
     const Step step = acl.permission == security::AclPermission::kDeny ? Step::kDeleteDenials : Step::kDeleteGrants;
     planner.plan.changes.push_back({step, DeleteAcl{acl}, '-', owner, acl_text(acl)});
   }
@@ -62,20 +57,21 @@ void plan_quotas(Planner& planner) {
     const std::string owner = quota_owner(entity);
     const bool is_declared =
         planner.declared.locations.contains(entity_text(entity)) ||
-        (entity.size() == 1 && owner != kClusterOwner && planner.declared.locations.contains(owner));
-    if (planner.prunes(owner, fmt::format("quota of {}: {}={}", entity_text(entity), key, value), is_declared)) {
+        (entity.size() == 1 && owner != kClusterOwner && planner.declares(owner));
+    if (planner.edit().removed_quotas.contains(quota) ||
+        planner.prunes(owner, fmt::format("quota of {}: {}={}", entity_text(entity), key, value), is_declared)) {
       by_entity[entity][key] = std::nullopt;
     }
   }
   for (const auto& [entity, changes] : by_entity) {
-    Messages parts;
+    std::vector<ValueChange> values;
     for (const auto& [key, value] : changes) {
       const double* old = find_or_null(planner.observed.quotas, std::pair(entity, key));
-      parts.push_back(fmt::format("{} {} -> {}", key, old != nullptr ? fmt::to_string(*old) : "(none)",
-                                  value ? fmt::to_string(*value) : "(none)"));
+      values.push_back({key, old != nullptr ? std::optional(fmt::to_string(*old)) : std::nullopt,
+                        value ? std::optional(fmt::to_string(*value)) : std::nullopt});
     }
     planner.plan.changes.push_back({Step::kAlterQuotas, AlterQuotas{entity, changes}, '~', quota_owner(entity),
-                                    fmt::format("quota of {}: {}", entity_text(entity), fmt::join(parts, ", "))});
+                                    fmt::format("quota of {}: {}", entity_text(entity), values_text(values, "(none)")), "", values});
   }
 }
 
@@ -99,7 +95,10 @@ void plan_password(Planner& planner, const Credential& credential) {
   }
   Change change{mechanism == "SCRAM-SHA-256" ? Step::kSetSha256 : Step::kSetSha512,
                 AlterCredential{credential, password.value}, '+', user_owner(user), mechanism + " password"};
-  if (exists) {
+  if (exists && password.is_generated) {
+    change.sign = '~';
+    change.harm = "clients with the old password can no longer log in";
+  } else if (exists) {
     const PasswordCheck& check = planner.observed.passwords.at(credential);
     if (check.verdict == PasswordCheck::Verdict::kSame) return;
     change.sign = check.verdict == PasswordCheck::Verdict::kDifferent ? '~' : '?';
@@ -120,11 +119,12 @@ void plan_credentials(Planner& planner) {
     if (planner.declared.credentials.contains(credential)) continue;
     const std::string owner = user_owner(credential.first);
     const std::string text = credential.second + " password";
-    if (!planner.prunes(owner, text, planner.declared.locations.contains(owner))) continue;
+    if (!planner.prunes(owner, text, planner.declares(owner))) continue;
     std::string harm;
     if (!declares_any) harm = "the files declare nothing in the scope, and a password cannot be restored";
     // No API shows which user the brokers log in as.
     if (scope.has_all("user:")) harm = "the scope has all users, and brokers may log in as this one";
+    if (planner.declared.edit) harm = "its clients can no longer log in, and a password cannot be restored";
     planner.plan.changes.push_back({credential.second == "SCRAM-SHA-256" ? Step::kDeleteSha256 : Step::kDeleteSha512,
                                     AlterCredential{credential, std::nullopt}, '-', owner, text,
                                     scope.names_exactly(owner) ? "" : harm});
@@ -132,6 +132,12 @@ void plan_credentials(Planner& planner) {
 }
 
 }  // namespace
+
+std::string acl_text(const security::Acl& acl) {
+  return fmt::format("ACL {} {} on {} {}{}{}", acl_name(acl.permission), acl_name(acl.operation),
+                     acl_name(acl.resource), acl.pattern == security::AclPattern::kPrefixed ? "prefix " : "", acl.name,
+                     acl.host == security::kWildcard ? "" : " from " + acl.host);
+}
 
 void plan_access(Planner& planner) {
   plan_acls(planner);

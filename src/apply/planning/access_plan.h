@@ -7,4 +7,7 @@ namespace dohle::apply {
 
 void plan_access(Planner& planner);
 
+// "ACL ALLOW READ on TOPIC prefix shop."
+[[nodiscard]] std::string acl_text(const security::Acl& acl);
+
 }  // namespace dohle::apply

@@ -154,7 +154,7 @@ void protect_permissions(Planner& planner, const AccessModel& model, const std::
           fmt::format("the ACLs would take {} on {} {} from {}", acl_name(permission.operation),
                       acl_name(permission.resource), permission.name,
                       planner.options.caller.is_certain
-                          ? "you and lock you out; allow it in the files, or apply them as another user"
+                          ? "you and lock you out; allow it first, or make the change as another user"
                           : "a principal that may be yours, and lock you out; state yours with --principal"));
     }
   }
@@ -170,14 +170,14 @@ void protect_caller(Planner& planner, const AccessModel& model) {
   for (const Change& change : planner.plan.changes) {
     const auto* alteration = std::get_if<AlterCredential>(&change.action);
     if (alteration == nullptr || alteration->credential != caller.credential) continue;
-    planner.reject(change.owner, fmt::format("{} your own password would lock you out; apply the files as another user",
+    planner.reject(change.owner, fmt::format("{} your own password would lock you out; do it as another user",
                                              alteration->password ? "changing" : "removing"));
   }
 }
 
 void protect_brokers(Planner& planner, const AccessModel& model) {
   std::set<std::string> owners;
-  for (const Change& change : planner.plan.changes) {
+  for (Change& change : planner.plan.changes) {
     const auto* alteration = std::get_if<AlterCredential>(&change.action);
     const bool is_super_user =
         alteration != nullptr && model.is_listed_super_user("User:" + alteration->credential.first);
@@ -192,7 +192,10 @@ void protect_brokers(Planner& planner, const AccessModel& model) {
              principal_owner(acl.principal) == change.owner;
     };
     const auto* deletion = std::get_if<DeleteAcl>(&change.action);
-    if ((deletion != nullptr && is_for_brokers(deletion->acl)) || is_super_user) {
+    if (!is_super_user && (deletion == nullptr || !is_for_brokers(deletion->acl))) continue;
+    if (planner.declared.edit) {
+      change.harm = "this is a super user or has CLUSTER_ACTION, so brokers may depend on it";
+    } else {
       owners.insert(change.owner);
     }
   }
@@ -211,7 +214,9 @@ void mark_widened_access(Planner& planner, const AccessModel& model) {
     const auto* deletion = std::get_if<DeleteAcl>(&change.action);
     if (deletion == nullptr) continue;
     const security::Acl& acl = deletion->acl;
-    if (acl.permission == security::AclPermission::kDeny && !planner.declared.locations.contains(change.owner) &&
+    const bool is_owner_removed =
+        planner.declared.edit ? planner.edit().deletes(change.owner) : !planner.declared.locations.contains(change.owner);
+    if (acl.permission == security::AclPermission::kDeny && is_owner_removed &&
         model.has_grant_for_everyone(acl.resource)) {
       change.harm = "an ACL of User:* may then allow it to the removed user";
     } else if (model.may_become_open(acl)) {

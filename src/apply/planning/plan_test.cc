@@ -151,6 +151,32 @@ TEST_F(PlanTest, WarnsThatOlderKafkaIgnoresADenialOfACidrBlock) {
   EXPECT_THAT(plan().warnings, ElementsAre(HasSubstr("denies nobody")));
 }
 
+TEST_F(PlanTest, EditRemovesOnlyWhatItNames) {
+  options_.prune = {};
+  observed_.credentials = {{"ann", "SCRAM-SHA-512"}, {"bob", "SCRAM-SHA-512"}};
+  observed_.acls = {on_cluster("User:CN=ann", AclOperation::kDescribe)};
+  declared_.edit = {.owners = {{"user:ann", Edit::Intent::kDelete}}};
+  EXPECT_THAT(to_vector(plan().changes, &Change::owner), ElementsAre("user:ann"));
+  declared_.edit = {.owners = {{"user:*", Edit::Intent::kDelete}}};
+  EXPECT_THAT(plan().errors, ElementsAre(HasSubstr("does not exist")));
+}
+
+TEST_F(PlanTest, ResetCountsOnlyRecordsThatStillExist) {
+  declared_.edit = {.owners = {{"group:g", Edit::Intent::kAlter}}};
+  ObservedGroup& group = observed_.groups["g"];
+  group.offsets = {{{"t", 0}, 5}, {{"t", 1}, 90}};
+  group.logs = {{{"t", 0}, LogRange{1'000, 9'000'000, 1'201'000}}, {{"t", 1}, LogRange{0, 50, 49}}};
+  EXPECT_EQ(plan().changes.at(0).consequence.text, "skips 1.2 million unread records and reads 1 record again");
+  group.logs[{"t", 2}] = std::nullopt;
+  EXPECT_THAT(plan().errors, ElementsAre(HasSubstr("t-2 are not available")));
+}
+
+TEST_F(PlanTest, ShowsNoConnectorValueByDefault) {
+  observed_.connectors["c"].config = Json::object({{"key", "canary"}});
+  declared_.connectors["c"].config = Json::object({{"key", "canary2"}});
+  EXPECT_THAT(change_json(plan().changes.at(0)).dump(), ::testing::Not(HasSubstr("canary")));
+}
+
 TEST_F(PlanTest, ProtectsAllAdministratorsIfTheCallerIsUnknown) {
   observed_.acls = {on_cluster("User:CN=ci", AclOperation::kAlter)};
   EXPECT_THAT(plan().errors, IsEmpty());

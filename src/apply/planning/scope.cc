@@ -14,7 +14,8 @@ Result<Scope> Scope::parse(const std::vector<std::string>& patterns) {
   for (const std::string& pattern : patterns) {
     const auto has_kind = [&pattern](std::string_view kind) { return pattern.starts_with(kind) && pattern != kind; };
     const bool is_known =
-        std::ranges::any_of(kKinds, has_kind) || has_kind("config:topic:") || has_kind("config:cluster/");
+        std::ranges::any_of(kKinds, has_kind) || has_kind("config:topic:") || has_kind("config:cluster/") ||
+        has_kind("connector:") || has_kind("subject:");
     const bool is_list = pattern.contains(',') &&
                          (pattern.starts_with("topic:") || pattern.find(':', pattern.find(',')) != std::string::npos);
     if (pattern == "all" || pattern == kClusterOwner) {
@@ -23,7 +24,8 @@ Result<Scope> Scope::parse(const std::vector<std::string>& patterns) {
     } else if (!is_known || is_list || pattern.starts_with("user:User:") || pattern.find('*') < pattern.size() - 1) {
       return fail(Errc::kInvalidConfig,
                   fmt::format("Invalid --scope '{}': expected one of topic:NAME, user:NAME, principal:TYPE:NAME, "
-                              "client:ID, ip:ADDRESS, config:topic:NAME/KEY, cluster and all. A name may end with *.",
+                              "client:ID, ip:ADDRESS, config:topic:NAME/KEY, cluster, all, connector:NAME and "
+                              "subject:NAME. A name may end with *.",
                               pattern));
     } else if (pattern.ends_with('*')) {
       scope.prefixes_.push_back(pattern.substr(0, pattern.size() - 1));

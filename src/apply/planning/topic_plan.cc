@@ -77,6 +77,12 @@ mirror::SettingChanges settings_to_set(const PropertyMap& wanted, const Property
 mirror::SettingChanges settings_to_change(Planner& planner, const std::string& owner, const PropertyMap& wanted,
                                           const PropertyMap& present) {
   mirror::SettingChanges changes = settings_to_set(wanted, present);
+  if (planner.declared.edit) {
+    for (const std::string& key : find_or(planner.edit().removed_settings, owner)) {
+      if (present.contains(key)) changes[key] = std::nullopt;
+    }
+    return changes;
+  }
   for (const auto& [key, value] : present) {
     if (wanted.contains(key) || is_operational_setting(key) || value == mirror::kHiddenValue) continue;
     // With eligible leader replicas (KIP-966), the controller sets it and rejects its removal.
@@ -100,12 +106,15 @@ mirror::SettingChanges settings_to_change(Planner& planner, const std::string& o
   return changes;
 }
 
+std::vector<ValueChange> changed_settings(const mirror::SettingChanges& changes, const PropertyMap& present) {
+  return to_vector(changes, [&present](const auto& change) {
+    const std::string* old = find_or_null(present, change.first);
+    return ValueChange{change.first, old != nullptr ? std::optional(*old) : std::nullopt, change.second};
+  });
+}
+
 std::string settings_text(const mirror::SettingChanges& changes, const PropertyMap& present) {
-  const auto text_of = [&present](const auto& change) {
-    const auto& [key, value] = change;
-    return fmt::format("{} {} -> {}", key, find_or(present, key, "(default)"), value.value_or("(default)"));
-  };
-  return fmt::format("{}", fmt::join(to_vector(changes, text_of), ", "));
+  return values_text(changed_settings(changes, present), "(default)");
 }
 
 // Brokers store a dynamic setting with any name, so they do not report a misspelt one.
@@ -146,8 +155,8 @@ PropertyMap plan_defaults(Planner& planner) {
     if (harm.empty()) harm = retention_harm(old_topic, new_topic);
   }
   if (observed.topics.empty() && !observed.may_hide_topics) harm.clear();
-  planner.plan.changes.push_back({Step::kAlterDefaults, AlterSettings{"", changes}, '~', kClusterOwner,
-                                  settings_text(changes, observed.defaults), harm});
+  planner.plan.changes.push_back({Step::kAlterDefaults, AlterSettings{"", changes, after}, '~', kClusterOwner,
+                                  settings_text(changes, observed.defaults), harm, changed_settings(changes, observed.defaults)});
   return after;
 }
 
@@ -172,7 +181,29 @@ void plan_overrides(Planner& planner, const std::string& name, const PropertyMap
     harm = "turning remote.storage.enable off deletes the remote segments";
   }
   planner.plan.changes.push_back(
-      {step, AlterSettings{name, changes}, '~', owner, settings_text(changes, present), harm});
+      {step, AlterSettings{name, changes, after}, '~', owner, settings_text(changes, present), harm, changed_settings(changes, present)});
+}
+
+void plan_replicas(Planner& planner, const std::string& name) {
+  const std::string owner = topic_owner(name);
+  const Topic& wanted = planner.declared.topics.at(name);
+  const Topic& present = planner.observed.topics.at(name);
+  const std::vector<ValueChange> values{{"replicas", std::to_string(present.replicas), std::to_string(wanted.replicas)}};
+  const std::string text = values_text(values, "");
+  const auto min_isr_in = [](const PropertyMap& settings, std::int32_t default_value) {
+    return parse_number<std::int32_t>(setting_text(settings, "min.insync.replicas")).value_or(default_value);
+  };
+  const std::int32_t old_min_isr =
+      min_isr_in(present.settings, min_isr_in(planner.observed.broker.value_or(PropertyMap{}), 1));
+  const std::int32_t min_isr = min_isr_in(wanted.settings, old_min_isr);
+  const bool is_lower = wanted.replicas < present.replicas;
+  if (is_lower && min_isr > wanted.replicas) {
+    planner.reject(owner, fmt::format("{}: lower min.insync.replicas={} too", text, min_isr));
+  } else if (!is_lower && min_isr > std::max(old_min_isr, present.replicas)) {
+    planner.reject(owner, text + ": writes would fail until the copies are complete; raise min.insync.replicas later");
+  }
+  planner.plan.changes.push_back({Step::kSetReplicas, SetReplicas{name, wanted.replicas}, '~', owner, text,
+                                  is_lower ? "each record has fewer copies" : "", values});
 }
 
 void plan_existing_topic(Planner& planner, const std::string& name, const PropertyMap& inherited) {
@@ -192,24 +223,23 @@ void plan_existing_topic(Planner& planner, const std::string& name, const Proper
     }
     return;
   }
-  if (has_other_replicas) {
-    planner.reject(owner, replicas() + ": change the replication factor with kafka-reassign-partitions.sh first");
-  }
+  if (has_other_replicas) plan_replicas(planner, name);
   if (wanted.partitions > present.partitions) {
     planner.plan.changes.push_back({Step::kAddPartitions, AddPartitions{name, wanted.partitions}, '~', owner,
-                                    partitions(), "keys move to other partitions"});
+                                    partitions(), "keys move to other partitions",
+ {{"partitions", std::to_string(present.partitions), std::to_string(wanted.partitions)}}});
   } else if (has_other_partitions) {
     planner.reject(owner, partitions() + ": the number of partitions cannot be reduced");
   }
   plan_overrides(planner, name, inherited);
 }
 
-std::string creation_text(const Topic& topic) {
-  Messages parts;
-  if (topic.partitions != kUnspecified) parts.push_back(fmt::format("partitions={}", topic.partitions));
-  if (topic.replicas != kUnspecified) parts.push_back(fmt::format("replicas={}", topic.replicas));
-  for (const auto& [key, value] : topic.settings) parts.push_back(fmt::format("{}={}", key, value));
-  return parts.empty() ? "create" : fmt::format("create with {}", fmt::join(parts, ", "));
+Change topic_creation(const std::string& name, const Topic& topic) {
+  std::vector<ValueChange> values;
+  if (topic.partitions != kUnspecified) values.push_back({"partitions", {}, std::to_string(topic.partitions)});
+  if (topic.replicas != kUnspecified) values.push_back({"replicas", {}, std::to_string(topic.replicas)});
+  for (const auto& [key, value] : topic.settings) values.push_back({key, {}, value});
+  return {Step::kCreateTopics, CreateTopic{name, topic}, '+', topic_owner(name), creation_text(values), "", values};
 }
 
 }  // namespace
@@ -228,8 +258,7 @@ void plan_topics_and_defaults(Planner& planner) {
     if (const auto [other, is_new] = new_names.try_emplace(normalized, name); !is_new) {
       planner.reject(topic_owner(name), "Kafka treats . and _ alike, so the name collides with " + other->second);
     }
-    planner.plan.changes.push_back(
-        {Step::kCreateTopics, CreateTopic{name, topic}, '+', topic_owner(name), creation_text(topic)});
+    planner.plan.changes.push_back(topic_creation(name, topic));
   }
   for (const auto& [name, topic] : planner.observed.topics) {
     if (planner.declared.topics.contains(name) || !planner.prunes(topic_owner(name), "", false)) continue;

@@ -10,7 +10,7 @@ AUTHORIZER = {'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.Sta
 
 
 def resource(kind, name, spec):
-    version = 'kafka.strimzi.io/v1beta2' if kind in ('KafkaTopic', 'KafkaUser') else 'dohle/v1'
+    version = 'kafka.strimzi.io/v1beta2' if kind in ('KafkaTopic', 'KafkaUser', 'KafkaConnector') else 'dohle/v1'
     return {'apiVersion': version, 'kind': kind, 'metadata': {'name': name}, 'spec': spec}
 
 

@@ -40,6 +40,17 @@ def test_password_is_unknown_without_scram(dohle_broker):
     assert 'no authorizer' in apply(dohle_broker, [user('ann', acls=[acl('topic', 'a', 'Read')])], status=1)
 
 
+def test_check_fails_while_a_retired_password_works(cluster):
+    rights = [acl('topic', 'orders', 'Write')]
+    apply(cluster, [user('shop', 'leaked', rights)])
+    with_certificate = [user('shop', acls=rights, mechanisms='tls-external')]
+    apply(cluster, with_certificate)
+    assert '! user:shop: SCRAM-SHA-512 password' in apply(cluster, with_certificate, '--check', status=2)
+    apply(cluster, with_certificate, '--prune', '--scope=user:shop')
+    apply(cluster, with_certificate, '--check')
+    assert '! user:CN=shop: ACL' in apply(cluster, [user('shop', 'new', rights)])
+
+
 def test_invalid_resource_stops_all_changes(cluster):
     for invalid in (
         topic('b', config={'retention.mss': 1}),

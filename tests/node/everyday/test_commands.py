@@ -123,7 +123,7 @@ def test_schemas(terminal):
     terminal.run('dohle schemas register 주문/a -', '\ufeff"long"\r\n')
     assert 'not compatible' in terminal.failure('dohle schemas check 주문/a -', '"int"')
     assert 'Nothing was compared' in terminal.failure('dohle schemas check 주문/b -', '"int"')
-    assert '409' in terminal.failure('dohle schemas register 주문/a -', '"int"')
+    assert 'not compatible' in terminal.failure('dohle schemas register 주문/a -', '"int"')
     assert terminal.run('dohle schemas compatibility 주문/a --set forward') == 'FORWARD\n'
     for action in ('check', 'register'):
         terminal.run(f'dohle schemas {action} 주문/a -', '"int"')
@@ -131,9 +131,11 @@ def test_schemas(terminal):
     assert 'version 2 is still the latest' in terminal.failure('dohle schemas register 주문/a -', '"long"')
     assert terminal.run('dohle schemas show 주문/a; dohle schemas show 주문/a 1') == '"int"\n"long"\n'
     terminal.failure('dohle schemas delete 주문/a ""')
-    terminal.run('dohle schemas delete 주문/a 1')
+    assert 'drops 1 of 2 versions' in terminal.failure('dohle schemas delete 주문/a 1')
+    terminal.failure('dohle schemas delete 주문/a 1 --permanent --yes')
+    terminal.run('dohle schemas delete 주문/a 1 --yes && dohle schemas delete 주문/a 1 --permanent --yes')
     assert terminal.json('dohle schemas versions 주문/a') == [2]
-    terminal.run('dohle schemas delete 주문/a')
+    terminal.run('dohle schemas delete 주문/a --yes')
     assert '주문/a' not in terminal.json('dohle schemas')
 
 
@@ -232,7 +234,8 @@ def test_description_does_not_wait_for_a_deleted_topic(terminal, subscribed_topi
 
 def test_each_command_completes_the_options_of_its_help(terminal):
     commands = terminal.run("dohle completion -- ''").split()
-    assert sorted(commands) == sorted(re.findall(r'^  (\S+)', terminal.run('dohle --help'), re.MULTILINE))
+    pages = terminal.run('dohle --help && dohle help kafka')
+    assert sorted(commands) == sorted(re.findall(r'^  (\S+)', pages, re.MULTILINE))
     for command in commands:
         verbs = terminal.attempt(f"dohle completion -- {command} '' | grep -v '^-'").stdout.split()
         offered = {
@@ -269,6 +272,7 @@ def test_tab_in_a_shell(platform, terminal, shell):
         f'consume {shell}': f'{shell}-orders',
         f'topics --bootstrap-server {platform.bootstrap_servers} --topic={shell}': f'--topic={shell}-orders',
         f'consumer-groups --group {shell}:': f'{shell}:a $(b)',
+        f'topics delete other {shell}': f'{shell}-orders',
         'profile use ': 'prod',
         'status --command-config cli': 'client.properties',
     }

@@ -46,13 +46,13 @@ SEQUENCES = {
         {
             'dev': documented('GETTING-STARTED', 'dohle.sh dev', 'Connect: ', is_server=True),
             'profile': documented('GETTING-STARTED', 'profile add', 'current profile is dev'),
-            'create': documented('GETTING-STARTED', '--create', 'Created topic'),
-            'describe': documented('GETTING-STARTED', '--describe --topic', 'PartitionCount: 3'),
+            'create': documented('GETTING-STARTED', 'topics create', 'topic:orders: create'),
+            'describe': documented('GETTING-STARTED', 'topics show', 'partition_count: 3'),
             'produce': documented('GETTING-STARTED', 'printf'),
             'consume': documented('GETTING-STARTED', 'consume orders --verbose', 'anna\ttwo apples'),
             'join': documented('GETTING-STARTED', '--group shop --from-beginning', 'total of 2 messages'),
-            'lag': documented('GETTING-STARTED', '--describe --group', 'shop +orders'),
-            'reset': documented('GETTING-STARTED', '--reset-offsets', 'shop +orders +0 +0'),
+            'lag': documented('GETTING-STARTED', 'groups show', 'orders +0 '),
+            'reset': documented('GETTING-STARTED', 'groups reset', 'reads [23] records again'),
         },
         {
             'omit dev': Waits('create', NO_BROKER),
@@ -69,7 +69,7 @@ SEQUENCES = {
         {
             'dev': documented('GETTING-STARTED', 'dohle.sh dev', 'Connect: ', is_server=True),
             'profile': documented('GETTING-STARTED', 'profile add', 'current profile is dev'),
-            'connector': documented('GETTING-STARTED', 'connectors create', 'Created the connector'),
+            'connector': documented('GETTING-STARTED', 'connectors create', 'connector:users: create'),
             'consume': documented('GETTING-STARTED', 'consume users', 'userid'),
         },
         {
@@ -77,7 +77,7 @@ SEQUENCES = {
             'omit profile': Fails('connector', 'dohle profile add'),
             'repeat dev': Fails('dev', IN_USE),
             'omit connector': Waits('consume'),
-            'repeat connector': Fails('connector', 'connector users already'),
+            'repeat connector': Fails('connector', 'connector:users: it already'),
         },
     ),
     'connect': (

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include <apply/plan.h>
 #include <client/cluster.h>
@@ -10,6 +11,9 @@ namespace dohle::apply {
 
 // From the client's settings. Blocks while it reads a JAAS file.
 [[nodiscard]] Caller identify_caller(const client::Properties& properties, runtime::FileSystem& files);
+
+// The SASL settings of a Java client.
+[[nodiscard]] PropertyMap login_settings(const Credential& credential, std::string_view password);
 
 // Logs in as the user, on the listener of `cluster`. Brokers log a different password as a failed login.
 [[nodiscard]] runtime::Task<client::Answer<PasswordCheck>> check_password(client::Cluster& cluster,

@@ -14,6 +14,7 @@ namespace dohle::apply {
 class Scope {
  public:
   // Each pattern is "all", an owner or a setting_name() of state.h, or a prefix of one with a final *.
+  // "all" does not include connectors and subjects.
   [[nodiscard]] static Result<Scope> parse(const std::vector<std::string>& patterns);
 
   // A topic that begins with _ needs a pattern that has the _. A pattern for user:NAME also matches user:CN=NAME.

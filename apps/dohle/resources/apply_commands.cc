@@ -1,24 +1,24 @@
-#include "dohle/apply_commands.h"
-
+// dohle apply and dohle export: their options and output.
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <cstdlib>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include <apply/cluster_reader.h>
-#include <apply/logins.h>
 #include <apply/reconcile.h>
 #include <apply/resource_files.h>
 #include <apply/resource_writer.h>
 #include <base/log.h>
-#include <broker/config/setting.h>
 #include <fmt/format.h>
 #include <runtime/live/system.h>
 
-#include "tools/cli/tool.h"
+#include "dohle/command.h"
+#include "dohle/everyday/connection.h"
+#include "dohle/resources/plans.h"
 
 namespace dohle::app {
 namespace {
@@ -27,11 +27,13 @@ enum ApplyExit : std::uint8_t { kApplyOk, kApplyRejected, kApplyDiffers, kApplyU
 
 OptionParser apply_parser() {
   return {
-      "Makes a cluster's topics, users, ACLs, quotas and dynamic defaults match YAML files with Strimzi's KafkaTopic "
-      "and KafkaUser resources. Exits with 1 if the files or a change are rejected, and 4 if the cluster is "
+      "Makes a cluster's topics, users, ACLs, quotas, dynamic defaults, schemas and connectors match YAML files with "
+      "Strimzi's resources. Exits with 1 if the files or a change are rejected, and 4 if the cluster is "
       "unavailable.",
       {{"bootstrap-server", Takes::kText, "host:port,...", "REQUIRED: The brokers to connect to."},
        {"command-config", Takes::kText, "file", "Properties file for the admin client."},
+       {"registry", Takes::kText, "URL", "The Schema Registry, for schemas."},
+       {"connect", Takes::kText, "URL", "The Connect workers, for connectors."},
        {"file", Takes::kTexts, "path", "REQUIRED: Files, directories, or - for standard input. Short form: -f.", true},
        {"dry-run", Takes::kNothing, "", "Show and validate the changes without making them."},
        {"check", Takes::kNothing, "",
@@ -39,7 +41,7 @@ OptionParser apply_parser() {
        {"prune", Takes::kNothing, "", "Remove what is in --scope and not in the files."},
        {"scope", Takes::kTexts, "pattern",
         "What --prune may remove: topic:NAME, user:NAME, principal:TYPE:NAME, client:ID, ip:ADDRESS, "
-        "config:topic:NAME/KEY, cluster or all. A name may end with *.",
+        "config:topic:NAME/KEY, cluster, all of those, connector:NAME or subject:NAME. A name may end with *.",
         true},
        {"allow-destructive", Takes::kNothing, "",
         "Allow changes that delete records or move keys, such as a deleted topic, shorter retention or more "
@@ -47,9 +49,10 @@ OptionParser apply_parser() {
        {"secrets", Takes::kText, "directory",
         "Has each password in the file SECRET/KEY, by default USER/password. The variable DOHLE_SECRET_<SECRET>_<KEY> "
         "overrides it."},
-       {"keep-passwords", Takes::kNothing, "", "Neither compare nor change the passwords of existing users."},
-       {"principal", Takes::kText, "User:name", "Your principal, if you log in with a certificate, ticket or token."},
-       {"strimzi-cluster", Takes::kText, "name", "Skip resources with another label strimzi.io/cluster."}}};
+       {"keep-passwords", Takes::kNothing, "", "Neither compare nor change the passwords of existing users and connectors."},
+       principal_option(),
+       {"strimzi-cluster", Takes::kText, "name", "Skip resources with another label strimzi.io/cluster."},
+       {"strimzi-connect", Takes::kText, "name", "The same for connectors, whose label names a Connect cluster."}}};
 }
 
 OptionParser export_parser() {
@@ -60,25 +63,9 @@ OptionParser export_parser() {
            {"scope", Takes::kTexts, "pattern", "Export only these, as for `dohle apply`.", true}}};
 }
 
-// Names come from files and from other users of the cluster, and must not control the terminal.
-void print_apply_line(std::FILE* stream, std::string line) {
-  std::ranges::replace_if(line, [](unsigned char c) { return c < ' ' || c == 0x7F; }, '?');
-  fmt::print(stream, "{}\n", line);
-  std::fflush(stream);
-}
-
-void print_change(const apply::Change& change) {
-  print_apply_line(stdout, fmt::format("{} {}: {}{}", change.sign, change.owner, change.text,
-                                       change.harm.empty() ? "" : fmt::format(" (destructive: {})", change.harm)));
-}
-
-void print_diagnostics(std::string_view level, const apply::Messages& messages) {
-  for (const std::string& message : messages) print_apply_line(stderr, fmt::format("{}: {}", level, message));
-}
-
 int reject_apply(const apply::Messages& errors) {
   print_diagnostics("Error", errors);
-  print_apply_line(stderr, "Nothing was changed.");
+  print_plain_line(stderr, "Nothing was changed.");
   return kApplyRejected;
 }
 
@@ -89,7 +76,7 @@ int report_cluster_error(const client::KafkaError& error) {
 
 void print_kept(const apply::Plan& plan) {
   for (const std::string& text : plan.kept) {
-    print_apply_line(stdout, fmt::format("! {} is not in the files; removing it needs --prune and --scope", text));
+    print_plain_line(stdout, fmt::format("! {} is not in the files; removing it needs --prune and --scope", text));
   }
 }
 
@@ -108,45 +95,58 @@ int report_differences(const apply::Plan& plan) {
   }
   std::puts(plan.changes.empty()
                 ? "No differences."
-                : "Unknown, because passwords cannot be compared. Use a listener with SCRAM, or --keep-passwords.");
+                : "Unknown, because passwords cannot be compared. Use a listener with SCRAM and config providers, or --keep-passwords.");
   return plan.changes.empty() ? kApplyOk : kApplyUnknown;
 }
 
-Task<int> apply_state(Admin& admin, const ParsedOptions& options, const apply::DeclaredState& declared,
+Task<int> apply_state(const apply::Platform& platform, const ParsedOptions& options, const apply::DeclaredState& declared,
                       const apply::PlanOptions& plan_options) {
-  auto plan = co_await apply::prepare(admin, declared, plan_options);
+  auto plan = co_await apply::prepare(platform, declared, plan_options);
   if (!plan) co_return report_cluster_error(plan.error());
   print_diagnostics("Warning", plan->warnings);
   if (options.has("check")) co_return report_differences(*plan);
 
-  const auto rejections = co_await apply::validate(admin, declared, *plan);
+  const auto rejections = co_await apply::validate(platform, declared, *plan);
   if (!rejections) co_return report_cluster_error(rejections.error());
   plan->errors.insert(plan->errors.end(), rejections->begin(), rejections->end());
   for (const apply::Change& change : plan->changes) {
     if (change.harm.empty() || options.has("allow-destructive")) continue;
     plan->errors.push_back(apply::describe_problem(declared, change, change.harm + "; this needs --allow-destructive"));
+    if (!options.has("dry-run") && !change.consequence.text.empty())
+      print_plain_line(stderr, fmt::format("{}: this {}", change.owner, change.consequence.text));
   }
   const bool is_dry_run = options.has("dry-run");
   if (is_dry_run) std::ranges::for_each(plan->changes, print_change);
   if (!plan->errors.empty()) co_return reject_apply(plan->errors);
   if (!is_dry_run) {
-    if (const Answer<> done = co_await apply::execute(admin, declared, plan_options, *plan, print_change); !done) {
-      print_apply_line(stderr, "The run is incomplete, and can be repeated.");
+    if (const Answer<> done = co_await apply::execute(platform, declared, plan_options, *plan, print_change); !done) {
+      print_plain_line(stderr, "The run is incomplete, and can be repeated.");
       co_return report_cluster_error(done.error());
     }
   }
   print_kept(*plan);
   const std::size_t count = certain_changes(*plan);
   fmt::print("{} {} change{} to cluster {}{}.\n", is_dry_run ? "Would make" : "Made", count, count == 1 ? "" : "s",
-             admin.cluster().metadata().cluster_id,
+             platform.admin->cluster().metadata().cluster_id,
              count < plan->changes.size() ? ", and set the passwords marked with ?" : "");
   co_return kApplyOk;
+}
+
+Task<int> apply_to_servers(Admin& admin, const console::ServiceConfig& registry, const console::ServiceConfig& connect,
+                           std::function<Task<int>(const apply::Platform&)> work) {
+  RestApi registry_api(registry, admin.cluster().shard().files());
+  RestApi connect_api(connect, admin.cluster().shard().files());
+  apply::Platform platform{.admin = &admin};
+  if (!registry.urls.empty()) platform.registry = rest_call(registry_api);
+  if (!connect.urls.empty()) platform.connect = rest_call(connect_api);
+  co_return co_await work(platform);
 }
 
 Checked<apply::Sources> apply_sources(const ParsedOptions& options) {
   apply::Sources sources{.paths = options.all("file"),
                          .secrets_directory = options.text("secrets", ""),
                          .cluster_label = options.text("strimzi-cluster", ""),
+                         .connect_label = options.text("strimzi-connect", ""),
                          .environment = [](const std::string& name) { return std::getenv(name.c_str()); }};
   if (std::erase(sources.paths, "-") == 0) return sources;
   std::string& text = sources.standard_input.emplace();
@@ -168,21 +168,12 @@ Checked<int> apply_files(const ParsedOptions& options) {
     return complain("--prune and --scope must be used together, as in --prune --scope 'topic:shop.*' 'user:shop-*'.");
   }
   DOHLE_ASSIGN(const auto properties, admin_properties(options));
-  const auto files = runtime::make_system_files();
-  apply::PlanOptions plan_options{.keeps_passwords = options.has("keep-passwords"),
-                                  .caller = apply::identify_caller(properties, *files)};
+  DOHLE_ASSIGN(apply::PlanOptions plan_options, plan_options_for(options, properties));
+  plan_options.keeps_passwords = options.has("keep-passwords");
   DOHLE_ASSIGN(plan_options.prune, apply::Scope::parse(options.all("scope")));
-  if (const auto principal = options.text("principal")) {
-    apply::Caller& caller = plan_options.caller;
-    if (!principal->contains(':')) return complain("--principal must have the form User:name.");
-    if (caller.is_certain && caller.principal != *principal)
-      return complain("--principal differs from your login, " + caller.principal);
-    caller.principal = *principal;
-    caller.is_certain = true;
-  }
-  for (const auto& setting : broker::config::settings(broker::config::Table::kServer)) {
-    if (!setting.sensitive()) plan_options.unlisted_broker_settings.emplace(setting.name);
-  }
+  DOHLE_ASSIGN(const auto registry, service_config(kRegistryService, options));
+  DOHLE_ASSIGN(const auto connect, service_config(kConnectService, options));
+  const auto files = runtime::make_system_files();
   DOHLE_ASSIGN(const apply::Sources sources, apply_sources(options));
   apply::Diagnostics diagnostics;
   const apply::DeclaredState declared = apply::read_resource_files(sources, *files, diagnostics);
@@ -191,7 +182,9 @@ Checked<int> apply_files(const ParsedOptions& options) {
   return with_admin(properties, [&](Admin& admin) {
     // The client would log each changed password as a failed login.
     log::set_level("client", log::Level::kOff);
-    return apply_state(admin, options, declared, plan_options);
+    return apply_to_servers(admin, registry, connect, [&](const apply::Platform& platform) {
+      return apply_state(platform, options, declared, plan_options);
+    });
   });
 }
 

@@ -13,31 +13,11 @@
 #include <fmt/core.h>
 
 #include "dohle/command.h"
-#include "dohle/everyday/connection.h"
+#include "dohle/resources/noun.h"
 #include "tools/cli/table.h"
 
 namespace dohle::app {
 namespace {
-
-OptionParser connectors_parser() {
-  OptionParser parser("Manages the connectors of a Connect cluster.",
-                      {{"file", Takes::kText, "FILE", "All settings, as JSON or properties; - is standard input."},
-                       {"unset", Takes::kText, "KEY", "Remove a setting. May be repeated.", true},
-                       {"failed", Takes::kNothing, "", "Restart only what has failed."},
-                       {"json", Takes::kNothing, "", "Print JSON."}},
-                      connection_options({"connect"}));
-  return parser.with_forms("connectors",
-                           {{"list", "", "List the connectors and their states.", {"json"}},
-                            {"plugins", "", "List the connector classes.", {"json"}},
-                            {"show", "CONNECTOR", "Show its tasks and settings, without secrets.", {"json"}},
-                            {"create", "NAME [KEY=VALUE...]", "Create a connector.", {"file"}},
-                            {"set", "CONNECTOR [KEY=VALUE...]", "Change settings.", {"file", "unset"}},
-                            {"pause", "CONNECTOR", "Pause its tasks."},
-                            {"stop", "CONNECTOR", "Shut its tasks down."},
-                            {"resume", "CONNECTOR", "Continue after pause or stop."},
-                            {"restart", "CONNECTOR", "Restart it and its tasks.", {"failed"}},
-                            {"delete", "CONNECTOR", "Delete it; its offsets stay."}});
-}
 
 // Dohle's workers also report whether a running task makes progress.
 std::string task_state_text(const Json& task) {
@@ -46,8 +26,8 @@ std::string task_state_text(const Json& task) {
   return state == "RUNNING" && health != "HEALTHY" ? fmt::format("RUNNING ({})", health) : state;
 }
 
-Task<Checked<>> list_connectors(RestApi& api, bool as_json) {
-  DOHLE_CO_ASSIGN(const Json response, co_await api.call("GET", "/connectors?expand=status"));
+Task<Checked<>> list_connectors(const VerbCall& call) {
+  DOHLE_CO_ASSIGN(const Json response, co_await call.api->call("GET", "/connectors?expand=status"));
   const Json statuses =
       Json::array_of(sorted(response).members(), [](const auto& entry) { return entry.value.member("status"); });
   TextTable table({growing("NAME", 4), growing("TYPE", 4), growing("STATE", 5), {"TASKS"}}, "  ");
@@ -59,15 +39,15 @@ Task<Checked<>> list_connectors(RestApi& api, bool as_json) {
     table.add(status.text_of("name"), status.text_of("type"), status.member("connector").text_of("state"),
               tasks.empty() ? "none" : tasks);
   }
-  fmt::print("{}\n", console::printable_lines(as_json ? console::with_hidden_secrets(statuses).dump() : table.text()));
+  call.print(console::with_hidden_secrets(statuses), table.text());
   co_return Checked<>{};
 }
 
-Task<Checked<>> list_connector_plugins(RestApi& api, bool as_json) {
-  DOHLE_CO_ASSIGN(const Json plugins, co_await api.call("GET", "/connector-plugins"));
+Task<Checked<>> list_connector_plugins(const VerbCall& call) {
+  DOHLE_CO_ASSIGN(const Json plugins, co_await call.api->call("GET", "/connector-plugins"));
   TextTable table({growing("TYPE", 4), {"CLASS"}}, "  ");
   for (const Json& plugin : plugins.items()) table.add(plugin.text_of("type"), plugin.text_of("class"));
-  fmt::print("{}\n", console::printable_lines(as_json ? plugins.dump() : table.text()));
+  call.print(plugins, table.text());
   co_return Checked<>{};
 }
 
@@ -81,16 +61,17 @@ std::string instance_text(const std::string& title, const Json& instance) {
   return out;
 }
 
-Task<Checked<>> show_connector(RestApi& api, std::string path, bool as_json) {
-  DOHLE_CO_ASSIGN(Json status, co_await api.call("GET", path + "/status"));
-  DOHLE_CO_ASSIGN(const Json config, co_await api.call("GET", path + "/config"));
+Task<Checked<>> show_connector(const VerbCall& call) {
+  const std::string path = apply::connector_path(call.operand());
+  DOHLE_CO_ASSIGN(Json status, co_await call.api->call("GET", path + "/status"));
+  DOHLE_CO_ASSIGN(const Json config, co_await call.api->call("GET", path + "/config"));
   const Json shown = console::with_hidden_secrets(status.add("config", sorted(config)));
   std::string text = instance_text("Connector", shown.member("connector"));
   for (const Json& task : shown.member("tasks").items())
     text += instance_text(fmt::format("Task {}", task.integer_of("id", 0)), task);
   for (const auto& [key, value] : shown.member("config").members())
     text += "\n" + console::printable(fmt::format("{}={}", key, value.as_string()));
-  fmt::print("{}\n", console::printable_lines(as_json ? shown.dump() : text));
+  call.print(shown, text);
   co_return Checked<>{};
 }
 
@@ -130,45 +111,53 @@ Checked<Json> edited_connector_config(const Json& stored, const ParsedOptions& o
   return console::resolve_masks(config, stored);
 }
 
-Task<Checked<>> change_connector(RestApi& api, std::string path, const ParsedOptions& options) {
-  const std::string& verb = options.verb();
-  const std::string& name = options.operands().front();
-  if (verb == "create") {
-    DOHLE_CO_ASSIGN(Json config, edited_connector_config({}, options));
-    DOHLE_CO_TRY(
-        co_await api.call("POST", "/connectors", Json::object({{"name", name}, {"config", std::move(config)}})));
-    fmt::print("Created the connector {}.\n", name);
-  } else if (verb == "set") {
-    DOHLE_CO_ASSIGN(const Json stored, co_await api.call("GET", path + "/config"));
-    DOHLE_CO_ASSIGN(Json config, edited_connector_config(stored, options));
-    DOHLE_CO_TRY(co_await api.call("PUT", path + "/config", std::move(config)));
-    fmt::print("Changed the connector {}.\n", name);
-  } else if (verb == "delete") {
-    DOHLE_CO_TRY(co_await api.call("DELETE", path));
-    fmt::print("Deleted the connector {}.\n", name);
-  } else {
-    const bool restarts = verb == "restart";
-    const std::string query = restarts ? fmt::format("?includeTasks=true&onlyFailed={}", options.has("failed")) : "";
-    DOHLE_CO_TRY(co_await api.call(restarts ? "POST" : "PUT", fmt::format("{}/{}{}", path, verb, query)));
-    fmt::print("Asked the connector {} to {}.\n", name, verb);
+Task<Checked<>> put_connector(const VerbCall& call) {
+  const std::string& name = call.operand();
+  const bool is_new = call.options.verb() == "create";
+  Json stored;
+  if (!is_new) {
+    DOHLE_CO_ASSIGN(stored, co_await call.api->call("GET", apply::connector_path(name) + "/config"));
   }
-  co_return Checked<>{};
+  auto declared = edit_of({name}, apply::connector_owner, is_new ? Intent::kCreate : Intent::kAlter);
+  DOHLE_CO_ASSIGN(declared.connectors[name].config, edited_connector_config(stored, call.options));
+  co_return co_await change(call, std::move(declared));
 }
 
-Task<Checked<>> manage_connectors(RestApi& api, const ParsedOptions& options) {
-  if (options.verb() == "list") return list_connectors(api, options.has("json"));
-  if (options.verb() == "plugins") return list_connector_plugins(api, options.has("json"));
-  const std::string path = "/connectors/" + http::encode_percent(options.operands().front());
-  return options.verb() == "show" ? show_connector(api, path, options.has("json"))
-                                  : change_connector(api, path, options);
+Task<Checked<>> delete_connectors(const VerbCall& call) {
+  return change(call, edit_of(call.options.operands(), apply::connector_owner, Intent::kDelete));
+}
+
+Task<Checked<>> control_connector(const VerbCall& call) {
+  const std::string& verb = call.options.verb();
+  const bool restarts = verb == "restart";
+  const std::string query = restarts ? fmt::format("?includeTasks=true&onlyFailed={}", call.options.has("failed")) : "";
+  const std::string target = fmt::format("{}/{}{}", apply::connector_path(call.operand()), verb, query);
+  DOHLE_CO_TRY(co_await call.api->call(restarts ? "POST" : "PUT", target));
+  call.print(Json::object({{"name", call.operand()}, {"requested", verb}}),
+             fmt::format("Asked the connector {} to {}.", call.operand(), verb));
+  co_return Checked<>{};
 }
 
 }  // namespace
 
-int run_connectors(const Arguments& arguments) {
-  return run_dohle_tool(connectors_parser(), arguments, [](const ParsedOptions& options) {
-    return run_with_api(kConnectService, options, [&options](RestApi& api) { return manage_connectors(api, options); });
-  });
+int manage_connectors(const Arguments& arguments) {
+  return run_noun(
+      {.about = "Manages the connectors of a Connect cluster.",
+       .options = {{"file", Takes::kText, "FILE", "All settings, as JSON or properties; - is standard input."},
+                   unset_option(),
+                   {"failed", Takes::kNothing, "", "Restart only what has failed."}},
+       .verbs = {{{"list", "", "List the connectors and their states."}, list_connectors},
+                 {{"plugins", "", "List the connector classes."}, list_connector_plugins},
+                 {{"show", "CONNECTOR", "Show its tasks and settings, without secrets."}, show_connector},
+                 {{"create", "NAME [KEY=VALUE...]", "Create a connector.", {"file"}}, put_connector, kPlanned},
+                 {{"set", "CONNECTOR [KEY=VALUE...]", "Change settings.", {"file", "unset"}}, put_connector, kPlanned},
+                 {{"pause", "CONNECTOR", "Pause its tasks."}, control_connector},
+                 {{"stop", "CONNECTOR", "Shut its tasks down."}, control_connector},
+                 {{"resume", "CONNECTOR", "Continue after pause or stop."}, control_connector},
+                 {{"restart", "CONNECTOR", "Restart it and its tasks.", {"failed"}}, control_connector},
+                 {{"delete", "CONNECTOR...", "Delete connectors; their offsets stay."}, delete_connectors, kPlanned}},
+       .service = &kConnectService},
+      arguments);
 }
 
 }  // namespace dohle::app
