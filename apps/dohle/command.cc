@@ -74,7 +74,8 @@ void print_help(std::span<const Command> commands, HelpPage page, std::FILE* to)
     if ((group < kTopics) != is_main) continue;
     std::string lines;
     for (const Command& command : commands) {
-      if (command.group == group) lines += fmt::format("  {:{}} {}\n", command.name, is_main ? 20 : 28, command.summary);
+      if (command.group == group)
+        lines += fmt::format("  {:{}} {}\n", command.name, is_main ? 20 : 28, command.summary);
     }
     if (!lines.empty()) std::fprintf(to, "\n%s:\n%s", title, lines.c_str());
   }

@@ -96,7 +96,8 @@ Task<Answer<Json>> RestApi::call(std::string method, std::string target, Json bo
   const Result<Json> json = response.body.empty() ? Json() : parse_json(response.body);
   if (response.status / 100 == 2) {
     if (json) co_return *json;
-    co_return client::failure(ErrorCode::kInvalidRequest, "The response is not JSON; check the URL: " + json.error().message);
+    co_return client::failure(ErrorCode::kInvalidRequest,
+                              "The response is not JSON; check the URL: " + json.error().message);
   }
   const std::string message = json.value_or(Json()).text_of("message", "The request failed");
   const std::map<int, ErrorCode> codes{{404, ErrorCode::kResourceNotFound}, {503, ErrorCode::kNetworkException}};

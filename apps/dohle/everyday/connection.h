@@ -38,7 +38,8 @@ class RestApi {
 };
 
 // The address and login that the options and the profile give a service. It has no URL if they name none.
-[[nodiscard]] Checked<console::ServiceConfig> service_config(const ProfileService& service, const ParsedOptions& options);
+[[nodiscard]] Checked<console::ServiceConfig> service_config(const ProfileService& service,
+                                                             const ParsedOptions& options);
 // Prints a failure as plain, printable text, and returns the exit code.
 [[nodiscard]] int exit_code_after(const Checked<>& outcome);
 

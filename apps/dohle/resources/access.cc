@@ -63,8 +63,9 @@ Checked<AclSet> granted_acls(const ParsedOptions& options, const std::string& pr
   for (const GrantOption& grant : kGrantOptions) {
     const auto permission = grant.name == "deny" ? security::AclPermission::kDeny : security::AclPermission::kAllow;
     for (const std::string& value : options.all(grant.name)) {
-      DOHLE_ASSIGN(auto acl, with_context(apply::parse_acl_rule(std::string(grant.rule_prefix) + value, principal, permission),
-                                          fmt::format("--{} '{}'", grant.name, value)));
+      DOHLE_ASSIGN(auto acl,
+                   with_context(apply::parse_acl_rule(std::string(grant.rule_prefix) + value, principal, permission),
+                                fmt::format("--{} '{}'", grant.name, value)));
       acls.insert(std::move(acl));
     }
   }
@@ -139,7 +140,8 @@ Task<Checked<>> show_user(const VerbCall& call) {
   DOHLE_CO_ASSIGN(const auto users, co_await list_mechanisms(*call.admin, acls));
   DOHLE_CO_ASSIGN(const auto all_quotas, co_await mirror::list_quotas(*call.admin));
   const Json quotas = quota_rows(all_quotas, apply::user_owner(name));
-  if (!users.contains(name) && quotas.items().empty()) co_return complain(fmt::format("The user {} does not exist.", name));
+  if (!users.contains(name) && quotas.items().empty())
+    co_return complain(fmt::format("The user {} does not exist.", name));
   call.print(Json::object({{"name", name},
                            {"mechanisms", Json::array_of(find_or(users, name))},
                            {"acls", acl_rows(acls, "User:" + name)},
@@ -182,7 +184,8 @@ Task<Checked<>> list_acl_rows(const VerbCall& call) {
 
 Task<Checked<>> change_acls(const VerbCall& call) {
   DOHLE_CO_ASSIGN(AclSet acls, granted_acls(call.options, principal_named(call.operand())));
-  if (acls.empty()) co_return complain(fmt::format("Pass at least one of --{}.", join(grant_names(), ", --", std::identity())));
+  if (acls.empty())
+    co_return complain(fmt::format("Pass at least one of --{}.", join(grant_names(), ", --", std::identity())));
   apply::DeclaredState declared;
   (call.options.verb() == "create" ? declared.acls : declared.edit.emplace().removed_acls) = std::move(acls);
   co_return co_await change(call, std::move(declared));
@@ -228,7 +231,8 @@ Task<Checked<>> delete_quotas(const VerbCall& call) {
   for (const auto& [quota, value] : quotas) {
     if (quota.first == entity) edit.removed_quotas.insert(quota);
   }
-  if (edit.removed_quotas.empty()) co_return complain(fmt::format("There is no quota for {}.", apply::entity_text(entity)));
+  if (edit.removed_quotas.empty())
+    co_return complain(fmt::format("There is no quota for {}.", apply::entity_text(entity)));
   co_return co_await change(call, std::move(declared));
 }
 
@@ -237,13 +241,19 @@ Task<Checked<>> delete_quotas(const VerbCall& call) {
 int manage_users(const Arguments& arguments) {
   return run_noun(
       {.about = "Manages users with SCRAM passwords. A password is generated, and appears only in the user's file.",
-       .options = grant_options({{"output", Takes::kText, "FILE", "The new file for its settings. Default: NAME.properties."},
-                                 {"sasl-server", Takes::kText, "HOST:PORT", "The brokers for that file, if yours do not take SCRAM logins."},
-                                 {"new-password", Takes::kNothing, "", "Replace the password, and write a new file."}}),
+       .options = grant_options(
+           {{"output", Takes::kText, "FILE", "The new file for its settings. Default: NAME.properties."},
+            {"sasl-server", Takes::kText, "HOST:PORT", "The brokers for that file, if yours do not take SCRAM logins."},
+            {"new-password", Takes::kNothing, "", "Replace the password, and write a new file."}}),
        .verbs = {{{"list", "", "List the users that have a password or an ACL."}, list_users},
                  {{"show", "USER", "Show its mechanisms, ACLs and quotas."}, show_user},
-                 {{"create", "NAME", "Create a user, and write its client.properties.", grant_names({"output", "sasl-server"})}, put_user, kPlanned},
-                 {{"set", "USER", "Give it a --new-password.", {"new-password", "output", "sasl-server"}}, put_user, kPlanned},
+                 {{"create", "NAME", "Create a user, and write its client.properties.",
+                   grant_names({"output", "sasl-server"})},
+                  put_user,
+                  kPlanned},
+                 {{"set", "USER", "Give it a --new-password.", {"new-password", "output", "sasl-server"}},
+                  put_user,
+                  kPlanned},
                  {{"delete", "USER...", "Delete users with their ACLs and quotas."}, delete_users, kPlanned}}},
       arguments);
 }
@@ -267,7 +277,12 @@ int manage_quotas(const Arguments& arguments) {
                    {"ip", Takes::kText, "ADDRESS", "The address, or '<default>'."},
                    unset_option()},
        .verbs = {{{"list", "", "List the quotas."}, list_quota_rows},
-                 {{"set", "[KEY=VALUE...]", "Change those of a --user, --client-id or --ip.", {"user", "client-id", "ip", "unset"}}, set_quota_values, kPlanned},
+                 {{"set",
+                   "[KEY=VALUE...]",
+                   "Change those of a --user, --client-id or --ip.",
+                   {"user", "client-id", "ip", "unset"}},
+                  set_quota_values,
+                  kPlanned},
                  {{"delete", "", "Remove all of them.", {"user", "client-id", "ip"}}, delete_quotas, kPlanned}}},
       arguments);
 }

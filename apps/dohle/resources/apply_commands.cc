@@ -49,7 +49,8 @@ OptionParser apply_parser() {
        {"secrets", Takes::kText, "directory",
         "Has each password in the file SECRET/KEY, by default USER/password. The variable DOHLE_SECRET_<SECRET>_<KEY> "
         "overrides it."},
-       {"keep-passwords", Takes::kNothing, "", "Neither compare nor change the passwords of existing users and connectors."},
+       {"keep-passwords", Takes::kNothing, "",
+        "Neither compare nor change the passwords of existing users and connectors."},
        principal_option(),
        {"strimzi-cluster", Takes::kText, "name", "Skip resources with another label strimzi.io/cluster."},
        {"strimzi-connect", Takes::kText, "name", "The same for connectors, whose label names a Connect cluster."}}};
@@ -93,14 +94,14 @@ int report_differences(const apply::Plan& plan) {
     fmt::print("{} difference{}.\n", count, count == 1 ? "" : "s");
     return kApplyDiffers;
   }
-  std::puts(plan.changes.empty()
-                ? "No differences."
-                : "Unknown, because passwords cannot be compared. Use a listener with SCRAM and config providers, or --keep-passwords.");
+  std::puts(plan.changes.empty() ? "No differences."
+                                 : "Unknown, because passwords cannot be compared. Use a listener with SCRAM and "
+                                   "config providers, or --keep-passwords.");
   return plan.changes.empty() ? kApplyOk : kApplyUnknown;
 }
 
-Task<int> apply_state(const apply::Platform& platform, const ParsedOptions& options, const apply::DeclaredState& declared,
-                      const apply::PlanOptions& plan_options) {
+Task<int> apply_state(const apply::Platform& platform, const ParsedOptions& options,
+                      const apply::DeclaredState& declared, const apply::PlanOptions& plan_options) {
   auto plan = co_await apply::prepare(platform, declared, plan_options);
   if (!plan) co_return report_cluster_error(plan.error());
   print_diagnostics("Warning", plan->warnings);

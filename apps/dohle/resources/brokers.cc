@@ -17,7 +17,8 @@ namespace {
 Task<Answer<std::map<std::int32_t, Json>>> describe_brokers(Admin& admin) {
   auto described = co_await admin.describe_cluster(true);
   // Before Kafka 4.0, fenced brokers cannot be listed.
-  if (!described && described.error().code == ErrorCode::kUnsupportedVersion) described = co_await admin.describe_cluster();
+  if (!described && described.error().code == ErrorCode::kUnsupportedVersion)
+    described = co_await admin.describe_cluster();
   DOHLE_CO_TRY(described);
   DOHLE_CO_TRY(co_await admin.refresh_metadata());
   std::map<std::int32_t, std::int64_t> replicas;
@@ -85,7 +86,9 @@ int manage_brokers(const Arguments& arguments) {
        .options = {{"all", Takes::kNothing, "", "Also show the settings that have their default."}, unset_option()},
        .verbs = {{{"list", "", "List the brokers."}, list_brokers},
                  {{"show", "BROKER", "Show its settings, without secrets.", {"all"}}, show_broker},
-                 {{"set", "[KEY=VALUE...]", "Change the defaults of all brokers.", {"unset"}}, set_broker_defaults, kPlanned}}},
+                 {{"set", "[KEY=VALUE...]", "Change the defaults of all brokers.", {"unset"}},
+                  set_broker_defaults,
+                  kPlanned}}},
       arguments);
 }
 

@@ -34,7 +34,8 @@ void add_tls_trust(const tls::TlsContext& context, const PropertyMap& own, Prope
 Task<Checked<ClientFile>> prepare_client_file(const VerbCall& call, std::string user) {
   client::Cluster& cluster = call.admin->cluster();
   ClientFile file{.path = call.options.text("output", user + ".properties")};
-  if (file.path.empty() || (!call.options.has("output") && user.contains('/'))) co_return complain("Name the file with --output.");
+  if (file.path.empty() || (!call.options.has("output") && user.contains('/')))
+    co_return complain("Name the file with --output.");
   if (cluster.shard().files().exists(file.path))
     co_return complain(fmt::format("{} exists. Move it, or name a new file with --output.", file.path));
 
@@ -53,9 +54,11 @@ Task<Checked<ClientFile>> prepare_client_file(const VerbCall& call, std::string 
     }
   }
   const auto& security = cluster.config().security;
-  const tls::TlsContextRef tls = security != nullptr && security->tls != nullptr ? security->tls->last_loaded()->context : nullptr;
+  const tls::TlsContextRef tls =
+      security != nullptr && security->tls != nullptr ? security->tls->last_loaded()->context : nullptr;
   file.settings = apply::login_settings(file.credential, file.password);
-  file.settings["bootstrap.servers"] = call.options.text("sasl-server", setting_text(call.settings, "bootstrap.servers"));
+  file.settings["bootstrap.servers"] =
+      call.options.text("sasl-server", setting_text(call.settings, "bootstrap.servers"));
   file.settings["security.protocol"] = tls != nullptr ? "SASL_SSL" : "SASL_PLAINTEXT";
   if (tls != nullptr) add_tls_trust(*tls, call.settings, file.settings);
   co_return file;
@@ -64,7 +67,8 @@ Task<Checked<ClientFile>> prepare_client_file(const VerbCall& call, std::string 
 Checked<> write_client_file(const ClientFile& file) {
   runtime::make_new_files_private();
   DOHLE_TRY(runtime::write_file_atomically(*runtime::make_system_files(), file.path, format_profile(file.settings)));
-  print_plain_line(stderr, fmt::format("Wrote the settings and the password of {} to {}", file.credential.first, file.path));
+  print_plain_line(stderr,
+                   fmt::format("Wrote the settings and the password of {} to {}", file.credential.first, file.path));
   return {};
 }
 

@@ -39,7 +39,8 @@ Task<Checked<>> reset_group(const VerbCall& call) {
   if (timestamp && *timestamp < 0) timestamp = 0;
   if (to == "earliest") timestamp = client::kEarliestTimestamp;
   if (to == "latest") timestamp = client::kLatestTimestamp;
-  if (!timestamp) co_return complain("Pass --to with earliest, latest, an age such as 2h, or a time such as 2027-01-31T09:30:00Z.");
+  if (!timestamp)
+    co_return complain("Pass --to with earliest, latest, an age such as 2h, or a time such as 2027-01-31T09:30:00Z.");
   auto declared = edit_of({call.operand()}, apply::group_owner, Intent::kAlter);
   declared.edit->resets[call.operand()] = {*timestamp, call.options.all("topic")};
   co_return co_await change(call, std::move(declared));
@@ -54,8 +55,10 @@ Task<Checked<>> delete_groups(const VerbCall& call) {
 int manage_groups(const Arguments& arguments) {
   return run_noun(
       {.about = "Manages consumer, share and streams groups. Only a group without members can be reset or deleted.",
-       .options = {{"to", Takes::kText, "earliest|latest|2h", "Where to continue: an end of the log, an age or a time."},
-                   {"topic", Takes::kText, "TOPIC", "Reset it for this topic, instead of its own. May be repeated.", true}},
+       .options = {{"to", Takes::kText, "earliest|latest|2h",
+                    "Where to continue: an end of the log, an age or a time."},
+                   {"topic", Takes::kText, "TOPIC", "Reset it for this topic, instead of its own. May be repeated.",
+                    true}},
        .verbs = {{{"list", "", "List the groups."}, list_all_groups},
                  {{"show", "GROUP", "Show its members, offsets and lag."}, show_group},
                  {{"reset", "GROUP", "Move its offsets, as --to says.", {"to", "topic"}}, reset_group, kPlanned},

@@ -74,7 +74,8 @@ Checked<> get_consent(const ParsedOptions& options, const apply::Plan& plan) {
   const auto is_harmful = [](const apply::Change& change) { return !change.harm.empty(); };
   if (options.has("yes") || std::ranges::none_of(plan.changes, is_harmful)) return {};
   for (const apply::Change& change : plan.changes) print_plain_line(stderr, change_line(change));
-  if (!runtime::is_interactive()) return complain("Nothing was changed: there is no terminal to ask. Confirm with --yes.");
+  if (!runtime::is_interactive())
+    return complain("Nothing was changed: there is no terminal to ask. Confirm with --yes.");
   std::fputs("Continue? [y/N] ", stderr);
   std::array<char, 64> line{};
   const bool has_line = std::fgets(line.data(), line.size(), stdin) != nullptr;
@@ -109,7 +110,8 @@ Checked<PropertyMap> parse_assignments(std::span<const std::string> words) {
     const auto equals = word.find('=');
     if (equals == 0 || equals == std::string::npos) return complain(fmt::format("'{}' is not KEY=VALUE.", word));
     const std::string key = word.substr(0, equals);
-    if (!settings.emplace(key, without_unit(key, word.substr(equals + 1))).second) return complain(key + " is set twice.");
+    if (!settings.emplace(key, without_unit(key, word.substr(equals + 1))).second)
+      return complain(key + " is set twice.");
   }
   return settings;
 }
@@ -148,7 +150,8 @@ void print_plan(const VerbCall& call, const apply::Plan& plan) {
   std::string text;
   for (const apply::Change& change : plan.changes) text += console::printable(change_line(change)) + '\n';
   if (plan.changes.empty() || is_dry_run) text += is_dry_run ? "Nothing was changed." : "Nothing needs to change.";
-  call.print(Json::object({{"dry_run", is_dry_run}, {"changes", Json::array_of(plan.changes, apply::change_json)}}), text);
+  call.print(Json::object({{"dry_run", is_dry_run}, {"changes", Json::array_of(plan.changes, apply::change_json)}}),
+             text);
 }
 
 Task<Checked<>> change(const VerbCall& call, apply::DeclaredState declared) {

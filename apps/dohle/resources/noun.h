@@ -54,7 +54,8 @@ int run_noun(const Noun& noun, const Arguments& arguments);
 // KEY=VALUE each. Durations and sizes may have units.
 [[nodiscard]] Checked<PropertyMap> parse_assignments(std::span<const std::string> words);
 // An edit with one intent for the owner of each name.
-[[nodiscard]] apply::DeclaredState edit_of(const Names& names, std::string (*owner_of)(std::string_view), Intent intent);
+[[nodiscard]] apply::DeclaredState edit_of(const Names& names, std::string (*owner_of)(std::string_view),
+                                           Intent intent);
 
 // Plans and validates the edit, gets consent if it is harmful, calls `before_execution` if it is set, and makes the
 // changes. With --dry-run it stops after the validation. Prints only warnings, errors and the question.

@@ -82,8 +82,9 @@ Task<Checked<>> register_schema(const VerbCall& call) {
   const Json body = declared.subjects[name].request_body();
   DOHLE_CO_ASSIGN(const Json response, co_await call.api->call("POST", versions_path(call), body));
   const std::int64_t id = response.integer_of("id", -1);
-  call.print(response, plan.changes.empty() ? fmt::format("The schema is already the latest of {}, with id {}.", name, id)
-                                            : fmt::format("Registered {} with id {}.", name, id));
+  call.print(response, plan.changes.empty()
+                           ? fmt::format("The schema is already the latest of {}, with id {}.", name, id)
+                           : fmt::format("Registered {} with id {}.", name, id));
   co_return Checked<>{};
 }
 
@@ -111,7 +112,8 @@ Task<Checked<>> show_or_set_compatibility(const VerbCall& call) {
 Task<Checked<>> delete_schemas(const VerbCall& call) {
   const Names& operands = call.options.operands();
   apply::DeclaredState declared;
-  declared.edit.emplace().removed_schemas[call.operand()] = {operands.size() > 1 ? operands[1] : "", call.options.has("permanent")};
+  declared.edit.emplace().removed_schemas[call.operand()] = {operands.size() > 1 ? operands[1] : "",
+                                                             call.options.has("permanent")};
   return change(call, std::move(declared));
 }
 
@@ -120,17 +122,23 @@ Task<Checked<>> delete_schemas(const VerbCall& call) {
 int manage_schemas(const Arguments& arguments) {
   return run_noun(
       {.about = "Manages the subjects of a Schema Registry. The values of a topic have the subject TOPIC-value.",
-       .options = {{"type", Takes::kText, "avro|protobuf|json", "The type of the schema, if its text does not show it."},
-                   {"reference", Takes::kText, "NAME=SUBJECT:VERSION", "A schema that it imports. May be repeated.", true},
-                   {"set", Takes::kText, "LEVEL", "The new compatibility level, such as BACKWARD or NONE."},
-                   {"permanent", Takes::kNothing, "", "Remove a deleted schema for good; its records become unreadable."}},
-       .verbs = {{{"list", "", "List the subjects."}, list_subjects_or_versions},
-                 {{"show", "SUBJECT [VERSION]", "Print a schema; by default the latest."}, show_schema},
-                 {{"versions", "SUBJECT", "List its versions."}, list_subjects_or_versions},
-                 {{"register", "SUBJECT FILE", "Add a version; - is standard input.", {"type", "reference"}}, register_schema, kPlanned},
-                 {{"check", "SUBJECT FILE", "Fail unless the schema is compatible.", {"type", "reference"}}, check_schema},
-                 {{"compatibility", "[SUBJECT]", "Show or --set its level, or the default.", {"set"}}, show_or_set_compatibility, kPlanned},
-                 {{"delete", "SUBJECT [VERSION]", "Delete a version, or all.", {"permanent"}}, delete_schemas, kPlanned}},
+       .options =
+           {{"type", Takes::kText, "avro|protobuf|json", "The type of the schema, if its text does not show it."},
+            {"reference", Takes::kText, "NAME=SUBJECT:VERSION", "A schema that it imports. May be repeated.", true},
+            {"set", Takes::kText, "LEVEL", "The new compatibility level, such as BACKWARD or NONE."},
+            {"permanent", Takes::kNothing, "", "Remove a deleted schema for good; its records become unreadable."}},
+       .verbs =
+           {{{"list", "", "List the subjects."}, list_subjects_or_versions},
+            {{"show", "SUBJECT [VERSION]", "Print a schema; by default the latest."}, show_schema},
+            {{"versions", "SUBJECT", "List its versions."}, list_subjects_or_versions},
+            {{"register", "SUBJECT FILE", "Add a version; - is standard input.", {"type", "reference"}},
+             register_schema,
+             kPlanned},
+            {{"check", "SUBJECT FILE", "Fail unless the schema is compatible.", {"type", "reference"}}, check_schema},
+            {{"compatibility", "[SUBJECT]", "Show or --set its level, or the default.", {"set"}},
+             show_or_set_compatibility,
+             kPlanned},
+            {{"delete", "SUBJECT [VERSION]", "Delete a version, or all.", {"permanent"}}, delete_schemas, kPlanned}},
        .service = &kRegistryService},
       arguments);
 }

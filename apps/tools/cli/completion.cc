@@ -15,11 +15,19 @@ namespace {
 // By the name of an option or operand, or an entity type.
 Completion::Kind kind_named(std::string_view name) {
   using enum Completion::Kind;
-  const std::map<std::string, Completion::Kind> kinds{
-      {"profile", kProfiles},      {"topic", kTopics},     {"topics", kTopics},
-      {"input-topics", kTopics},   {"group", kGroups},     {"groups", kGroups},
-      {"application-id", kGroups}, {"subject", kSubjects}, {"connector", kConnectors},
-{"read", kTopics}, {"write", kTopics}, {"broker", kBrokers}, {"user", kUsers}};
+  const std::map<std::string, Completion::Kind> kinds{{"profile", kProfiles},
+                                                      {"topic", kTopics},
+                                                      {"topics", kTopics},
+                                                      {"input-topics", kTopics},
+                                                      {"group", kGroups},
+                                                      {"groups", kGroups},
+                                                      {"application-id", kGroups},
+                                                      {"subject", kSubjects},
+                                                      {"connector", kConnectors},
+                                                      {"read", kTopics},
+                                                      {"write", kTopics},
+                                                      {"broker", kBrokers},
+                                                      {"user", kUsers}};
   return find_or(kinds, ascii_lower(trimmed(name, "[].")), kFiles);
 }
 

@@ -8,7 +8,17 @@
 namespace dohle::app {
 
 struct Completion {
-  enum class Kind : std::uint8_t { kWords, kFiles, kProfiles, kTopics, kGroups, kBrokers, kUsers, kSubjects, kConnectors };
+  enum class Kind : std::uint8_t {
+    kWords,
+    kFiles,
+    kProfiles,
+    kTopics,
+    kGroups,
+    kBrokers,
+    kUsers,
+    kSubjects,
+    kConnectors
+  };
   Kind kind = Kind::kWords;
   Names words;           // for kWords; not yet filtered by what has been typed
   Arguments connection;  // the arguments that select the cluster

@@ -37,15 +37,21 @@ std::optional<std::int64_t> parse_point_in_time_ms(std::string_view text, std::i
 }
 
 std::string without_unit(std::string_view key, std::string_view value) {
-  constexpr auto kUnits = std::to_array<std::pair<std::string_view, std::int64_t>>(
-      {{"kb", 1'000}, {"mb", 1'000'000}, {"gb", 1'000'000'000}, {"tb", 1'000'000'000'000},
-       {"kib", 1LL << 10U}, {"mib", 1LL << 20U}, {"gib", 1LL << 30U}, {"tib", 1LL << 40U}});
+  constexpr auto kUnits = std::to_array<std::pair<std::string_view, std::int64_t>>({{"kb", 1'000},
+                                                                                    {"mb", 1'000'000},
+                                                                                    {"gb", 1'000'000'000},
+                                                                                    {"tb", 1'000'000'000'000},
+                                                                                    {"kib", 1LL << 10U},
+                                                                                    {"mib", 1LL << 20U},
+                                                                                    {"gib", 1LL << 30U},
+                                                                                    {"tib", 1LL << 40U}});
   if (const auto duration_ms = parse_short_duration_ms(value); duration_ms && key.ends_with(".ms"))
     return std::to_string(*duration_ms);
   const std::string_view digits = value.substr(0, value.find_first_not_of("0123456789"));
   const auto count = dohle::parse_number<std::int64_t>(digits);
   for (const auto& [name, bytes] : kUnits) {
-    if (key.contains("byte") && count && *count <= INT64_MAX / bytes && ascii_lower(value.substr(digits.size())) == name)
+    if (key.contains("byte") && count && *count <= INT64_MAX / bytes &&
+        ascii_lower(value.substr(digits.size())) == name)
       return std::to_string(*count * bytes);
   }
   return std::string(value);

@@ -17,7 +17,7 @@ using ChangeResults = std::vector<client::Answer<>>;
 
 // The results are in the order of the batch. A change that has already been made succeeds. With `validate_only` the
 // brokers check values and permissions, and change nothing.
-[[nodiscard]] runtime::Task<client::Answer<ChangeResults>> send_changes(const Platform& platform, const ChangeBatch& batch,
-                                                                        bool validate_only);
+[[nodiscard]] runtime::Task<client::Answer<ChangeResults>> send_changes(const Platform& platform,
+                                                                        const ChangeBatch& batch, bool validate_only);
 
 }  // namespace dohle::apply

@@ -41,6 +41,8 @@ Task<Answer<>> list_topics(Admin& admin, const DeclaredState& declared, Observed
     if (mirror::is_broker_topic(name) || info.partitions.empty()) continue;
     const auto sizes = to_vector(info.partitions, [](const auto& partition) { return partition.replicas.size(); });
     out.topics[name] = {static_cast<std::int32_t>(sizes.size()), static_cast<std::int32_t>(std::ranges::min(sizes))};
+    const auto in_sync = to_vector(info.partitions, [](const auto& partition) { return partition.isr.size(); });
+    out.in_sync[name] = static_cast<std::int32_t>(std::ranges::min(in_sync));
   }
   const std::string probe = mirror::probe_name("");
   TopicNames unlisted{probe};
@@ -113,7 +115,8 @@ Task<Answer<>> read_cluster_resources(Admin& admin, const DeclaredState& declare
     return scope.has_any(kind) || (first != declared.locations.end() && first->first.starts_with(kind));
   };
   const Edit edit = declared.edit.value_or(Edit{});
-  if (!declared.defaults.empty() || edit.removed_settings.contains(kClusterOwner) || concerns(kClusterOwner) || concerns(setting_name(kClusterOwner, ""))) {
+  if (!declared.defaults.empty() || edit.removed_settings.contains(kClusterOwner) || concerns(kClusterOwner) ||
+      concerns(setting_name(kClusterOwner, ""))) {
     auto response = co_await mirror::describe_exact_settings(admin, ConfigResource::kBroker, {std::string()});
     DOHLE_CO_ASSIGN(auto described, while_reading("the cluster's defaults", "DESCRIBE_CONFIGS", std::move(response)));
     out.defaults = std::move(described[""].values);
@@ -129,7 +132,8 @@ Task<Answer<>> read_cluster_resources(Admin& admin, const DeclaredState& declare
     }
   }
   // These match both an owner and an entity_text().
-  if (concerns("user") || concerns("client") || concerns("ip") || scope.contains(kClusterOwner) || !declared.quotas.empty() || !edit.removed_quotas.empty()) {
+  if (concerns("user") || concerns("client") || concerns("ip") || scope.contains(kClusterOwner) ||
+      !declared.quotas.empty() || !edit.removed_quotas.empty()) {
     DOHLE_CO_ASSIGN(out.quotas, while_reading("the quotas", "DESCRIBE_CONFIGS", co_await mirror::list_quotas(admin)));
   }
   co_return Answer<>{};

@@ -39,7 +39,8 @@ Task<void> count_expired(Admin& admin, const std::string& topic, const PropertyM
   const std::int64_t max_age_ms = limit_of("retention.ms");
   const std::int64_t max_bytes = limit_of("retention.bytes");
   const std::int64_t now_ms = admin.cluster().shard().clock().wall_ms();
-  const std::int64_t oldest_ms = max_age_ms < 0 || max_age_ms > now_ms ? client::kEarliestTimestamp : now_ms - max_age_ms;
+  const std::int64_t oldest_ms =
+      max_age_ms < 0 || max_age_ms > now_ms ? client::kEarliestTimestamp : now_ms - max_age_ms;
   const auto partitions = mirror::partitions_of(admin.cluster(), {topic});
   for (const auto& [partition, log] : co_await read_log_ranges(admin, partitions, oldest_ms)) {
     if (!log || (max_bytes >= 0 && !sizes.contains(partition))) ++count.unknown_partitions;
@@ -49,7 +50,8 @@ Task<void> count_expired(Admin& admin, const std::string& topic, const PropertyM
     const bool is_too_large = max_bytes >= 0 && bytes > max_bytes;
     const double excess = is_too_large ? static_cast<double>(bytes - max_bytes) / static_cast<double>(bytes) : 0;
     count.total += records;
-    count.deleted += std::max(log->at_time - log->start, static_cast<std::int64_t>(excess * static_cast<double>(records)));
+    count.deleted +=
+        std::max(log->at_time - log->start, static_cast<std::int64_t>(excess * static_cast<double>(records)));
     count.is_estimate = count.is_estimate || is_too_large;
   }
 }
@@ -62,7 +64,9 @@ Task<Consequence> measure_retention(Admin& admin, const AlterSettings& action) {
   const bool is_known = action.retention.contains("cleanup.policy") && action.retention.contains("retention.ms") &&
                         action.retention.contains("retention.bytes");
   if (!described || !is_known) co_return Consequence{"deletes an unknown number of records"};
-  const auto sizes = co_await mirror::describe_partition_sizes(admin);
+  std::map<TopicPartition, std::int64_t> sizes;
+  if (is_default || action.retention.at("retention.bytes") != "-1")
+    sizes = co_await mirror::describe_partition_sizes(admin);
   RecordCount count;
   bool starts_compaction = false;
   for (const auto& [topic, settings] : *described) {
@@ -75,7 +79,8 @@ Task<Consequence> measure_retention(Admin& admin, const AlterSettings& action) {
                                               !setting_text(settings.values, "cleanup.policy").contains("compact"));
     co_await count_expired(admin, topic, after, sizes, count);
   }
-  if (starts_compaction) co_return Consequence{"keeps only the last record of each key, among " + count_text(count.total, "record")};
+  if (starts_compaction)
+    co_return Consequence{"keeps only the last record of each key, among " + count_text(count.total, "record")};
   // What compaction and tiered storage delete does not show in the offsets.
   const auto decides_expiry = [](const auto& change) {
     const std::string& key = change.first;

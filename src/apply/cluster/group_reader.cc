@@ -44,7 +44,8 @@ runtime::Task<client::Answer<>> observe_group(client::Admin& admin, const std::s
 
 }  // namespace
 
-runtime::Task<client::Answer<>> observe_groups(client::Admin& admin, const DeclaredState& declared, ObservedState& out) {
+runtime::Task<client::Answer<>> observe_groups(client::Admin& admin, const DeclaredState& declared,
+                                               ObservedState& out) {
   const auto names = declared.edit ? declared.edit->names_of("group:") : std::vector<std::string>();
   if (names.empty()) co_return client::Answer<>{};
   const mirror::GroupList list = co_await mirror::list_groups(admin);

@@ -30,7 +30,8 @@ Task<Answer<>> with_retries(const Platform& platform, std::function<Task<Answer<
   co_return co_await cluster.retry(cluster.config().default_api_timeout_ms, attempt);
 }
 
-Task<Answer<ObservedState>> observe_platform(const Platform& platform, const DeclaredState& declared, const Scope& scope) {
+Task<Answer<ObservedState>> observe_platform(const Platform& platform, const DeclaredState& declared,
+                                             const Scope& scope) {
   ObservedState observed;
   if (platform.admin != nullptr) {
     DOHLE_CO_ASSIGN(observed, co_await observe(*platform.admin, declared, scope));
@@ -82,8 +83,11 @@ Task<Answer<Plan>> prepare(const Platform& platform, const DeclaredState& declar
   DOHLE_CO_ASSIGN(ObservedState observed, co_await observe_platform(platform, declared, options.prune));
   for (const Credential& credential : declared.credentials) {
     const Password& password = declared.passwords.at(credential.first);
-    if (options.keeps_passwords || !password.value || password.is_generated || !observed.credentials.contains(credential)) continue;
-    DOHLE_CO_ASSIGN(observed.passwords[credential], co_await check_password(platform.admin->cluster(), credential, *password.value));
+    if (options.keeps_passwords || !password.value || password.is_generated ||
+        !observed.credentials.contains(credential))
+      continue;
+    DOHLE_CO_ASSIGN(observed.passwords[credential],
+                    co_await check_password(platform.admin->cluster(), credential, *password.value));
   }
   Plan plan = make_plan(declared, observed, options);
   for (Change& change : plan.changes) {

@@ -57,8 +57,9 @@ Task<Answer<>> add_throttles(Admin& admin, const std::string& topic, const Moves
 Task<Answer<>> set_replicas(Admin& admin, const SetReplicas& action, bool validate_only) {
   DOHLE_CO_ASSIGN(const auto balancer, co_await rebalance::read_status(admin));
   if (!balancer) {
-    co_return client::failure(ErrorCode::kUnsupportedVersion,
-                              "the controller has no balancer; use `dohle reassign-partitions --set-replication-factor`");
+    co_return client::failure(
+        ErrorCode::kUnsupportedVersion,
+        "the controller has no balancer; use `dohle reassign-partitions --set-replication-factor`");
   }
   DOHLE_CO_ASSIGN(const placement::Cluster cluster, co_await rebalance::read_cluster(admin));
   DOHLE_CO_ASSIGN(const Moves moves, plan_moves(cluster, action));

@@ -38,12 +38,15 @@ Task<Answer<>> observe_subject(const RestCall& registry, const DeclaredState& de
   }
   if (declared.edit && find_or(declared.edit->removed_schemas, name).is_permanent) {
     DOHLE_CO_ASSIGN(out.deleted_versions, co_await list_versions(registry, versions + "?deleted=true"));
-    std::erase_if(out.deleted_versions, [&](std::int64_t version) { return std::ranges::count(out.versions, version) > 0; });
+    std::erase_if(out.deleted_versions,
+                  [&](std::int64_t version) { return std::ranges::count(out.versions, version) > 0; });
   }
   const Subject* wanted = find_or_null(declared.subjects, name);
   if (wanted == nullptr) co_return Answer<>{};
-  DOHLE_CO_ASSIGN(const Json config, co_await get_if_present(registry, subject_config_path(name)));
-  out.compatibility = config.text_of("compatibilityLevel");
+  if (!declared.edit || !wanted->compatibility.empty()) {
+    DOHLE_CO_ASSIGN(const Json config, co_await get_if_present(registry, subject_config_path(name)));
+    out.compatibility = config.text_of("compatibilityLevel");
+  }
   if (wanted->schema.empty() || out.versions.empty()) co_return Answer<>{};
   DOHLE_CO_ASSIGN(const Json latest, co_await get_if_present(registry, versions + "/latest"));
   out.latest_schema = latest.text_of("schema");
@@ -57,7 +60,8 @@ Task<Answer<>> observe_subject(const RestCall& registry, const DeclaredState& de
 // Of the response to a compatibility check, or to the validation of a connector.
 Messages validation_errors(const Json& response) {
   Messages errors;
-  if (const Json* is_compatible = response.find("is_compatible"); is_compatible != nullptr && !is_compatible->as_bool()) {
+  if (const Json* is_compatible = response.find("is_compatible");
+      is_compatible != nullptr && !is_compatible->as_bool()) {
     errors.emplace_back("the schema is not compatible");
     for (const Json& message : response.member("messages").items()) errors.push_back(message.as_string());
   }
@@ -80,7 +84,8 @@ Task<Answer<>> observe_subjects(const Platform& platform, const DeclaredState& d
   }
   if (names.empty() && !scope.has_any("subject:")) co_return Answer<>{};
   if (!platform.registry)
-    co_return client::failure(ErrorCode::kInvalidConfig, "schemas need the address of a Schema Registry; pass --registry");
+    co_return client::failure(ErrorCode::kInvalidConfig,
+                              "schemas need the address of a Schema Registry; pass --registry");
   if (scope.has_any("subject:")) {
     DOHLE_CO_ASSIGN(const Json listed, co_await platform.registry("GET", "/subjects", Json()));
     for (const Json& name : listed.items()) {

@@ -65,7 +65,8 @@ void ResourceReader::read_resource(const Field& resource) {
   if (kind == nullptr) {
     // Skipping a misspelt resource would make --prune remove what it declares.
     const auto is_similar = [&name](const Kind& known) { return edit_distance(name, known.name) <= 2; };
-    const bool is_mistake = (name != "KafkaConnect" && std::ranges::any_of(kKinds, is_similar)) || version == kDohleApiVersion ||
+    const bool is_mistake = (name != "KafkaConnect" && std::ranges::any_of(kKinds, is_similar)) ||
+                            version == kDohleApiVersion ||
                             (version.starts_with(kStrimziGroup) && !name.starts_with("Kafka"));
     if (!is_mistake) return resource["kind"].warn(name + " is not applied");
     return resource["kind"].reject(fmt::format("must be one of {}", fmt::join(to_vector(kKinds, &Kind::name), ", ")));
@@ -279,7 +280,8 @@ void ResourceReader::read_connector(const Field& resource) {
   if (name.empty()) return;
   const Field label = resource["metadata"]["labels"]["strimzi.io/cluster"];
   if (label.is_set() && !kafka_.selected.empty() && connect_.selected.empty()) {
-    label.reject("names a Connect cluster, which may belong to another Kafka cluster; choose one with --strimzi-connect");
+    label.reject(
+        "names a Connect cluster, which may belong to another Kafka cluster; choose one with --strimzi-connect");
   }
   declare(resource["metadata"]["name"], connector_owner(name));
   if (!is_managed(resource, connector_owner(name))) return;

@@ -55,9 +55,8 @@ void plan_quotas(Planner& planner) {
     if (planner.declared.quotas.contains(quota)) continue;
     const auto& [entity, key] = quota;
     const std::string owner = quota_owner(entity);
-    const bool is_declared =
-        planner.declared.locations.contains(entity_text(entity)) ||
-        (entity.size() == 1 && owner != kClusterOwner && planner.declares(owner));
+    const bool is_declared = planner.declared.locations.contains(entity_text(entity)) ||
+                             (entity.size() == 1 && owner != kClusterOwner && planner.declares(owner));
     if (planner.edit().removed_quotas.contains(quota) ||
         planner.prunes(owner, fmt::format("quota of {}: {}={}", entity_text(entity), key, value), is_declared)) {
       by_entity[entity][key] = std::nullopt;
@@ -71,7 +70,8 @@ void plan_quotas(Planner& planner) {
                         value ? std::optional(fmt::to_string(*value)) : std::nullopt});
     }
     planner.plan.changes.push_back({Step::kAlterQuotas, AlterQuotas{entity, changes}, '~', quota_owner(entity),
-                                    fmt::format("quota of {}: {}", entity_text(entity), values_text(values, "(none)")), "", values});
+                                    fmt::format("quota of {}: {}", entity_text(entity), values_text(values, "(none)")),
+                                    "", values});
   }
 }
 

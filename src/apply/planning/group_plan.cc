@@ -11,7 +11,8 @@
 namespace dohle::apply {
 namespace {
 
-ValueChange offset_change(const ObservedGroup& group, const TopicPartition& partition, std::optional<std::string> after) {
+ValueChange offset_change(const ObservedGroup& group, const TopicPartition& partition,
+                          std::optional<std::string> after) {
   const std::int64_t* old = find_or_null(group.offsets, partition);
   return {fmt::format("{}-{}", partition.topic, partition.partition),
           old != nullptr ? std::optional(std::to_string(*old)) : std::nullopt, std::move(after)};
@@ -31,7 +32,8 @@ void plan_group_reset(Planner& planner, const std::string& name, const ObservedG
   std::int64_t repeated = 0;
   for (const auto& [partition, log] : group.logs) {
     if (!log) {
-      return planner.reject(owner, fmt::format("the offsets of {}-{} are not available", partition.topic, partition.partition));
+      return planner.reject(
+          owner, fmt::format("the offsets of {}-{} are not available", partition.topic, partition.partition));
     }
     if (find_or(group.offsets, partition, -1) == log->at_time) continue;
     const std::int64_t distance = log->at_time - next_offset(group, partition, *log);
@@ -43,9 +45,14 @@ void plan_group_reset(Planner& planner, const std::string& name, const ObservedG
   Messages effects;
   if (skipped > 0) effects.push_back("skips " + count_text(skipped, "unread record"));
   if (repeated > 0) effects.push_back(fmt::format("reads {} again", count_text(repeated, "record")));
-  planner.plan.changes.push_back({Step::kSetOffsets, std::move(action), group.exists ? '~' : '+', owner,
-                                  values_text(values, "(none)"), skipped > 0 ? "the group never processes some records" : "",
-                                  values, {fmt::to_string(fmt::join(effects, " and ")), skipped}});
+  planner.plan.changes.push_back({Step::kSetOffsets,
+                                  std::move(action),
+                                  group.exists ? '~' : '+',
+                                  owner,
+                                  values_text(values, "(none)"),
+                                  skipped > 0 ? "the group never processes some records" : "",
+                                  values,
+                                  {fmt::to_string(fmt::join(effects, " and ")), skipped}});
 }
 
 void plan_group_deletion(Planner& planner, const std::string& name, const ObservedGroup& group) {
@@ -59,8 +66,9 @@ void plan_group_deletion(Planner& planner, const std::string& name, const Observ
       if (log) unread += log->end - next_offset(group, partition, *log);
     }
     change.harm = "its clients start again where auto.offset.reset says";
-    change.consequence.text = fmt::format("drops the offsets of {}, with {}{}", count_text(std::ssize(group.offsets), "partition"),
-                                          is_complete ? "" : "at least ", count_text(unread, "unread record"));
+    change.consequence.text =
+        fmt::format("drops the offsets of {}, with {}{}", count_text(std::ssize(group.offsets), "partition"),
+                    is_complete ? "" : "at least ", count_text(unread, "unread record"));
   }
   planner.plan.changes.push_back(std::move(change));
 }

@@ -214,8 +214,8 @@ void mark_widened_access(Planner& planner, const AccessModel& model) {
     const auto* deletion = std::get_if<DeleteAcl>(&change.action);
     if (deletion == nullptr) continue;
     const security::Acl& acl = deletion->acl;
-    const bool is_owner_removed =
-        planner.declared.edit ? planner.edit().deletes(change.owner) : !planner.declared.locations.contains(change.owner);
+    const bool is_owner_removed = planner.declared.edit ? planner.edit().deletes(change.owner)
+                                                        : !planner.declared.locations.contains(change.owner);
     if (acl.permission == security::AclPermission::kDeny && is_owner_removed &&
         model.has_grant_for_everyone(acl.resource)) {
       change.harm = "an ACL of User:* may then allow it to the removed user";

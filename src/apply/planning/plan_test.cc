@@ -151,6 +151,21 @@ TEST_F(PlanTest, WarnsThatOlderKafkaIgnoresADenialOfACidrBlock) {
   EXPECT_THAT(plan().warnings, ElementsAre(HasSubstr("denies nobody")));
 }
 
+TEST_F(PlanTest, RejectsAMinIsrThatOnlyIncompleteCopiesWouldMeet) {
+  (*observed_.broker)["min.insync.replicas"] = "2";
+  observed_.topics["t"] = {1, 1};
+  declared_.topics["t"] = {1, 3};
+  EXPECT_THAT(plan().errors, ElementsAre(HasSubstr("set min.insync.replicas=1 until then")));
+  declared_.topics["t"].settings = {{"min.insync.replicas", "1"}};
+  EXPECT_THAT(plan().errors, IsEmpty());
+  observed_.topics["t"] = declared_.topics["t"];
+  observed_.in_sync["t"] = 1;
+  declared_.topics["t"].settings.clear();
+  EXPECT_THAT(plan().errors, ElementsAre(HasSubstr("writes would fail")));
+  observed_.in_sync["t"] = 2;
+  EXPECT_THAT(plan().errors, IsEmpty());
+}
+
 TEST_F(PlanTest, EditRemovesOnlyWhatItNames) {
   options_.prune = {};
   observed_.credentials = {{"ann", "SCRAM-SHA-512"}, {"bob", "SCRAM-SHA-512"}};

@@ -54,7 +54,8 @@ struct Planner {
 [[nodiscard]] inline std::string values_text(const std::vector<ValueChange>& values, const std::string& absent) {
   std::string text;
   for (const auto& [name, before, after] : values) {
-    text += fmt::format("{}{} {} -> {}", text.empty() ? "" : ", ", name, before.value_or(absent), after.value_or(absent));
+    text +=
+        fmt::format("{}{} {} -> {}", text.empty() ? "" : ", ", name, before.value_or(absent), after.value_or(absent));
   }
   return text;
 }

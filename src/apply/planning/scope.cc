@@ -13,9 +13,8 @@ Result<Scope> Scope::parse(const std::vector<std::string>& patterns) {
   Scope scope;
   for (const std::string& pattern : patterns) {
     const auto has_kind = [&pattern](std::string_view kind) { return pattern.starts_with(kind) && pattern != kind; };
-    const bool is_known =
-        std::ranges::any_of(kKinds, has_kind) || has_kind("config:topic:") || has_kind("config:cluster/") ||
-        has_kind("connector:") || has_kind("subject:");
+    const bool is_known = std::ranges::any_of(kKinds, has_kind) || has_kind("config:topic:") ||
+                          has_kind("config:cluster/") || has_kind("connector:") || has_kind("subject:");
     const bool is_list = pattern.contains(',') &&
                          (pattern.starts_with("topic:") || pattern.find(':', pattern.find(',')) != std::string::npos);
     if (pattern == "all" || pattern == kClusterOwner) {

@@ -36,8 +36,8 @@ void plan_compatibility(Planner& planner, const std::string& name, const std::st
   const RestRequest request{wanted.empty() ? "DELETE" : "PUT", subject_config_path(name),
                             wanted.empty() ? Json() : Json::object({{"compatibility", wanted}})};
   const std::vector<ValueChange> values{{"compatibility", unless_empty(present), unless_empty(wanted)}};
-  planner.plan.changes.push_back(
-      {Step::kSetCompatibility, CallService{kRegistry, request}, '~', owner, values_text(values, "(default)"), "", values});
+  planner.plan.changes.push_back({Step::kSetCompatibility, CallService{kRegistry, request}, '~', owner,
+                                  values_text(values, "(default)"), "", values});
 }
 
 // Plans the schemas that it refers to first. `planned` has the subjects that have been visited.
@@ -55,18 +55,24 @@ void plan_schema(Planner& planner, const std::string& name, std::set<std::string
   if (!is_new && present.declared_version == present.versions.back()) return;
   if (!is_new && present.declared_version) {
     // The registry would accept it, and change nothing.
-    return planner.reject(owner, fmt::format("the schema is version {}, and version {} is still the latest; to go back to it, "
-                                             "delete the later versions with `dohle schemas delete`",
-                                             *present.declared_version, present.versions.back()));
+    return planner.reject(owner,
+                          fmt::format("the schema is version {}, and version {} is still the latest; to go back to it, "
+                                      "delete the later versions with `dohle schemas delete`",
+                                      *present.declared_version, present.versions.back()));
   }
   const std::string versions = subject_path(name) + "/versions";
   CallService call{kRegistry, {"POST", versions, wanted->request_body()}};
   // The registry can only check it against the rules and references that it has now.
   if (std::ranges::none_of(planner.plan.changes, [&](const Change& change) { return premises.contains(change.owner); }))
     call.validation = {"POST", "/compatibility" + versions + "?verbose=true", call.request.body};
-  planner.plan.changes.push_back({Step::kRegisterSchemas, std::move(call), is_new ? '+' : '~', owner,
-                                  is_new ? "register the first version" : fmt::format("register a version after {}", present.versions.back()),
-                                  "", {{"schema", unless_empty(present.latest_schema), wanted->schema}}});
+  planner.plan.changes.push_back(
+      {Step::kRegisterSchemas,
+       std::move(call),
+       is_new ? '+' : '~',
+       owner,
+       is_new ? "register the first version" : fmt::format("register a version after {}", present.versions.back()),
+       "",
+       {{"schema", unless_empty(present.latest_schema), wanted->schema}}});
 }
 
 void plan_schema_deletion(Planner& planner, const std::string& name, const SchemaDeletion& deletion) {
@@ -82,13 +88,17 @@ void plan_schema_deletion(Planner& planner, const std::string& name, const Schem
   if (deletion.is_permanent && (versions.empty() || (deletion.version.empty() && !present.versions.empty())))
     return planner.reject(owner, "only what has been deleted can be deleted permanently");
   if (versions.empty())
-    return planner.reject(owner, deletion.version.empty() ? "it does not exist" : "it has no version " + deletion.version);
-  Change change{Step::kDeleteSchemas, CallService{kRegistry, {"DELETE", target + (deletion.is_permanent ? "?permanent=true" : "")}},
-                '-', owner, fmt::format("delete version{} {}", versions.size() > 1 ? "s" : "", fmt::join(versions, ", "))};
-  change.harm = deletion.is_permanent ? "records that were written with a deleted schema can never be read again"
-                                      : "producers can no longer use a deleted schema, and new ones are not checked against it";
-  change.consequence.text = fmt::format("drops {} of {}", versions.size(),
-                                        count_text(std::ssize(present.versions) + std::ssize(present.deleted_versions), "version"));
+    return planner.reject(owner,
+                          deletion.version.empty() ? "it does not exist" : "it has no version " + deletion.version);
+  Change change{Step::kDeleteSchemas,
+                CallService{kRegistry, {"DELETE", target + (deletion.is_permanent ? "?permanent=true" : "")}}, '-',
+                owner, fmt::format("delete version{} {}", versions.size() > 1 ? "s" : "", fmt::join(versions, ", "))};
+  change.harm = deletion.is_permanent
+                    ? "records that were written with a deleted schema can never be read again"
+                    : "producers can no longer use a deleted schema, and new ones are not checked against it";
+  change.consequence.text =
+      fmt::format("drops {} of {}", versions.size(),
+                  count_text(std::ssize(present.versions) + std::ssize(present.deleted_versions), "version"));
   planner.plan.changes.push_back(std::move(change));
 }
 
@@ -132,7 +142,8 @@ ConfigDifference compare_configs(const PlanOptions& options, const Json& wanted,
     if (is_masked && !options.keeps_passwords) out.secrets.push_back(key);
     if (is_masked || before == after || key == "name") continue;
     // The worker may know of a secret that hide_secrets() does not.
-    out.values.push_back({key, shown(present, key), before && before->contains(kMask) ? std::string(kMask) : shown(wanted, key)});
+    out.values.push_back(
+        {key, shown(present, key), before && before->contains(kMask) ? std::string(kMask) : shown(wanted, key)});
   }
   for (const auto& [key, value] : present.members()) {
     if (wanted.find(key) == nullptr) out.values.push_back({key, shown(present, key), {}});
@@ -148,11 +159,18 @@ void plan_connector_config(Planner& planner, const std::string& name, const Conn
   CallService call{kConnect, {"PUT", connector_path(name) + "/config", config}};
   // A validation would take a mask for the secret itself.
   if (const std::string plugin = config.text_of("connector.class"); !plugin.empty() && !config.dump().contains(kMask))
-    call.validation = {"PUT", fmt::format("/connector-plugins/{}/config/validate", http::encode_percent(plugin)), config};
-  Change change{Step::kSetConnectors, {}, values.empty() ? '?' : '~', connector_owner(name), values_text(values, "(none)"), "", values};
+    call.validation = {"PUT", fmt::format("/connector-plugins/{}/config/validate", http::encode_percent(plugin)),
+                       config};
+  Change change{Step::kSetConnectors,
+                {},
+                values.empty() ? '?' : '~',
+                connector_owner(name),
+                values_text(values, "(none)"),
+                "",
+                values};
   if (!secrets.empty()) {
-    change.text += fmt::format("{}{}, which cannot be compared because Connect hides secrets", values.empty() ? "" : "; ",
-                               fmt::join(secrets, ", "));
+    change.text += fmt::format("{}{}, which cannot be compared because Connect hides secrets",
+                               values.empty() ? "" : "; ", fmt::join(secrets, ", "));
   }
   if (present == nullptr) {
     call.request = {"POST", "/connectors", Json::object({{"name", name}, {"config", config}})};
@@ -172,13 +190,15 @@ void plan_connector_state(Planner& planner, const std::string& name, const std::
   const std::vector<ValueChange> values{{"state", present->state, wanted}};
   // One that is to halt must not run with its new settings first.
   planner.plan.changes.push_back({wanted == "RUNNING" ? Step::kSetConnectors : Step::kHaltConnectors,
-                                  CallService{kConnect, request}, '~', connector_owner(name), values_text(values, ""), "", values});
+                                  CallService{kConnect, request}, '~', connector_owner(name), values_text(values, ""),
+                                  "", values});
 }
 
 }  // namespace
 
 void plan_subjects(Planner& planner) {
-  for (const auto& [name, subject] : planner.declared.subjects) plan_compatibility(planner, name, subject.compatibility);
+  for (const auto& [name, subject] : planner.declared.subjects)
+    plan_compatibility(planner, name, subject.compatibility);
   std::set<std::string> planned;
   for (const auto& [name, subject] : planner.declared.subjects) plan_schema(planner, name, planned);
   for (const auto& [name, subject] : planner.observed.subjects) {

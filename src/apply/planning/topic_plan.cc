@@ -156,14 +156,15 @@ PropertyMap plan_defaults(Planner& planner) {
   }
   if (observed.topics.empty() && !observed.may_hide_topics) harm.clear();
   planner.plan.changes.push_back({Step::kAlterDefaults, AlterSettings{"", changes, after}, '~', kClusterOwner,
-                                  settings_text(changes, observed.defaults), harm, changed_settings(changes, observed.defaults)});
+                                  settings_text(changes, observed.defaults), harm,
+                                  changed_settings(changes, observed.defaults)});
   return after;
 }
 
-void plan_overrides(Planner& planner, const std::string& name, const PropertyMap& inherited) {
+void plan_overrides(Planner& planner, const std::string& name, const mirror::SettingChanges& changes,
+                    const PropertyMap& inherited) {
   const std::string owner = topic_owner(name);
   const PropertyMap& present = planner.observed.topics.at(name).settings;
-  const auto changes = settings_to_change(planner, owner, planner.declared.topics.at(name).settings, present);
   if (changes.empty()) return;
   const PropertyMap before = find_or(planner.observed.limits, name);
   PropertyMap after = before;
@@ -180,30 +181,33 @@ void plan_overrides(Planner& planner, const std::string& name, const PropertyMap
   if (changes.contains("remote.storage.enable") && setting_text(present, "remote.storage.enable") == "true") {
     harm = "turning remote.storage.enable off deletes the remote segments";
   }
-  planner.plan.changes.push_back(
-      {step, AlterSettings{name, changes, after}, '~', owner, settings_text(changes, present), harm, changed_settings(changes, present)});
+  planner.plan.changes.push_back({step, AlterSettings{name, changes, after}, '~', owner,
+                                  settings_text(changes, present), harm, changed_settings(changes, present)});
 }
 
-void plan_replicas(Planner& planner, const std::string& name) {
-  const std::string owner = topic_owner(name);
+// A partition accepts writes with acks=all while its ISR has min.insync.replicas members, or all its replicas. Those
+// that are still being added count.
+void check_min_isr(Planner& planner, const std::string& name, const mirror::SettingChanges& changes) {
+  const std::string key = "min.insync.replicas";
+  const auto min_isr_in = [&key](const PropertyMap& settings, std::int32_t default_value) {
+    return parse_number<std::int32_t>(setting_text(settings, key)).value_or(default_value);
+  };
   const Topic& wanted = planner.declared.topics.at(name);
   const Topic& present = planner.observed.topics.at(name);
-  const std::vector<ValueChange> values{{"replicas", std::to_string(present.replicas), std::to_string(wanted.replicas)}};
-  const std::string text = values_text(values, "");
-  const auto min_isr_in = [](const PropertyMap& settings, std::int32_t default_value) {
-    return parse_number<std::int32_t>(setting_text(settings, "min.insync.replicas")).value_or(default_value);
-  };
-  const std::int32_t old_min_isr =
-      min_isr_in(present.settings, min_isr_in(planner.observed.broker.value_or(PropertyMap{}), 1));
-  const std::int32_t min_isr = min_isr_in(wanted.settings, old_min_isr);
-  const bool is_lower = wanted.replicas < present.replicas;
-  if (is_lower && min_isr > wanted.replicas) {
-    planner.reject(owner, fmt::format("{}: lower min.insync.replicas={} too", text, min_isr));
-  } else if (!is_lower && min_isr > std::max(old_min_isr, present.replicas)) {
-    planner.reject(owner, text + ": writes would fail until the copies are complete; raise min.insync.replicas later");
+  const std::int32_t inherited = planner.observed.broker ? min_isr_in(*planner.observed.broker, 1) : 1;
+  const std::int32_t before = min_isr_in(present.settings, inherited);
+  const std::int32_t after = min_isr_in(changes.contains(key) ? wanted.settings : present.settings,
+                                        min_isr_in(planner.declared.defaults, inherited));
+  const std::int32_t replicas = wanted.replicas == kUnspecified ? present.replicas : wanted.replicas;
+  const std::int32_t in_sync = find_or(planner.observed.in_sync, name, present.replicas);
+  if (replicas < present.replicas && after > replicas) {
+    planner.reject(topic_owner(name), fmt::format("{}={} needs as many replicas; lower it too", key, after));
+  } else if (std::min(after, replicas) > std::max(in_sync, std::min(before, present.replicas))) {
+    planner.reject(topic_owner(name),
+                   fmt::format("with {0}={1}, writes would fail until more replicas are in sync; set "
+                               "{0}={2} until then",
+                               key, after, std::max(in_sync, 1)));
   }
-  planner.plan.changes.push_back({Step::kSetReplicas, SetReplicas{name, wanted.replicas}, '~', owner, text,
-                                  is_lower ? "each record has fewer copies" : "", values});
 }
 
 void plan_existing_topic(Planner& planner, const std::string& name, const PropertyMap& inherited) {
@@ -223,15 +227,30 @@ void plan_existing_topic(Planner& planner, const std::string& name, const Proper
     }
     return;
   }
-  if (has_other_replicas) plan_replicas(planner, name);
+  if (has_other_replicas) {
+    planner.plan.changes.push_back({Step::kSetReplicas,
+                                    SetReplicas{name, wanted.replicas},
+                                    '~',
+                                    owner,
+                                    replicas(),
+                                    wanted.replicas < present.replicas ? "each record has fewer copies" : "",
+                                    {{"replicas", std::to_string(present.replicas), std::to_string(wanted.replicas)}}});
+  }
   if (wanted.partitions > present.partitions) {
-    planner.plan.changes.push_back({Step::kAddPartitions, AddPartitions{name, wanted.partitions}, '~', owner,
-                                    partitions(), "keys move to other partitions",
- {{"partitions", std::to_string(present.partitions), std::to_string(wanted.partitions)}}});
+    planner.plan.changes.push_back(
+        {Step::kAddPartitions,
+         AddPartitions{name, wanted.partitions},
+         '~',
+         owner,
+         partitions(),
+         "keys move to other partitions",
+         {{"partitions", std::to_string(present.partitions), std::to_string(wanted.partitions)}}});
   } else if (has_other_partitions) {
     planner.reject(owner, partitions() + ": the number of partitions cannot be reduced");
   }
-  plan_overrides(planner, name, inherited);
+  const auto changes = settings_to_change(planner, owner, wanted.settings, present.settings);
+  check_min_isr(planner, name, changes);
+  plan_overrides(planner, name, changes, inherited);
 }
 
 Change topic_creation(const std::string& name, const Topic& topic) {

@@ -89,7 +89,9 @@ def test_replication_factor():
     with dohle.Cluster(racks=['a', 'b', 'c'], settings={'balancer.interval.ms': 1000}) as cluster:
 
         def orders(replicas, partitions=4, **config):
-            return [resource('KafkaTopic', 'orders', {'partitions': partitions, 'replicas': replicas, 'config': config})]
+            return [
+                resource('KafkaTopic', 'orders', {'partitions': partitions, 'replicas': replicas, 'config': config})
+            ]
 
         def shown():
             described = json.loads(cluster.run('topics', 'show', 'orders', '--json'))

@@ -221,7 +221,7 @@ def test_consequences_of_other_settings(terminal, new_topic):
     assert 'last record of each key' in terminal.failure(f'dohle topics set {topic} cleanup.policy=compact')
 
     def lost_by_default():
-        return terminal.json('dohle brokers set log.retention.ms=0 --dry-run')['changes'][0]['lost_records']
+        return terminal.json('dohle brokers set log.retention.ms=1 --dry-run')['changes'][0]['lost_records']
 
     before = lost_by_default()
     terminal.run(f'dohle topics set {topic} retention.ms=-1')
@@ -293,7 +293,9 @@ def test_a_new_user_works_with_its_file_alone(tmp_path):
         assert 'location' not in text and broker.client_config()['sasl.password'] not in text
 
         def works(name, topic='orders.eu'):
-            return terminal.attempt(f"DOHLE_PROFILE='' dohle produce {topic} --command-config {name} <<<x").returncode == 0
+            return (
+                terminal.attempt(f"DOHLE_PROFILE='' dohle produce {topic} --command-config {name} <<<x").returncode == 0
+            )
 
         assert works(file) and not works(file, 'other')
         assert 'exists' in terminal.failure('dohle users set billing --new-password --yes')
@@ -303,7 +305,7 @@ def test_a_new_user_works_with_its_file_alone(tmp_path):
         eventually(lambda: works('second') and not works(file))
 
         with_certificate = broker.properties_file(broker.java_config(listener='INTERNAL'))
-        create = f'dohle users create shop --write orders.eu --command-config {with_certificate}'
+        create = f'dohle users create shop --read orders.eu --write orders.eu --command-config {with_certificate}'
         assert '--sasl-server' in terminal.failure(create)
         terminal.run(f'{create} --sasl-server {broker.bootstrap_servers}')
         assert works('shop.properties') and 'PRIVATE KEY' not in (tmp_path / 'shop.properties').read_text()

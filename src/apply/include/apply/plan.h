@@ -38,8 +38,8 @@ struct ObservedGroup {
 };
 
 struct ObservedSubject {
-  std::vector<std::int64_t> versions = {};          // ascending
-  std::vector<std::int64_t> deleted_versions = {};  // read only for a permanent deletion
+  std::vector<std::int64_t> versions = {};            // ascending
+  std::vector<std::int64_t> deleted_versions = {};    // read only for a permanent deletion
   std::optional<std::int64_t> declared_version = {};  // the one that has the declared schema
   std::string compatibility = {};                     // its own level
   std::string latest_schema = {};
@@ -47,8 +47,9 @@ struct ObservedSubject {
 
 // A platform, as far as the files and the scope need it.
 struct ObservedState : State {
-  std::map<std::string, PropertyMap> limits;  // each declared topic's effective values of mirror::is_topic_limit()
-  std::optional<PropertyMap> broker;          // one broker's effective settings, if the caller may read them
+  std::map<std::string, PropertyMap> limits;    // each declared topic's effective values of mirror::is_topic_limit()
+  std::map<std::string, std::int32_t> in_sync;  // the size of each topic's smallest ISR
+  std::optional<PropertyMap> broker;            // one broker's effective settings, if the caller may read them
   bool has_authorizer = true;
   bool may_hide_topics = false;
   std::map<Credential, PasswordCheck> passwords;  // those that were checked

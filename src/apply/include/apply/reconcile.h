@@ -8,7 +8,8 @@
 
 namespace dohle::apply {
 
-// Reads the platform, makes the plan, and measures what its harmful changes would lose. Needs no permission to change anything.
+// Reads the platform, makes the plan, and measures what its harmful changes would lose. Needs no permission to change
+// anything.
 [[nodiscard]] runtime::Task<client::Answer<Plan>> prepare(const Platform& platform, const DeclaredState& declared,
                                                           const PlanOptions& options);
 
