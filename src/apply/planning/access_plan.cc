@@ -143,6 +143,14 @@ void plan_access(Planner& planner) {
   plan_acls(planner);
   plan_quotas(planner);
   plan_credentials(planner);
+  // A user without a password, such as one with a certificate or User:*, is not deleted without consent either.
+  for (const std::string& user : planner.edit().names_of("user:")) {
+    const auto first = planner.observed.credentials.lower_bound({user, ""});
+    const bool has_password = first != planner.observed.credentials.end() && first->first == user;
+    Change* change = find_by(planner.plan.changes, &Change::owner, user_owner(user));
+    if (change != nullptr && !has_password && planner.edit().deletes(change->owner))
+      change->harm = "its clients lose their ACLs and quotas";
+  }
 }
 
 }  // namespace dohle::apply

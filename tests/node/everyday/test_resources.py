@@ -112,7 +112,7 @@ class Model:
     def delete_user(self):
         name = self.name(self.users)
         acls = {acl for acl in self.acls if acl[0] == f'User:{name}'}
-        yield f'users delete {name}', None if name in self.users else 'ok' if acls or name in self.quotas else 'error'
+        yield f'users delete {name}', None if name in self.users or acls or name in self.quotas else 'error'
         self.users.discard(name)
         self.quotas.pop(name, None)
         self.acls -= acls
