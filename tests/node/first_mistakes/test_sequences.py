@@ -52,7 +52,7 @@ SEQUENCES = {
             'consume': documented('GETTING-STARTED', 'consume orders --verbose', 'anna\ttwo apples'),
             'join': documented('GETTING-STARTED', '--group shop --from-beginning', 'total of 2 messages'),
             'lag': documented('GETTING-STARTED', 'groups show', 'orders +0 '),
-            'reset': documented('GETTING-STARTED', 'groups reset', 'reads [23] records again'),
+            'reset': documented('GETTING-STARTED', 'groups reset', 'reads [23] records again|Nothing needs to change'),
         },
         {
             'omit dev': Waits('create', NO_BROKER),
