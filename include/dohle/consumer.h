@@ -48,7 +48,10 @@ class Records {
           std::shared_ptr<detail::ReadProgress> progress = nullptr)
       : records_(records), memory_(std::move(memory)), progress_(std::move(progress)) {}
   [[nodiscard]] bool empty() const { return records_.empty(); }
-  [[nodiscard]] std::size_t size() const { return records_.size(); }
+  [[nodiscard]] std::size_t size() const {
+    if (progress_) progress_->is_counted.store(true, std::memory_order_relaxed);
+    return records_.size();
+  }
   [[nodiscard]] auto begin() const { return detail::RecordIterator(records_.data(), 0, progress_); }
   [[nodiscard]] auto end() const { return detail::RecordIterator(records_.data(), std::ssize(records_), progress_); }
   [[nodiscard]] const ConsumerRecord& operator[](std::size_t index) const {
@@ -119,7 +122,8 @@ class Consumer {
   //
   // A later poll() returns the records again if an exception has left a loop over the Records or destroyed them. With
   // automatic commits, it also returns those that were not accessed before the Records were destroyed, beginning with
-  // the one before them. No automatic commit includes such records; commit() or a seek skips them.
+  // the one before them. No automatic commit includes such records; commit() or a seek skips them. If the program
+  // has never accessed a record, but has called size() on such records, one poll() fails with kInvalidRequest first.
   [[nodiscard]] Future<Records> poll(std::chrono::milliseconds timeout);
   // Ends a poll() that waits, or the next one, without records. From any thread.
   void wakeup();

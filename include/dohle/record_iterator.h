@@ -21,6 +21,7 @@ struct ReadProgress {
 
   std::vector<std::atomic<bool>> accessed;
   std::atomic<std::ptrdiff_t> latest = 0;    // the index of the latest access
+  std::atomic<bool> is_counted = false;      // the program has called size()
   std::atomic<bool> is_untracked = false;    // all records count as processed
   std::atomic<bool> is_interrupted = false;  // by an exception
   std::atomic<bool> is_released = false;     // the Records are destroyed, so no access can follow

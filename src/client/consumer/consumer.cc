@@ -102,6 +102,7 @@ class Consumer::Impl {
   Task<Answer<>> find_topics();
   void auto_commit_now_and_then();
   Task<void> auto_commit();
+  Task<void> store_starts();
   Task<Answer<>> commit_once(Offsets offsets);
   Task<Answer<bool>> prepare_commit(std::int32_t coordinator, Offsets& offsets);
   Task<Answer<>> refresh_topics_of(const Offsets& offsets);
@@ -135,6 +136,9 @@ class Consumer::Impl {
   std::uint64_t seen_metadata_ = 0;  // ClusterMetadata::updates
   std::int64_t next_auto_commit_ms_ = 0;
   bool auto_committing_ = false;
+  std::int64_t next_starts_check_ms_ = 0;
+  bool commits_in_transactions_ = false;
+  bool storing_starts_ = false;
   Answer<> last_commit_;
   std::uint64_t committed_records_ = 0;  // how many poll() had returned when all positions were last committed
   Average commit_ms_;
@@ -199,6 +203,7 @@ void Consumer::Impl::assign(const std::vector<TopicPartition>& partitions) {
 Task<void> Consumer::Impl::commit_and_leave(std::string_view when, std::string reason) {
   last_commit_ = {};
   if (!in_group()) {
+    co_await store_starts();
     if (auto_commits_assignment()) co_await try_commit(auto_commit_offsets(), when);
     co_return;
   }
@@ -369,6 +374,7 @@ Task<void> Consumer::Impl::prepare_join() {
 // Tells that these are about to go, and commits what the listener says.
 Task<void> Consumer::Impl::let_go(std::vector<TopicPartition> partitions) {
   if (partitions.empty()) co_return;
+  co_await store_starts();
   if (listener_.done_so_far) co_await try_commit(listener_.done_so_far(partitions), "for revoked partitions");
   if (config_.enable_auto_commit) co_await try_commit(fetcher_.stored_offsets(), "for revoked partitions");
   listener_.revoked(partitions);
@@ -465,9 +471,10 @@ Task<Answer<Out>> Consumer::Impl::poll(std::int64_t timeout_ms) {
   for (;;) {
     if (in_group()) DOHLE_CO_TRY(co_await work_for_group());
     if (auto_commits_assignment()) auto_commit_now_and_then();
+    if (now_ms() >= next_starts_check_ms_) runtime::spawn(store_starts());
     if (auto error = take_error()) co_return std::unexpected(std::move(*error));
     Out out;
-    if (before_join_ != BeforeJoin::kCommitting) DOHLE_CO_TRY(fetcher_.take(out));
+    if (before_join_ != BeforeJoin::kCommitting && !storing_starts_) DOHLE_CO_TRY(fetcher_.take(out));
     fetcher_.work();
     if (!out.empty()) co_return out;
     const std::int64_t left_ms = deadline_ms - now_ms();
@@ -526,6 +533,25 @@ Task<void> Consumer::Impl::auto_commit() {
   if (committed.error().is_retriable()) next_auto_commit_ms_ = now_ms() + cluster_.config().retry_backoff_ms;
 }
 
+// For a member whose own commits do not store them. A group that never commits stays new, so this waits for an offset
+// from another member, or for a transaction. poll() returns no records meanwhile, whose commit it could overwrite.
+Task<void> Consumer::Impl::store_starts() {
+  const auto pass = gate_.enter();
+  next_starts_check_ms_ = INT64_MAX;
+  const auto is_possible = [this] {
+    return !storing_starts_ && (!in_group() || can_commit()) && !fetcher_.uncommitted_starts().empty();
+  };
+  bool is_needed = is_possible() && !(config_.enable_auto_commit && config_.enable_auto_offset_store);
+  if (is_needed && !commits_in_transactions_) is_needed = co_await fetcher_.has_lost_starts();
+  if (is_needed && is_possible()) {
+    storing_starts_ = true;
+    (void)co_await commit_once(fetcher_.uncommitted_starts());  // a failure is retried
+    storing_starts_ = false;
+    alarm_.ring();
+  }
+  next_starts_check_ms_ = runtime::deadline_ms(now_ms(), std::max<std::int64_t>(config_.auto_commit_interval_ms, 100));
+}
+
 Task<Answer<>> Consumer::Impl::commit(Offsets offsets, std::int64_t timeout_ms) {
   const auto pass = gate_.enter();
   if (!config_.group_id) co_return failure(ErrorCode::kInvalidGroupId, "To commit offsets, group.id must be set");
@@ -566,7 +592,7 @@ Task<Answer<bool>> Consumer::Impl::prepare_commit(std::int32_t coordinator, Offs
 
 Task<Answer<>> Consumer::Impl::commit_once(Offsets offsets) {
   if (offsets.empty()) co_return Answer<>{};
-  fetcher_.add_uncommitted_starts(offsets);
+  offsets.merge(fetcher_.uncommitted_starts());
   DOHLE_CO_ASSIGN(const auto coordinator, co_await cluster_.coordinator(CoordinatorType::kGroup, *config_.group_id));
   DOHLE_CO_ASSIGN(const bool by_id, co_await prepare_commit(coordinator, offsets));
   if (offsets.empty()) co_return Answer<>{};
@@ -756,6 +782,8 @@ Task<PerPartition<ListedOffset>> Consumer::offsets_for(std::map<TopicPartition, 
 }
 GroupIdentity Consumer::membership() const { return impl_->membership(); }
 GroupMetadata Consumer::group_metadata() const {
+  impl_->commits_in_transactions_ = true;
+  runtime::spawn(impl_->store_starts());
   const GroupIdentity as = impl_->member_ && impl_->subscribed_ ? membership() : impl_->assigned_as_;
   return {impl_->config_.group_id.value_or(""), as.generation, as.member_id, impl_->config_.group_instance_id};
 }

@@ -45,9 +45,12 @@ class Fetcher {
   [[nodiscard]] bool has(const TopicPartition& partition) const { return states_.contains(partition); }
   // Metadata is kept of these topics too, and asked for until they exist. `may_create`: asking may create them.
   void watch_topics(std::set<std::string> topics, bool may_create);
-  // Adds the partitions that are still where a new group began. Without an offset, they would be read from the log
+  // The partitions that are still where a new group began. Without an offset, they would be read from the log
   // start once the group has committed any other.
-  void add_uncommitted_starts(Offsets& offsets) const;
+  [[nodiscard]] Offsets uncommitted_starts() const;
+  // Reads the group's offsets, and forgets the starts of the partitions that have one. Returns whether any of the
+  // others is in a topic that has offsets.
+  [[nodiscard]] runtime::Task<bool> has_lost_starts();
   // Call it before joining the group for these topics.
   void request_starts(const std::vector<std::string>& topics);
 

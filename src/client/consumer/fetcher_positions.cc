@@ -5,6 +5,7 @@
 #include <base/log.h>
 #include <fmt/core.h>
 #include <protocol/messages/list_offsets_request.h>
+#include <protocol/messages/offset_fetch_request.h>
 #include <protocol/messages/offset_for_leader_epoch_request.h>
 
 #include "consumer/fetcher.h"
@@ -18,6 +19,8 @@ namespace {
 
 constexpr std::int32_t kConsumerReplicaId = -1;
 constexpr std::int16_t kFirstEndOffsetsForConsumers = 3;
+constexpr std::int16_t kFirstFetchOfAllOffsets = 2;
+constexpr std::int16_t kLastFetchOfOneGroup = 7;
 
 }  // namespace
 
@@ -147,11 +150,38 @@ bool Fetcher::begin_by_group(const TopicPartition& partition, State& state) {
   return false;
 }
 
-void Fetcher::add_uncommitted_starts(Offsets& offsets) const {
+Offsets Fetcher::uncommitted_starts() const {
+  Offsets offsets;
   for (const auto& [partition, state] : states_) {
     if (state.uncommitted_start <= 0 || !state.position || state.position->offset != state.uncommitted_start) continue;
-    if (!offsets.contains(partition)) offsets[partition] = {state.uncommitted_start, -1, ""};
+    offsets[partition] = {state.uncommitted_start, -1, ""};
   }
+  return offsets;
+}
+
+// One attempt, so that an unreachable coordinator does not delay a close.
+Task<bool> Fetcher::has_lost_starts() {
+  const auto coordinator = co_await cluster_.coordinator(CoordinatorType::kGroup, *config_.group_id);
+  if (!coordinator) co_return false;
+  protocol::OffsetFetchRequest request;
+  request.group_id = Text(*config_.group_id);
+  request.topics.reset();
+  const auto reply = co_await cluster_.send(*coordinator, std::move(request),
+                                            {.min_version = kFirstFetchOfAllOffsets, .max_version = kLastFetchOfOneGroup});
+  if (!reply || reply->body.error_code != 0) {
+    cluster_.forget_coordinator(CoordinatorType::kGroup, *config_.group_id);
+    co_return false;
+  }
+  std::set<std::string> topics;
+  for (const auto& topic : reply->body.topics) {
+    for (const auto& partition : topic.partitions) {
+      if (partition.committed_offset < 0) continue;
+      topics.insert(topic.name.str());
+      const auto found = states_.find({topic.name.str(), partition.partition_index});
+      if (found != states_.end()) found->second.uncommitted_start = 0;
+    }
+  }
+  co_return std::ranges::any_of(uncommitted_starts(), [&](const auto& one) { return topics.contains(one.first.topic); });
 }
 
 std::int64_t Fetcher::timestamp_of(std::int64_t reset_to) const {

@@ -172,21 +172,32 @@ void OwnConsumer::return_unreceived() {
 }
 
 // Records that still exist may be waiting for another thread, so they only hold back the automatic commits.
-void OwnConsumer::return_left() {
+// A program that only counts records cannot be told from one that drops them unread. A commit would lose the records of
+// the second, and a silent repeat would falsify the count of the first.
+Result<> OwnConsumer::return_left() {
   client::ConsumerPositions unprocessed;
+  bool is_counted = false;
   std::vector<Poll> kept;
   for (Poll& poll : polls_) {
     for (const auto& [partition, next] : unprocessed) poll.progress[partition] = {};  // they are returned again too
     const bool is_left = poll.is_left();
     const std::size_t first = first_unprocessed(poll);
+    has_accessed_ = has_accessed_ || has_accessed_any(*poll.reading);
     if (is_left) {
+      is_counted = is_counted || (poll.reading->is_counted && !poll.reading->is_interrupted);
       unprocessed.merge(poll.remainder(first));
     } else if (first < poll.records->size() || &poll == &polls_.back()) {
       kept.push_back(std::move(poll));
     }
   }
   polls_ = std::move(kept);
-  read_again(behind_positions(std::move(unprocessed)));
+  unprocessed = behind_positions(std::move(unprocessed));
+  read_again(unprocessed);
+  if (unprocessed.empty() || !is_counted || has_accessed_) return {};
+  return Error{ErrorCode::kInvalidRequest,
+               "The program has called size() on the records of a poll, but has accessed none. Automatic commits do "
+               "not include them, so the next poll() returns them again. To skip records, call commit() after each "
+               "poll, or set enable.auto.commit=false"};
 }
 
 // A program that stops at the last record cannot be told from one that has finished. Before that, the record that it
@@ -235,8 +246,9 @@ Task<Result<>> OwnConsumer::unsubscribe() {
 Task<Result<Records>> OwnConsumer::poll(std::shared_ptr<Pending<Records>> result, std::int64_t timeout_ms) {
   co_await wait_for_turn();
   return_unreceived();
-  return_left();
+  const Result<> returned = return_left();
   last_poll_ = {.result = std::move(result)};
+  if (!returned) co_return returned.error();
   auto polled = co_await consumer_.poll(timeout_ms);
   if (!polled) co_return error_of(polled.error());
   forget(consumer_.take_recreated());

@@ -70,7 +70,7 @@ class OwnConsumer final : public Tenant {
   void forget(const Partitions& partitions);
   void read_again(const client::ConsumerPositions& unprocessed);
   void return_unreceived();
-  void return_left();
+  [[nodiscard]] Result<> return_left();
   void return_unprocessed();
 
   client::Consumer consumer_;
@@ -78,8 +78,9 @@ class OwnConsumer final : public Tenant {
   runtime::Mutex turn_;
   runtime::Gate commits_;
   bool is_in_listener_ = false;
-  Result<> assigned_result_;  // of the listener, for the running poll
-  Result<> closing_commit_;   // of commit() calls that end during close()
+  bool has_accessed_ = false;  // the program, any record
+  Result<> assigned_result_;   // of the listener, for the running poll
+  Result<> closing_commit_;    // of commit() calls that end during close()
   LastPoll last_poll_;
   std::vector<Poll> polls_;  // that may have unprocessed records; the oldest comes first
   client::ConsumerPositions logged_repeat_;

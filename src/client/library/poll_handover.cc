@@ -34,6 +34,10 @@ std::size_t accessed_count(const ReadProgress& reading) {
   return static_cast<std::size_t>(std::ranges::find_if_not(reading.accessed, is_accessed) - reading.accessed.begin());
 }
 
+bool has_accessed_any(const ReadProgress& reading) {
+  return reading.is_untracked || std::ranges::any_of(reading.accessed, [](const auto& flag) { return flag.load(); });
+}
+
 std::size_t processed_count(const ReadProgress& reading) {
   const std::size_t accessed = accessed_count(reading);
   return accessed == 0 || accessed == reading.accessed.size() ? accessed : accessed - 1;

@@ -32,6 +32,7 @@ struct LastPoll {
 [[nodiscard]] std::size_t accessed_count(const ReadProgress& reading);
 // The same without the last of them, at which the application has stopped, unless it has accessed all.
 [[nodiscard]] std::size_t processed_count(const ReadProgress& reading);
+[[nodiscard]] bool has_accessed_any(const ReadProgress& reading);
 
 enum class PollState : std::uint8_t {
   kReceived,  // also before the first poll

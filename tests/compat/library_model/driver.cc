@@ -208,8 +208,9 @@ std::string work(auto& consumer, const Call& call) {
   const std::string& way = call.arguments.at(1);
   if (way == "hold") held_polls().push_back(*records);
   const std::size_t last = call.number(2);
-  std::string finished = "ok" + text_of(std::ssize(*records));
-  process_until(*records, way, last + 1 == records->size() && way != "loop_throw" ? SIZE_MAX : last, finished);
+  const std::size_t size = way == "count" ? records->size() : records->end() - records->begin();
+  std::string finished = "ok" + text_of(static_cast<std::int64_t>(size));
+  process_until(*records, way, last + 1 == size && way != "loop_throw" ? SIZE_MAX : last, finished);
   return finished;
 }
 

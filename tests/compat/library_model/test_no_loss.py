@@ -150,6 +150,46 @@ def test_first_commit_of_a_new_group_stores_its_start_in_quiet_partitions(site, 
     assert site.offsets(topic) == {(topic, partition): HISTORY for partition in ([0] if seeks_back else [0, 1])}
 
 
+@pytest.mark.parametrize('protocol', PROTOCOLS)
+@pytest.mark.parametrize('committer', ['other member', 'transaction', 'nobody'])
+def test_member_without_commits_stores_its_start_once_the_group_has_offsets(
+    site, topic, start_driver, protocol, committer
+):
+    driver = start_driver()
+    for partition in (0, 1):
+        site.write(topic, ['old'] * HISTORY, partition=partition)
+    driver.open('c', 'consumer', {**SETTINGS, **protocol, 'group.id': topic, 'enable.auto.commit': 'false'})
+    if committer == 'other member':
+        assert driver('c', 'assign', topic, 1)
+    else:
+        assert driver('c', 'subscribe', topic)
+    driver.until(lambda: driver('c', 'poll', 30) and driver('c', 'position', topic, 1).numbers == [HISTORY])
+    if committer == 'other member':
+        site.commit(topic, topic, HISTORY)
+        driver.until(lambda: driver('c', 'poll', 30) and len(site.offsets(topic)) == 2)
+    elif committer == 'transaction':
+        assert driver('c', 'generation')  # reads the group metadata, as for send_offsets_to_transaction()
+        eventually(lambda: (topic, 1) in site.offsets(topic))
+    assert driver('c', 'close', 30_000)
+    assert site.offsets(topic).get((topic, 1)) == (None if committer == 'nobody' else HISTORY)
+
+
+def test_program_that_only_counts_records_gets_an_error_before_a_repeat(site, topic, start_driver):
+    site.write(topic, ['v'] * 15, partition=0)
+    driver = start_driver()
+    driver.open('c', 'consumer', {**SETTINGS, 'group.id': topic, 'auto.offset.reset': 'earliest'})
+    assert driver('c', 'assign', topic, 0)
+    assert driver('c', 'work', 60_000, 'count', 0).numbers == [5]
+    assert 'call commit()' in driver('c', 'work', 60_000, 'count', 0).text
+    assert site.offsets(topic).get((topic, 0), 0) == 0
+    assert driver('c', 'work', 60_000, 'count', 0).numbers == [5]
+    assert driver('c', 'commit')
+    assert driver('c', 'poll', 60_000).numbers[:2] == [0, 5]
+    # A program that reads records may leave a poll for later.
+    assert driver('c', 'work', 60_000, 'count', 0).numbers == [5]
+    assert driver('c', 'poll', 60_000).numbers[:2] == [0, 10]
+
+
 @pytest.mark.parametrize(('policy', 'positions'), [({}, [4, 0]), ({'auto.offset.reset': 'latest'}, [6, 2])])
 def test_start_after_retention_and_in_added_partition(site, topic, start_driver, policy, positions):
     site.write(topic, ['v'] * 6, partition=0)
