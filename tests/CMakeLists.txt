@@ -82,7 +82,12 @@ file(GLOB simulator CONFIGURE_DEPENDS scenarios/simulator/*.cc)
 add_executable(dohle_simulator ${simulator})
 set_target_properties(dohle_simulator PROPERTIES OUTPUT_NAME dohle_sim RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 target_link_libraries(dohle_simulator PRIVATE dohle_sim dohle_broker dohle_client dohle_mirror dohle_backup dohle_rebalance dohle_objects_testing dohle_streams_testing dohle_tls_testing)
-file(GLOB simulated_streams CONFIGURE_DEPENDS scenarios/simulator/streams_*.cc)
+# One of its workloads as a program, for tests/compat/streams_library.
+add_executable(streams_ordered EXCLUDE_FROM_ALL compat/streams_library/generated/ordered.cc scenarios/simulator/streams_ordered_workload.cc)
+target_include_directories(streams_ordered PRIVATE scenarios/simulator)
+set_target_properties(streams_ordered PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+target_link_libraries(streams_ordered PRIVATE dohle_streams)
+file(GLOB simulated_streams CONFIGURE_DEPENDS scenarios/simulator/streams_*.cc compat/streams_library/generated/*.cc)
 set_source_files_properties(${simulated_streams} PROPERTIES COMPILE_DEFINITIONS DOHLE_LIBRARY_SOURCE
                             COMPILE_OPTIONS -iquote${PROJECT_SOURCE_DIR}/src/streams)
 dohle_batch(dohle_simulator)

@@ -72,7 +72,6 @@ ConfigKeys task_keys(TaskConfig& config) {
       config_key("stream.time.max.lag.ms", config.max_lag_ms, -1, INT64_MAX, "How far windows wait for other tasks."),
       config_key("stream.time.max.skew.ms", config.max_skew_ms, -1, INT64_MAX, "Tolerated lead of a timestamp."),
       config_key("late.records.topic.name", config.late_topic, "The topic for late records."),
-      config_key("__repeat.java.faults__", config.repeats_java_faults, "For the comparison with Java."),
       config_key("__emit.interval.ms.kstreams.windowed.aggregation__", config.window_emit_interval_ms, 0, INT64_MAX,
                  "Time between scans for closed windows."),
       config_key("__emit.interval.ms.kstreams.outer.join.spurious.results.fix__", config.join_emit_interval_ms, 0,
@@ -97,7 +96,11 @@ Result<> read_settings(const Settings& settings, const ConfigKeys& keys) {
   return {};
 }
 
-Result<TaskConfig> TaskConfig::parse(const Settings& settings) { return parse_task_config(settings, TaskConfig()); }
+Result<TaskConfig> TaskConfig::parse(const Settings& settings) {
+  TaskConfig defaults;
+  defaults.repeats_java_faults = settings.contains("__repeat.java.faults__");
+  return parse_task_config(settings, std::move(defaults));
+}
 
 Result<TaskConfig> TaskConfig::parse_for_cluster(const Settings& settings) {
   TaskConfig defaults;

@@ -82,6 +82,7 @@ runtime::Task<void> StreamThread::run() {
 
 runtime::Task<Result<>> StreamThread::step() {
   if (changelogs_.error()) co_return *changelogs_.error();
+  if (const std::optional<Error> error = std::exchange(retention_error_, {})) co_return *error;
   if (member_.is_lost()) {
     co_await abandon_work();
     member_.rejoin();

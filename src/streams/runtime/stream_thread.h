@@ -73,6 +73,7 @@ class StreamThread {
   [[nodiscard]] bool is_too_far_ahead(OwnedTask& owned);
   runtime::Task<void> follow_retention();
   runtime::Task<Result<std::int64_t>> committed_retention_time(std::vector<Partition> partitions);
+  runtime::Task<Result<>> check_retention_rights(std::int32_t subtopology);
   runtime::Task<void> extend_retention(std::shared_ptr<OwnedTask> owned, InternalTopic changelog);
 
   runtime::Shard& shard_;
@@ -99,6 +100,7 @@ class StreamThread {
   // For each aligned sub-topology: WatermarkTracker::slowest_ms(), by the sub-topology that it feeds.
   std::map<std::int32_t, std::map<std::int32_t, std::int64_t>> slowest_ms_;
   std::map<std::string, std::int64_t> retention_ms_;  // of window changelogs; -1: unlimited, or not to be raised
+  std::optional<Error> retention_error_;              // of raising one; the main loop reports it
 
   State state_ = State::kRebalancing;
   std::size_t slice_records_ = 16;

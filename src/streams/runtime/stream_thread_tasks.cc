@@ -73,6 +73,11 @@ runtime::Task<void> StreamThread::look_up(std::shared_ptr<OwnedTask> owned) {
   for (int attempt = 1; owned->phase == Phase::kLookingUp && !admin_cluster_.closed(); ++attempt) {
     Result<TaskOffsets> found =
         co_await look_up_offsets(admin_, instance_, plan_, owned->id, owned->is_active, *first_inputs_);
+    if (found && owned->is_active) {
+      if (const Result<> allowed = co_await check_retention_rights(owned->id.subtopology); !allowed) {
+        found = allowed.error();
+      }
+    }
     if (found || !is_recoverable(found.error())) {
       owned->offsets = std::move(found);
       consumer_.wakeup();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <base/log.h>
+#include <fmt/format.h>
 #include <protocol/admin_requests.h>
 
 #include "runtime/stream_thread.h"
@@ -21,10 +22,8 @@ namespace {
 // Warns once when the watermark stands still for long while stream time advances.
 class StallWarning {
  public:
-  explicit StallWarning(std::int64_t patience_ms) : patience_ms_(patience_ms) {}
-
   void check(std::int32_t subtopology, std::int64_t watermark_ms, std::int64_t stream_time_ms, std::int64_t now_ms,
-             const std::optional<Partition>& blocker) {
+             std::int64_t patience_ms, const std::optional<Partition>& blocker) {
     if (watermark_ms > watermark_ms_ || stream_time_ms <= watermark_ms_) {
       watermark_ms_ = std::max(watermark_ms_, watermark_ms);
       stream_time_ms_ = stream_time_ms;
@@ -33,7 +32,7 @@ class StallWarning {
     }
     if (!blocker || stream_time_ms <= stream_time_ms_ || has_warned_) return;
     if (!since_ms_) since_ms_ = now_ms;
-    if (now_ms - *since_ms_ < patience_ms_) return;
+    if (now_ms - *since_ms_ < patience_ms) return;
     has_warned_ = true;
     log::warn("streams",
               "The windows of sub-topology {} stay open, because the task that reads topic {}, partition {} has not "
@@ -43,21 +42,37 @@ class StallWarning {
   }
 
  private:
-  std::int64_t patience_ms_;
   std::int64_t watermark_ms_ = kNoTimeMs;
   std::int64_t stream_time_ms_ = kNoTimeMs;  // when the watermark last advanced
   std::optional<std::int64_t> since_ms_;
   bool has_warned_ = false;
 };
 
-runtime::Task<Result<>> set_retention(client::Admin& admin, std::string topic, std::int64_t retention_ms) {
+bool is_window_changelog(const TopologyPlan& plan, const InternalTopic& changelog) {
+  return std::ranges::any_of(plan.graph.stores(), [&](const auto& store) {
+    return store.second.has_windows() && plan.changelog_topic(store.first) == changelog.name;
+  });
+}
+
+// An error that is not recoverable stops the instance.
+runtime::Task<Result<>> set_retention(client::Admin& admin, std::string topic, std::int64_t retention_ms,
+                                      bool validate_only) {
   const std::string value = std::to_string(retention_ms);
   protocol::IncrementalAlterConfigsRequest request;
+  request.validate_only = validate_only;
   protocol::add_updates(request, protocol::ConfigScope::kTopic, topic, {{"retention.ms", Text(value)}});
   STREAMS_CO_ASSIGN(const auto replies, co_await admin.incremental_alter_configs(std::move(request)));
   for (const auto& reply : replies) {
     for (const auto& response : reply->responses) {
-      if (response.error_code != 0) co_return to_error(client::failure(response.error_code).error());
+      if (response.error_code == 0) continue;
+      const Error error = to_error(client::failure(response.error_code).error());
+      co_return Error{
+          error.code,
+          fmt::format("The retention.ms of changelog {} cannot be raised, so open windows could expire: {}. "
+                      "Grant AlterConfigs on the topic, or set its retention.ms to -1. To accept the risk, "
+                      "set topic.retention.ms in the application",
+                      topic, error.message),
+          !is_recoverable(error)};
     }
   }
   co_return Result<>();
@@ -70,17 +85,16 @@ runtime::Task<void> StreamThread::follow_upstream(std::int32_t subtopology) {
   constexpr std::chrono::milliseconds kInterval(500);
   constexpr std::chrono::milliseconds kPausedInterval(50);
   constexpr std::int64_t kMinPatienceMs = 120'000;
-  constexpr std::int64_t kSourceIdleMs = 10'000;
-  const bool follows_idle_time = config_.task.stream_time_idle_ms >= 0;
-  if (!follows_idle_time && (config_.task.max_lag_ms == 0 || upstream_of(*plan_, subtopology).empty())) co_return;
+  const std::int64_t idle_ms = config_.task.stream_time_idle_ms;
+  if (idle_ms < 0 && (config_.task.max_lag_ms == 0 || upstream_of(*plan_, subtopology).empty())) co_return;
   const auto pass = gate_.enter();
   std::vector<std::int32_t> aligned;
   if (config_.task.max_lag_ms < 0) aligned = aligned_sources_of(*plan_, subtopology);
   for (const std::int32_t source : aligned) slowest_ms_[source][subtopology] = kNoTimeMs;
   std::shared_ptr<const TopologyPlan> plan = plan_;
-  const std::int64_t idle_ms = follows_idle_time ? config_.task.stream_time_idle_ms : kSourceIdleMs;
   WatermarkTracker tracker(*plan, subtopology, idle_ms);
-  StallWarning stall(std::max(kMinPatienceMs, add_ms(commit_interval_ms_, commit_interval_ms_)));
+  const std::int64_t patience_ms = std::max(kMinPatienceMs, add_ms(commit_interval_ms_, commit_interval_ms_));
+  StallWarning stall;
   while (co_await runtime::sleep_for(has_paused_task_ && !aligned.empty() ? kPausedInterval : kInterval, &stop_)) {
     bool is_needed = false;
     std::int64_t stream_time_ms = kNoTimeMs;
@@ -102,7 +116,8 @@ runtime::Task<void> StreamThread::follow_upstream(std::int32_t subtopology) {
     for (const std::int32_t source : aligned) slowest_ms_[source][subtopology] = tracker.slowest_ms();
     deliver(subtopology, mark, *progress);
     if (config_.task.max_lag_ms < 0) {
-      stall.check(subtopology, mark.watermark_ms, stream_time_ms, now_ms(), tracker.blocker());
+      stall.check(subtopology, mark.watermark_ms, stream_time_ms, now_ms(), add_ms(patience_ms, tracker.idle_ms()),
+                  tracker.blocker());
     }
     consumer_.wakeup();
   }
@@ -168,6 +183,23 @@ runtime::Task<Result<std::int64_t>> StreamThread::committed_retention_time(std::
   co_return time_ms;
 }
 
+// Before a task starts: by the time that a higher retention is needed, a stop would not save its windows.
+runtime::Task<Result<>> StreamThread::check_retention_rights(std::int32_t subtopology) {
+  const std::shared_ptr<const TopologyPlan> plan = plan_;
+  for (const InternalTopic& changelog : plan->subtopologies[subtopology].changelog_topics) {
+    if (changelog.has_explicit_retention || retention_ms_.contains(changelog.name)) continue;
+    if (!is_window_changelog(*plan, changelog)) continue;
+    const auto current = co_await topic_settings(admin_, std::vector(1, changelog.name), "retention.ms");
+    const std::int64_t current_ms = find_or(current, changelog.name, 0);
+    const std::int64_t planned_ms = setting_integer(find_or(changelog.config, "retention.ms")).value_or(current_ms);
+    if (current_ms >= 0) {
+      STREAMS_CO_TRY(co_await set_retention(admin_, changelog.name, planned_ms, /*validate_only=*/true));
+    }
+    retention_ms_.try_emplace(changelog.name, current_ms);
+  }
+  co_return Result<>();
+}
+
 // Raises the retention.ms of a window changelog before the brokers delete windows that are still open: after an upgrade
 // has lengthened them, on a backlog, or while the input is idle.
 runtime::Task<void> StreamThread::extend_retention(std::shared_ptr<OwnedTask> owned, InternalTopic changelog) {
@@ -202,18 +234,21 @@ runtime::Task<void> StreamThread::extend_retention(std::shared_ptr<OwnedTask> ow
   if (is_enough()) co_return;
 
   const std::int64_t wanted_ms = add_ms(std::max(planned_ms, store_ms), add_ms(age_ms, age_ms));
-  Result<> raised = Error{ErrorCode::kInvalidConfig, "the application sets it explicitly"};
-  if (!changelog.has_explicit_retention) raised = co_await set_retention(admin_, changelog.name, wanted_ms);
+  if (changelog.has_explicit_retention) {
+    retention_ms_[changelog.name] = -1;
+    log::warn(
+        "streams",
+        "Changelog {} needs a retention.ms of {}, or a restore can lose open windows, but the application sets {}",
+        changelog.name, wanted_ms, current_ms);
+    co_return;
+  }
+  const Result<> raised = co_await set_retention(admin_, changelog.name, wanted_ms, /*validate_only=*/false);
   if (raised) {
     retention_ms_[changelog.name] = wanted_ms;
     log::info("streams", "Raised the retention.ms of changelog {} from {} to {}, to keep its open windows",
               changelog.name, current_ms, wanted_ms);
   } else if (!is_recoverable(raised.error())) {
-    retention_ms_[changelog.name] = -1;
-    log::warn("streams",
-              "Changelog {} needs a retention.ms of {}, not {}, or a restore can lose open windows. It cannot be "
-              "raised: {}",
-              changelog.name, wanted_ms, current_ms, raised.error().message);
+    retention_error_ = raised.error();
   }
 }
 

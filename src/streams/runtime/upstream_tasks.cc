@@ -98,10 +98,12 @@ runtime::Task<Result<Progress>> read_progress(client::Admin& admin, const Topolo
       uncommitted[partition] = client::kEarliestTimestamp;
       continue;
     }
+    const std::int64_t expiry_ms = metadata.operator_time_ms(CommitMetadata::kArrivalDelay, kNoTimeMs);
     progress[partition] = {.offset = offset.offset,
                            .partition_time_ms = metadata.partition_time_ms,
                            .held_time_ms = metadata.held_time_ms,
-                           .outlier_ms = metadata.operator_time_ms(CommitMetadata::kOutlierTime, kNoTimeMs)};
+                           .outlier_ms = metadata.operator_time_ms(CommitMetadata::kOutlierTime, kNoTimeMs),
+                           .delay = expiry_ms < 0 ? std::nullopt : std::optional(ArrivalDelay(expiry_ms))};
   }
   STREAMS_CO_ASSIGN(const auto starts, co_await list_offsets(admin, std::move(uncommitted)));
   for (const auto& [partition, start] : starts) progress[partition].offset = start;
@@ -111,7 +113,7 @@ runtime::Task<Result<Progress>> read_progress(client::Admin& admin, const Topolo
 }
 
 WatermarkTracker::WatermarkTracker(const TopologyPlan& plan, std::int32_t subtopology, std::int64_t idle_ms)
-    : aligned_(aligned_sources_of(plan, subtopology)), idle_ms_(idle_ms) {
+    : aligned_(aligned_sources_of(plan, subtopology)), configured_idle_ms_(idle_ms) {
   const std::vector<std::string> own = input_topics_of(plan.subtopologies[subtopology]);
   std::set<std::string> all(own.begin(), own.end());
   for (const Upstream& reader : upstream_of(plan, subtopology)) {
@@ -153,23 +155,44 @@ UpstreamMark WatermarkTracker::mark_of_sources(const Progress& progress, const R
   return mark;
 }
 
+// The producers of one partition say something about those of the others, which may not have sent anything yet.
+WatermarkTracker::Silence WatermarkTracker::expected_silence(const Progress& progress, std::int64_t wall_ms) {
+  constexpr std::int64_t kMinIdleMs = 10'000;
+  constexpr std::int64_t kAssumedDelayMs = 120'000;  // until there has been time to observe such a delay
+  if (configured_idle_ms_ >= 0) return {.idle_ms = configured_idle_ms_};
+  if (!began_ms_) began_ms_ = wall_ms;
+  bool is_unknown = wall_ms - *began_ms_ < kAssumedDelayMs;
+  std::int64_t delay_ms = 0;
+  for (const auto& [partition, input] : progress) {
+    if (!sources_.contains(partition.topic)) continue;
+    is_unknown = is_unknown || !input.delay;
+    if (input.delay) delay_ms = std::max(delay_ms, input.delay->bound_ms(wall_ms));
+  }
+  return {std::max(delay_ms, kMinIdleMs), std::max(delay_ms, is_unknown ? kAssumedDelayMs : 0)};
+}
+
 // A task that keeps up with its input still trails the others if its producers do. The task's time counts and not the
 // partition's, because the timestamps of a joined table may never advance.
-void WatermarkTracker::wait_for_active_sources(UpstreamMark& mark, const Progress& progress, std::int64_t wall_ms) {
+void WatermarkTracker::wait_for_producers(UpstreamMark& mark, const Progress& progress, const Reading& reading) {
+  silence_ = expected_silence(progress, reading.wall_ms);
   std::map<TaskId, std::int64_t> times_ms;
   std::map<TaskId, Partition> active;
+  std::map<TaskId, Partition> idle;
   for (const auto& [partition, input] : progress) {
     const Upstream* reader = find_or_null(sources_, partition.topic);
     if (reader == nullptr) continue;
     const TaskId task{reader->subtopology, partition.partition};
     times_ms[task] = std::max(find_or(times_ms, task, kNoTimeMs), input.partition_time_ms);
     Activity& activity = activity_[partition];
-    if (activity.end != input.end) activity = {input.end, wall_ms};
-    if (input.offset < input.end || wall_ms - activity.wall_ms < idle_ms_) active.try_emplace(task, partition);
+    if (activity.end != input.end) activity = {input.end, reading.wall_ms};
+    const bool is_active = input.offset < input.end || reading.wall_ms - activity.wall_ms < silence_.idle_ms;
+    (is_active && input.partition_time_ms != kNoTimeMs ? active : idle).try_emplace(task, partition);
   }
-  for (const auto& [task, partition] : active) {
-    if (times_ms[task] != kNoTimeMs) hold_back(mark, partition, times_ms[task]);
-  }
+  for (const auto& [task, partition] : active) hold_back(mark, partition, times_ms[task]);
+  if (silence_.max_age_ms == 0) return;
+  // Timestamps may be ahead of this machine's clock.
+  const std::int64_t owed_from_ms = std::max(reading.wall_ms, reading.committed_time_ms) - silence_.max_age_ms;
+  for (const auto& [task, partition] : idle) hold_back(mark, partition, std::max(times_ms[task], owed_from_ms));
 }
 
 // A task merges its inputs by time, so the latest of its partition times shows where it is.
@@ -223,7 +246,7 @@ UpstreamMark WatermarkTracker::update(const Progress& progress, std::int64_t str
   mark.watermark_ms = std::max(mark.watermark_ms, earlier.watermark_ms);
   mark.drained_ms = std::max(mark.drained_ms, earlier.drained_ms);
   if (earlier.drained_ms != kNoTimeMs) target_ = current;
-  wait_for_active_sources(mark, progress, wall_ms);
+  wait_for_producers(mark, progress, current);
   slowest_ms_ = find_slowest(progress);
 
   if (pending_.size() == kMaxPending) pending_.pop_back();

@@ -12,6 +12,7 @@
 
 #include "core/time_math.h"
 #include "runtime/task_offsets.h"
+#include "task/arrival_delay.h"
 
 namespace dohle::v1::streams::detail {
 
@@ -36,6 +37,7 @@ struct InputProgress {
   std::int64_t partition_time_ms = kNoTimeMs;
   std::int64_t held_time_ms = kEndOfTimeMs;
   std::int64_t outlier_ms = kNoTimeMs;
+  std::optional<ArrivalDelay> delay = ArrivalDelay();  // nothing in a commit by Java
 };
 using Progress = std::map<Partition, InputProgress>;
 
@@ -52,7 +54,8 @@ struct UpstreamMark {
 // Computes the marks of one sub-topology from repeated readings of the progress. It does no I/O.
 class WatermarkTracker {
  public:
-  // A source partition is idle once it is committed up to its end, and has received nothing for `idle_ms`.
+  // A source partition is idle once it is committed up to its end, and has received nothing for `idle_ms`. If that is
+  // negative, the tracker follows the arrival delays of the source tasks instead.
   WatermarkTracker(const TopologyPlan& plan, std::int32_t subtopology, std::int64_t idle_ms);
 
   // Those whose progress it needs.
@@ -62,6 +65,8 @@ class WatermarkTracker {
   [[nodiscard]] UpstreamMark update(const Progress& progress, std::int64_t stream_time_ms, std::int64_t wall_ms);
   // The committed stream time of the slowest task of aligned_sources_of() that has input left, or kEndOfTimeMs.
   [[nodiscard]] std::int64_t slowest_ms() const { return slowest_ms_; }
+  // For how long a source partition had to be silent to be idle, as of the last update.
+  [[nodiscard]] std::int64_t idle_ms() const { return silence_.idle_ms; }
   // A partition whose task kept the last watermark back.
   [[nodiscard]] const std::optional<Partition>& blocker() const { return blocker_; }
 
@@ -85,9 +90,15 @@ class WatermarkTracker {
     std::int64_t end = -1;
     std::int64_t wall_ms = kNoTimeMs;
   };
+  // What a silent source partition is expected to do.
+  struct Silence {
+    std::int64_t idle_ms = 0;     // until then it may continue at its own time
+    std::int64_t max_age_ms = 0;  // of its next record after that
+  };
 
+  [[nodiscard]] Silence expected_silence(const Progress& progress, std::int64_t wall_ms);
   [[nodiscard]] UpstreamMark mark_of_sources(const Progress& progress, const Reading& reading);
-  void wait_for_active_sources(UpstreamMark& mark, const Progress& progress, std::int64_t wall_ms);
+  void wait_for_producers(UpstreamMark& mark, const Progress& progress, const Reading& reading);
   [[nodiscard]] std::int64_t find_slowest(const Progress& progress) const;
   // Whether it has passed all levels.
   [[nodiscard]] bool advance(Pending& pending, const Progress& progress);
@@ -97,7 +108,9 @@ class WatermarkTracker {
   Topics sources_;              // that the application does not write
   std::vector<Topics> levels_;  // the others, writers before their readers
   std::vector<std::int32_t> aligned_;
-  std::int64_t idle_ms_;
+  std::int64_t configured_idle_ms_;
+  std::optional<std::int64_t> began_ms_;  // wall clock of the first update
+  Silence silence_;
   std::map<Partition, Activity> activity_;
   std::optional<Reading> target_;  // kept until all source partitions are committed up to it
   std::deque<Pending> pending_;

@@ -1,6 +1,8 @@
 #include "runtime/upstream_tasks.h"
 
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <dohle/streams/builder.h>
@@ -66,6 +68,54 @@ TEST(WatermarkTracker, WaitsForATrailingPartitionUntilItIsIdle) {
   EXPECT_EQ(tracker.update(progress, 900, 1185).watermark_ms, 210);
   progress[{"in", 1}] = {7, 7, 220};
   EXPECT_EQ(tracker.update(progress, 900, 1285).watermark_ms, 900);
+}
+
+class SilentPartition : public ::testing::Test {
+ protected:
+  static constexpr std::int64_t kStartMs = 1'000'000'000'000;
+  static constexpr std::int64_t kMinuteMs = 60'000;
+
+  static WatermarkTracker make_tracker() {
+    StreamsBuilder builder;
+    builder.stream<std::string, std::string>("in").to("between");
+    builder.stream<std::string, std::string>("between").to("out");
+    return {*plan_for(builder), 1, /*idle_ms=*/-1};
+  }
+  // How far the watermark trails partition 0, whose timestamps are `age_ms` old. Partition 1 is empty.
+  std::int64_t lag_at(std::int64_t elapsed_ms, std::int64_t age_ms = 0) {
+    const std::int64_t time_ms = kStartMs + elapsed_ms - age_ms;
+    const Progress progress = {
+        {{"in", 0}, {.offset = elapsed_ms, .end = elapsed_ms, .partition_time_ms = time_ms, .delay = delay_}},
+        {{"in", 1}, {}}};
+    return time_ms - tracker_.update(progress, time_ms, kStartMs + elapsed_ms).watermark_ms;
+  }
+
+  WatermarkTracker tracker_ = make_tracker();
+  std::optional<ArrivalDelay> delay_ = ArrivalDelay();
+};
+
+TEST_F(SilentPartition, HoldsBackOnlyRecentTimestampsAndOnlyAfterAStart) {
+  EXPECT_EQ(lag_at(0, 60 * kMinuteMs), 0);
+  EXPECT_EQ(lag_at(kMinuteMs), 2 * kMinuteMs);
+  EXPECT_EQ(lag_at(2 * kMinuteMs), 0);
+  delay_.reset();
+  EXPECT_EQ(lag_at(3 * kMinuteMs), 2 * kMinuteMs) << "Java reports no delay";
+}
+
+TEST_F(SilentPartition, HoldsBackByTheCommittedDelayUntilItHasDecayed) {
+  delay_->observe(kStartMs, kStartMs - 10 * kMinuteMs, kMinuteMs);
+  EXPECT_EQ(lag_at(0), 12 * kMinuteMs);
+  EXPECT_EQ(lag_at(100 * kMinuteMs), 11 * kMinuteMs);
+  EXPECT_EQ(lag_at(1000 * kMinuteMs), 0);
+}
+
+TEST_F(SilentPartition, IdleTimeFollowsThePausesOfAReplay) {
+  delay_->observe(kStartMs, 0, kMinuteMs);
+  const Progress progress = {{{"in", 0}, {.offset = 1, .end = 1, .partition_time_ms = 900}},
+                             {{"in", 1}, {.offset = 1, .end = 1, .partition_time_ms = 200, .delay = delay_}}};
+  EXPECT_EQ(tracker_.update(progress, 900, kStartMs).watermark_ms, 200);
+  EXPECT_EQ(tracker_.update(progress, 900, kStartMs + 3 * kMinuteMs / 2).watermark_ms, 200);
+  EXPECT_EQ(tracker_.update(progress, 900, kStartMs + 2 * kMinuteMs).watermark_ms, 900);
 }
 
 TEST(WatermarkTracker, DoesNotWaitForABusyTableWithOldTimestamps) {

@@ -27,6 +27,7 @@ struct CommitMetadata {
   static constexpr std::string_view kWatermark = "task watermark";      // kEndOfTimeMs: it has none
   static constexpr std::string_view kRetentionTime = "task retention";  // the lowest watermark of its stores
   static constexpr std::string_view kOutlierTime = "task outlier";      // the latest timestamp that it distrusted
+  static constexpr std::string_view kArrivalDelay = "task delay";       // ArrivalDelay::expiry_ms()
 
   std::int64_t partition_time_ms = -1;
   std::map<std::string, std::int64_t> processor_times_ms = {};

@@ -229,6 +229,7 @@ void Task::add_records(std::size_t index, std::span<const ConsumerRecord> record
 void Task::set_position(std::size_t index, std::int64_t next_offset, std::int64_t lag) {
   Input& input = *inputs_[index];
   input.lag = lag;
+  if (lag == 0 && input.buffered == 0 && !input.drained_at_ms) input.drained_at_ms = context_.now_ms;
   if (lag == 0 && input.buffered == 0 && input.unconfirmed_ms != kNoTimeMs) {
     advance_partition_time(input, std::exchange(input.unconfirmed_ms, kNoTimeMs));
     context_.is_commit_needed = true;

@@ -144,6 +144,7 @@ class Task {
     std::int64_t partition_time_ms = kNoTimeMs;  // without outliers
     std::int64_t unconfirmed_ms = kNoTimeMs;     // of the last record, if its successors had not been fetched
     bool follows_future_record = false;
+    std::optional<std::int64_t> drained_at_ms;  // wall clock, if it has had no record since it was read to its end
     std::int64_t next_offset = -1;
     std::int32_t leader_epoch = -1;
     std::int64_t lag = -1;
@@ -171,6 +172,7 @@ class Task {
   [[nodiscard]] bool is_future(std::int64_t time_ms) const;
   [[nodiscard]] Verdict judge_head(const Input& input) const;
   void observe_head(Input& input);
+  void observe_arrival(Input& input);
   void advance_partition_time(Input& input, std::int64_t time_ms);
   void hold_time();
   [[nodiscard]] std::int64_t oldest_allowed_watermark_ms() const;
@@ -200,6 +202,7 @@ class Task {
   std::int64_t held_time_ms_ = kEndOfTimeMs;  // as of the last flush()
   bool reports_held_time_ = false;
   bool has_upstream_ = false;
+  bool has_downstream_ = false;       // whose watermark waits for this task
   std::size_t timed_nodes_end_ = 0;   // after the last node with a timed store
   std::deque<Watermark> watermarks_;  // not reached yet
   std::int64_t upstream_time_ms_ = kEndOfTimeMs;
@@ -209,6 +212,7 @@ class Task {
   std::int64_t* outlier_ms_ = nullptr;
   std::int64_t* committed_watermark_ms_ = nullptr;
   std::int64_t* retention_time_ms_ = nullptr;
+  std::int64_t* arrival_delay_ = nullptr;  // only with `has_downstream_`
   std::optional<Error> failure_;
 };
 

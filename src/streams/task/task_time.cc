@@ -11,6 +11,7 @@
 
 #include <base/log.h>
 
+#include "task/arrival_delay.h"
 #include "task/commit_metadata.h"
 #include "task/task.h"
 
@@ -25,12 +26,13 @@ bool has_timed_store(const TopologyGraph& graph, const NodeDefinition& node) {
 
 // After the committed times have been restored, and before the processors are initialized.
 void Task::start_time() {
-  reports_held_time_ = context_.config.stream_time_idle_ms >= 0;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     const NodeDefinition& node = plan_->graph.nodes()[node_indexes_[i]];
     if (has_timed_store(plan_->graph, node)) timed_nodes_end_ = i + 1;
-    if (context_.config.max_lag_ms != 0 && plan_->reads(plan_->full_name(node.sink.topic))) reports_held_time_ = true;
+    if (context_.config.max_lag_ms != 0 && plan_->reads(plan_->full_name(node.sink.topic))) has_downstream_ = true;
   }
+  reports_held_time_ = has_downstream_ || context_.config.stream_time_idle_ms >= 0;
+  if (has_downstream_) arrival_delay_ = &context_.operator_times.claim(CommitMetadata::kArrivalDelay, 0);
   if (!context_.config.has_watermarks()) return;
   outlier_ms_ = &context_.operator_times.claim(CommitMetadata::kOutlierTime, kNoTimeMs);
   committed_watermark_ms_ = &context_.operator_times.claim(CommitMetadata::kWatermark, kEndOfTimeMs);
@@ -78,9 +80,22 @@ Task::Verdict Task::judge_head(const Input& input) const {
   return older > others + 1 ? Verdict::kOutlier : Verdict::kUnconfirmed;
 }
 
+// Only a record that advances the task's time counts: neither a late one, nor the update of a table with old
+// timestamps.
+void Task::observe_arrival(Input& input) {
+  constexpr std::int64_t kMinPauseMs = 1000;  // the batches of one burst follow each other faster
+  if (input.timestamp_ms < stream_time_ms()) return;
+  const std::int64_t pause_ms = context_.now_ms - std::exchange(input.drained_at_ms, {}).value_or(context_.now_ms);
+  if (!has_downstream_ || input.is_own_topic || pause_ms < kMinPauseMs) return;
+  ArrivalDelay delay(*arrival_delay_);
+  delay.observe(context_.now_ms, input.timestamp_ms, pause_ms);
+  *arrival_delay_ = delay.expiry_ms();
+}
+
 void Task::observe_head(Input& input) {
   constexpr std::int64_t kWarningIntervalMs = 60'000;
   const std::int64_t time_ms = input.timestamp_ms;
+  if (input.drained_at_ms) observe_arrival(input);
   const bool is_ahead = is_future(time_ms);
   const bool follows_future_record = std::exchange(input.follows_future_record, is_ahead);
   if (input.verdict == Verdict::kUnconfirmed) input.verdict = judge_head(input);
@@ -96,7 +111,7 @@ void Task::observe_head(Input& input) {
   if (time_ms <= stream_time_ms()) return;
   *outlier_ms_ = std::max(*outlier_ms_, time_ms);
   if (context_.watermark_ms == kEndOfTimeMs) hold_time();
-  if (!is_outlier || !uses_stream_time() || context_.now_ms < outlier_warning_ms_) return;
+  if (!is_outlier || !(uses_stream_time() || has_downstream_) || context_.now_ms < outlier_warning_ms_) return;
   outlier_warning_ms_ = add_ms(context_.now_ms, kWarningIntervalMs);
   dohle::log::warn("streams",
                    "Task {}: timestamp {} at topic {}, partition {}, offset {} is more than stream.time.max.skew.ms "

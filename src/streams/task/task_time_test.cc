@@ -12,6 +12,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "task/arrival_delay.h"
 #include "task/commit_metadata.h"
 #include "task/task.h"
 
@@ -160,6 +161,30 @@ TEST_F(TaskTime, OutlierInABacklogMakesNoOtherLate) {
   process({131, 132});
   process({1860});
   EXPECT_EQ(counts_, (Counts{{0, 6}, {60, 1}, {120, 3}, {900, 1}, {1800, 2}}));
+}
+
+TEST_F(TaskTime, StatelessTaskUpstreamLogsAnOutlier) {
+  count_minutes(input().repartition());
+  start(false);
+  ::testing::internal::CaptureStderr();
+  process({kNow + 1800});
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), ::testing::HasSubstr("ahead of the wall clock"));
+}
+
+TEST_F(TaskTime, SourceTaskCommitsTheDelayOfABurstButNotOfABacklog) {
+  const auto committed_bound_ms = [this](std::int64_t now) {
+    const auto metadata = CommitMetadata::decode(task_->committable_offsets().begin()->second.metadata);
+    return ArrivalDelay(metadata.operator_time_ms(CommitMetadata::kArrivalDelay, -1)).bound_ms(now * 1000);
+  };
+  count_minutes(input().repartition());
+  start(false);
+  process({kNow - 600, kNow - 595});
+  EXPECT_EQ(committed_bound_ms(kNow), 0);
+  process({});
+  fetch({kNow - 590, kNow - 585});
+  ASSERT_TRUE(task_->process((kNow + 10) * 1000, 1000));
+  start(false);
+  EXPECT_EQ(committed_bound_ms(kNow + 10), 720'000);
 }
 
 TEST_F(TaskTime, LateRecordsAreCountedInTheCommitOrWrittenToATopic) {

@@ -11,7 +11,7 @@ import org.apache.kafka.streams.kstream.JoinWindows;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
 
-/** Peer BOOTSTRAP STATE_DIR APPLICATION_ID: the word count, join.cc or half of minutes.cc. Prints its number of active tasks. */
+/** Peer BOOTSTRAP STATE_DIR APPLICATION_ID [SOURCE=REPARTITION ...]: the word count, join.cc or the source tasks of generated/ordered.cc. Prints its number of active tasks. */
 public class Peer {
   public static void main(String[] arguments) throws InterruptedException {
     StreamsBuilder words = new StreamsBuilder();
@@ -28,10 +28,13 @@ public class Peer {
         .join(join.<String, String>table("notes"), (paid, note) -> paid + "+" + note)
         .to("paid-orders");
 
-    StreamsBuilder minutes = new StreamsBuilder();
-    minutes.<String, String>stream("clicks").selectKey((key, page) -> page).to("minutes-pages-repartition");
+    StreamsBuilder ordered = new StreamsBuilder();
+    for (String pair : Arrays.copyOfRange(arguments, 3, arguments.length)) {
+      String[] topics = pair.split("=");
+      ordered.<String, String>stream(topics[0]).selectKey((key, group) -> group).to(topics[1]);
+    }
 
-    StreamsBuilder chosen = Map.of("join", join, "minutes", minutes).getOrDefault(arguments[2], words);
+    StreamsBuilder chosen = Map.of("join", join, "ordered", ordered).getOrDefault(arguments[2], words);
     KafkaStreams streams = start(chosen, arguments[2], arguments);
     while (true) {
       System.out.println("tasks " + tasks(streams));

@@ -1,5 +1,4 @@
-// Counts the records of `clicks` by value and minute, and writes the final counts to `minutes`. Peer.java has the first
-// of its two sub-topologies.
+// Counts the records of `clicks` by value and minute, and writes the final counts to `minutes`.
 #include <chrono>
 #include <cstdint>
 #include <string>

@@ -1,20 +1,24 @@
 """Our instances and a Java instance in one group share the tasks, and take over each other's state."""
 
+import collections
+import itertools
+import random
 import shutil
+import time
 from pathlib import Path
 
 import pytest
-from fixtures import JAVA, eventually, jars
+from fixtures import JAVA, built, eventually, jars
 
-from .applications import Clicks, Words
+from .applications import Words
 
 pytestmark = [pytest.mark.long, pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
 
-def start_java(apps, application):
+def start_java(apps, application, *arguments):
     command = [*JAVA, '-Xmx300m', '-cp', jars('streams') / '*', Path(__file__).with_name('Peer.java')]
     return apps.cluster.sandbox.spawn(
-        'java', [*command, apps.cluster.bootstrap_servers, apps.state / 'java', application]
+        'java', [*command, apps.cluster.bootstrap_servers, apps.state / 'java', application, *arguments]
     )
 
 
@@ -42,20 +46,42 @@ def test_word_count_moves_to_java_and_back(apps):
     assert ours.stop() == 0
 
 
-def test_windows_wait_for_the_input_that_java_has_left(apps):
-    """Java repartitions a backlog in which one partition is far ahead. Only its commits show where the others are."""
-    clicks = Clicks(apps)
-    repartition = apps.create_topic('minutes-pages-repartition', 4)
-    clicks.feed(0, range(3600))
-    clicks.feed(1, range(600))
-    java = start_java(apps, 'minutes')
-    eventually(lambda: len(apps.read(repartition)) == 4200)
+@pytest.mark.builds('dohle_streams_library', 'streams_ordered')
+@pytest.mark.parametrize('seed', range(1, 9))
+def test_drawn_topology_with_java_upstream_equals_a_batch_computation(apps, seed):
+    """Java repartitions a drawn part of each partition and is killed. Only its commits show how far each has come."""
+    program = [built('streams_ordered'), str(seed), str(int(time.time() * 1000))]
+    case = collections.defaultdict(list)
+    for kind, *words in map(str.split, apps.cluster.sandbox.run(program).splitlines()):
+        case[kind].append(words)
+    print(*case['case'][0])
+    for topic in ('out', *itertools.chain(*case['source'])):
+        apps.create_topic(topic, int(case['partitions'][0][0]))
+
+    # Java would advance a partition's time to an outlier.
+    outliers = ('fast', 'end-of-time')
+    inputs = collections.defaultdict(list)
+    for topic, partition, time_ms, group in case['record']:
+        if group not in outliers:
+            inputs[topic, partition].append((int(partition), int(time_ms), group))
+    draw = random.Random(seed)
+    cuts = {key: draw.choice([0, draw.randrange(len(records)), len(records)]) for key, records in inputs.items()}
+    cuts['in', '0'] = max(cuts['in', '0'], len(inputs['in', '0']) // 2)
+
+    for key, records in inputs.items():
+        apps.write_timed(key[0], records[: cuts[key]])
+    java = start_java(apps, 'ordered', *map('='.join, case['source']))
+    eventually(lambda: sum(len(apps.read(sink)) for _, sink in case['source']) == sum(cuts.values()))
     java.kill()
-    clicks.feed(1, range(600, 3600))
-    clicks.feed(2, range(3600))
-    clicks.close_windows()
-    apps.start('ours', 'minutes')
-    clicks.wait_for_final_counts()
+    for key, records in inputs.items():
+        apps.write_timed(key[0], records[cuts[key] :])
+    apps.cluster.sandbox.spawn('ours', [*program, apps.cluster.bootstrap_servers, apps.state / 'ours'])
+
+    expected = {row: count.encode() for row, count in case['result'] if not row.startswith(outliers)}
+    eventually(
+        lambda: {record.key().decode(): record.value() for record in apps.read('out')},
+        lambda rows: {row: count for row, count in rows.items() if count is not None} == expected,
+    )
 
 
 def test_joins_move_to_java_and_back(apps):

@@ -2,12 +2,14 @@
 
 import re
 import time
+from pathlib import Path
 
+import dohle
 import pytest
 from confluent_kafka import Producer
 from fixtures import WAIT_S, eventually
 
-from .applications import Clicks, wait_until_running
+from .applications import BROKER_SETTINGS, Applications, Clicks, wait_until_running
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')]
 
@@ -45,3 +47,60 @@ def test_windows_wait_for_an_open_transaction(apps):
     time.sleep(3)  # the windows would close
     producer.commit_transaction(WAIT_S)
     clicks.wait_for_final_counts()
+
+
+def test_windows_need_the_right_to_raise_their_retention(compiled):
+    settings = {
+        **BROKER_SETTINGS,
+        'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+        'allow.everyone.if.no.acl.found': True,
+    }
+    with dohle.Broker(settings=settings) as broker:
+        changelog = ['--topic', 'minutes-counts-changelog']
+        broker.run('acls', '--add', '--allow-principal', 'User:*', '--operation', 'All', *changelog)
+        broker.run('acls', '--add', '--deny-principal', 'User:*', '--operation', 'AlterConfigs', *changelog)
+        apps = Applications(broker, compiled)
+        clicks = Clicks(apps)
+        denied = apps.start('denied', 'minutes')
+        assert denied.wait() == 1
+        assert 'Grant AlterConfigs' in denied.log
+
+        clicks.feed(0, range(120))
+        clicks.close_windows()
+        apps.start('explicit', 'minutes', {'topic.retention.ms': 30 * Clicks.DAY_MS})
+        clicks.wait_for_final_counts()
+
+
+@pytest.mark.long
+def test_memory_is_bounded_on_a_backlog_of_ten_times_the_size(apps):
+    """Each record of the sparse partition opens a window, and its task would be far ahead of that of the dense one."""
+
+    def peak_kib(name, seconds):
+        for first in range(0, seconds, 10_000):
+            times = [start_ms + second * 1000 for second in range(first, first + 10_000)]
+            apps.write_timed('clicks', [(0, time_ms, 'dense') for time_ms in times for _ in range(3)])
+            apps.write_timed('clicks', [(1, time_ms, f'{time_ms:0100}') for time_ms in times])
+        written = ends()
+        instance = apps.start(name, 'minutes', {'processing.guarantee': 'at_least_once'})
+        # The last windows stay open.
+        while (count := ends()) < written + seconds * 0.95:
+            instance.wait_until(lambda count=count: ends() > count)
+        status = Path(f'/proc/{instance.pid}/status').read_text()
+        assert instance.stop() == 0
+        assert 'its window has closed' not in instance.log
+        return int(re.search(r'VmHWM:\s+(\d+)', status)[1])
+
+    def ends():
+        return int(apps.cluster.run('get-offsets', '--topic', 'minutes').rsplit(':', 1)[1])
+
+    usual_seconds = 150_000
+    apps.create_topic('clicks', 2)
+    apps.create_topic('minutes', 1)
+    start_ms = int(time.time() - 12 * usual_seconds) * 1000
+    apps.cluster.run('configs', '--alter', '--topic', 'clicks', '--add-config', 'retention.ms=-1')
+    apps.cluster.run('configs', '--alter', '--topic', 'minutes', '--add-config', 'retention.ms=-1')
+    usual_kib = peak_kib('usual', usual_seconds)
+    start_ms += usual_seconds * 1000
+    large_kib = peak_kib('large', 10 * usual_seconds)
+    print(f'peak memory: {usual_kib} KiB, and {large_kib} KiB for ten times the backlog')
+    assert large_kib < 2 * usual_kib

@@ -129,7 +129,10 @@ class StreamsComparison final : public ClientProgram {
   runtime::Task<void> feed(client::Producer& producer) {
     constexpr std::int64_t kMinRecords = 200;
     while (!finishing() || answers() < kMinRecords) {
-      co_await send(producer, workload_->next_input(wall_ms()));
+      std::vector<StreamsInput> records = workload_->next_input(wall_ms());
+      // Once it is finishing, pause() lets no time pass, and the next burst would never be due.
+      if (records.empty() && finishing()) co_await runtime::sleep_for(std::chrono::milliseconds(300));
+      co_await send(producer, std::move(records));
       if (workload_->is_lock_step) {
         co_await await_processing();
       } else {

@@ -22,13 +22,13 @@ namespace {
 // A record's value is its group, and becomes its key.
 class OrderedWorkload final : public StreamsWorkload {
  public:
-  OrderedWorkload(runtime::Random& random, std::int64_t wall_ms)
+  OrderedWorkload(runtime::Random& random, std::int64_t wall_ms, bool has_bursts)
       : random_(&random),
-        time_ms_(wall_ms - kAgeMs),
+        time_ms_(has_bursts ? wall_ms : wall_ms - kAgeMs),
         join_(one_of({"none", "none", "inner", "left"})),
         windows_(one_of({"tumbling", "hopping", "session"})),
         emit_(one_of({"update", "close", "suppress", "suppress"})),
-        backlog_steps_(random.below(3) == 0 ? 0 : 300),
+        backlog_steps_(has_bursts || random.below(3) == 0 ? 0 : 300),
         repartitions_again_(random.below(2) == 0),
         regroups_(random.below(3) == 0) {
     const bool is_exactly_once = regroups_ || random.below(3) > 0;
@@ -40,6 +40,7 @@ class OrderedWorkload final : public StreamsWorkload {
                 {"statestore.cache.max.bytes", one_of({"0", "2000", "1000000"})}};
     description = fmt::format("join {}, repartition {}, {} windows, emit {}, regroup {}, backlog {}, {}", join_,
                               repartitions_again_, windows_, emit_, regroups_, backlog_steps_, settings);
+    if (has_bursts) draw_producers();
   }
 
   [[nodiscard]] v1::streams::Topology topology(const std::string& prefix) const override {
@@ -85,6 +86,7 @@ class OrderedWorkload final : public StreamsWorkload {
   }
 
   [[nodiscard]] std::vector<StreamsInput> next_input(std::int64_t wall_ms) override {
+    if (!producers_.empty()) return next_bursts(wall_ms);
     std::vector<StreamsInput> records;
     if (random_->below(100) == 0) add(records, "in", "end-of-time", 0, wall_ms + kFastClockMs);
     add_step(records);
@@ -95,8 +97,9 @@ class OrderedWorkload final : public StreamsWorkload {
   [[nodiscard]] std::vector<StreamsInput> last_input(std::int64_t /*wall_ms*/) override {
     compute_results();
     std::vector<StreamsInput> records;
+    for (Producer& producer : producers_) producer.send(records);
     for (int round = 0; round < 4; ++round) {
-      time_ms_ += kFastClockMs;
+      time_ms_ += producers_.empty() ? kFastClockMs : kFastClockMs / 6;  // brokers accept an hour ahead
       for (int i = 0; i < 24; ++i) {
         add(records, "in", fmt::format("end{}", i), i % kUsedPartitions, time_ms_);
         add(records, "other", fmt::format("end{}", i), i % kUsedPartitions, time_ms_);
@@ -113,9 +116,46 @@ class OrderedWorkload final : public StreamsWorkload {
   static constexpr std::int32_t kUsedPartitions = 3;  // another one stays empty
   static constexpr std::int64_t kAgeMs = 10'800'000;
   static constexpr std::int64_t kFastClockMs = 1'800'000;
+  static constexpr std::int64_t kMaxStepMs = 4000;
   static constexpr std::int64_t kWindowMs = 6000;
   static constexpr std::int64_t kJoinMs = 3000;
   static constexpr Duration kGrace{500};
+
+  // Of one partition. It sends what it has collected once a period.
+  struct Producer {
+    std::int64_t period_ms = 0;
+    std::int64_t due_ms = 0;
+    std::vector<StreamsInput> collected = {};
+
+    void send(std::vector<StreamsInput>& records) {
+      records.insert(records.end(), collected.begin(), collected.end());
+      collected.clear();
+      due_ms += period_ms;
+    }
+  };
+
+  // Their first bursts come at different times, and one producer may send at once.
+  void draw_producers() {
+    constexpr std::int64_t kMinuteMs = 60'000;
+    for (std::int32_t partition = 0; partition < kUsedPartitions; ++partition) {
+      const std::int64_t period_ms = partition == 0 && random_->below(2) == 0 ? 1 : kMinuteMs >> random_->below(2);
+      producers_.push_back({period_ms, time_ms_ + static_cast<std::int64_t>(random_->below(period_ms))});
+      description += fmt::format(", bursts every {} ms", period_ms);
+    }
+    time_ms_ -= kMinuteMs / 4;
+    settings["stream.time.max.skew.ms"] = "-1";  // the last input is from the future
+  }
+
+  std::vector<StreamsInput> next_bursts(std::int64_t wall_ms) {
+    std::vector<StreamsInput> events;
+    while (time_ms_ + kMaxStepMs <= wall_ms) add_step(events);
+    for (StreamsInput& event : events) producers_.at(event.partition.value_or(0)).collected.push_back(std::move(event));
+    std::vector<StreamsInput> records;
+    for (Producer& producer : producers_) {
+      if (producer.due_ms <= wall_ms) producer.send(records);
+    }
+    return records;
+  }
 
   std::string one_of(std::initializer_list<const char*> words) { return words.begin()[random_->below(words.size())]; }
   [[nodiscard]] std::int64_t advance_ms() const { return windows_ == "hopping" ? kWindowMs / 3 : kWindowMs; }
@@ -142,7 +182,7 @@ class OrderedWorkload final : public StreamsWorkload {
 
   // The partitions have different rates, so their tasks advance at different speeds.
   void add_step(std::vector<StreamsInput>& records) {
-    time_ms_ += static_cast<std::int64_t>(1 + random_->below(4000));
+    time_ms_ += static_cast<std::int64_t>(1 + random_->below(kMaxStepMs));
     for (std::int32_t partition = 0; partition < kUsedPartitions; ++partition) {
       for (const char* topic : {"in", "other"}) {
         if (random_->below(1 + 2 * partition) == 0) {
@@ -192,13 +232,14 @@ class OrderedWorkload final : public StreamsWorkload {
   int backlog_steps_;
   bool repartitions_again_;
   bool regroups_;
+  std::vector<Producer> producers_;                            // by partition, if they send in bursts
   std::map<std::string, std::map<std::string, Times>> times_;  // by topic and group
 };
 
 }  // namespace
 
-std::unique_ptr<StreamsWorkload> draw_ordered_workload(runtime::Random& random, std::int64_t wall_ms) {
-  return std::make_unique<OrderedWorkload>(random, wall_ms);
+std::unique_ptr<StreamsWorkload> draw_ordered_workload(runtime::Random& random, std::int64_t wall_ms, bool has_bursts) {
+  return std::make_unique<OrderedWorkload>(random, wall_ms, has_bursts);
 }
 
 }  // namespace dohle::scenarios

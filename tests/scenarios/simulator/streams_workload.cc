@@ -277,7 +277,7 @@ std::unique_ptr<StreamsWorkload> draw_streams_workload(const std::string& kind, 
                                                        std::int64_t wall_ms) {
   if (kind == "exact") return std::make_unique<DrawnTopology>(random, wall_ms);
   if (kind == "cached") return std::make_unique<CachedCount>(random);
-  if (kind == "ordered") return draw_ordered_workload(random, wall_ms);
+  if (kind == "ordered" || kind == "bursts") return draw_ordered_workload(random, wall_ms, kind == "bursts");
   if (kind == "late") return std::make_unique<LateRecords>(random);
   return std::make_unique<CountingTopology>(random, kind == "idle" || kind == "held", kind == "held");
 }

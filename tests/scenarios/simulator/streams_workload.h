@@ -54,9 +54,11 @@ class StreamsWorkload {
 //   cached  one count with a cache, with at_least_once
 //   late    one windowed count with many late records, with exactly_once_v2
 //   ordered joins and windows behind repartition topics, on partitions that are each in the order of time
+//   bursts  the same with current timestamps, from producers that send once or twice a minute
 [[nodiscard]] std::unique_ptr<StreamsWorkload> draw_streams_workload(const std::string& kind, runtime::Random& random,
                                                                      std::int64_t wall_ms);
-// The kind `ordered`.
-[[nodiscard]] std::unique_ptr<StreamsWorkload> draw_ordered_workload(runtime::Random& random, std::int64_t wall_ms);
+// The kinds `ordered` and `bursts`.
+[[nodiscard]] std::unique_ptr<StreamsWorkload> draw_ordered_workload(runtime::Random& random, std::int64_t wall_ms,
+                                                                     bool has_bursts);
 
 }  // namespace dohle::scenarios
