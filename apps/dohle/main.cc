@@ -27,7 +27,7 @@ constexpr std::array kPlatformCommands{
     Command{kEveryday, "status", "", "list the problems of a cluster and its applications", run_status},
     Command{kEveryday, "completion", "", "print the completion script for bash, zsh or fish", complete_any_command},
     Command{kEveryday, "dev", "", "start a broker or the whole platform for development and tests", run_dev},
-    Command{kServers, "init", "", "write the certificates, passwords and settings of a secured cluster", run_init},
+    Command{kOperations, "init", "", "write the certificates, passwords and settings of a secured cluster", run_init},
     Command{kResources, "topics", "kafka-topics", "list, show, create, set, delete", manage_topics},
     Command{kResources, "groups", "kafka-groups", "list, show, reset, delete; for consumer, share and streams groups", manage_groups},
     Command{kResources, "brokers", "", "list, show, set", manage_brokers},
