@@ -217,8 +217,13 @@ void plan_connectors(Planner& planner) {
   }
   for (const auto& [name, connector] : planner.observed.connectors) {
     if (planner.declared.connectors.contains(name) || !planner.prunes(connector_owner(name), "", false)) continue;
-    planner.plan.changes.push_back({Step::kHaltConnectors, CallService{kConnect, {"DELETE", connector_path(name)}}, '-',
-                                    connector_owner(name), "delete; its offsets stay"});
+    const std::string owner = connector_owner(name);
+    const bool may_be_wrong_files =
+        !planner.declared.edit && planner.declared.connectors.empty() && !planner.options.prune.names_exactly(owner);
+    planner.plan.changes.push_back(
+        {Step::kHaltConnectors, CallService{kConnect, {"DELETE", connector_path(name)}}, '-', owner,
+         "delete; its offsets stay",
+         may_be_wrong_files ? "the files declare no connector, and its settings cannot be restored" : ""});
   }
 }
 

@@ -48,6 +48,7 @@ def test_connectors(platform):
     changed = [users, connector('a', {'max.interval': 900}, state='paused')]
     assert 'max.interval (none) -> 900' in run(changed, '--check', status=2)
     run(changed, '--prune', '--scope=all', '--dry-run', '--allow-destructive')
+    assert 'declare no connector' in run([users], '--prune', '--scope=connector:*', status=1)
     assert 'Made 3 changes' in run(changed, '--prune', '--scope=connector:*')
     run(changed, '--check')
     [status] = read(platform, 'connectors', 'list')
