@@ -7,7 +7,7 @@
 namespace dohle::apply {
 
 // Sets the consequence of a topic's deletion and of a change to retention. What cannot be read is reported as unknown.
-// `admin` has the metadata of all topics. The arguments must outlive the task.
-[[nodiscard]] runtime::Task<void> measure_consequence(client::Admin& admin, Change& change);
+// `admin` has the metadata of all topics, unless `may_hide_topics`. The arguments must outlive the task.
+[[nodiscard]] runtime::Task<void> measure_consequence(client::Admin& admin, Change& change, bool may_hide_topics);
 
 }  // namespace dohle::apply

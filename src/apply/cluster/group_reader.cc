@@ -6,6 +6,7 @@
 
 #include <apply/log_ranges.h>
 #include <base/collections.h>
+#include <base/streams_topics.h>
 #include <fmt/format.h>
 #include <mirror/log_bounds.h>
 
@@ -17,8 +18,7 @@ std::vector<std::string> topics_to_reset(const std::string& name, const Observed
   std::set<std::string> topics;
   for (const auto& [partition, offset] : group.offsets) {
     // A Streams application writes these again from its input, so a reset of both would process records twice.
-    const bool is_repartition = partition.topic.starts_with(name + "-") && partition.topic.ends_with("-repartition");
-    if (!is_repartition) topics.insert(partition.topic);
+    if (streams_topic_kind(partition.topic, {name}) != StreamsTopic::kRepartition) topics.insert(partition.topic);
   }
   return {topics.begin(), topics.end()};
 }

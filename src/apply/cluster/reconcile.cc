@@ -91,7 +91,8 @@ Task<Answer<Plan>> prepare(const Platform& platform, const DeclaredState& declar
   }
   Plan plan = make_plan(declared, observed, options);
   for (Change& change : plan.changes) {
-    if (platform.admin != nullptr && !change.harm.empty()) co_await measure_consequence(*platform.admin, change);
+    if (platform.admin != nullptr && !change.harm.empty())
+      co_await measure_consequence(*platform.admin, change, observed.may_hide_topics);
   }
   co_return plan;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/streams_topics.h>
 #include <fmt/ranges.h>
 
 namespace dohle::apply {
@@ -21,6 +22,12 @@ ValueChange offset_change(const ObservedGroup& group, const TopicPartition& part
 // Without an offset, a group may begin with the first record.
 std::int64_t next_offset(const ObservedGroup& group, const TopicPartition& partition, const LogRange& log) {
   return std::min(std::max(find_or(group.offsets, partition, log.start), log.start), log.end);
+}
+
+bool has_state_stores(const ObservedState& observed, const std::string& group) {
+  return std::ranges::any_of(observed.topics, [&group](const auto& topic) {
+    return streams_topic_kind(topic.first, {group}) == StreamsTopic::kChangelog;
+  });
 }
 
 void plan_group_reset(Planner& planner, const std::string& name, const ObservedGroup& group) {
@@ -43,14 +50,23 @@ void plan_group_reset(Planner& planner, const std::string& name, const ObservedG
   }
   if (values.empty()) return;
   Messages effects;
-  if (skipped > 0) effects.push_back("skips " + count_text(skipped, "unread record"));
+  Messages harms;
+  if (skipped > 0) {
+    effects.push_back("skips " + count_text(skipped, "unread record"));
+    harms.emplace_back("the group never processes some records");
+  }
   if (repeated > 0) effects.push_back(fmt::format("reads {} again", count_text(repeated, "record")));
+  if (repeated > 0 && has_state_stores(planner.observed, name)) {
+    harms.emplace_back(
+        "the Streams application keeps its stores and aggregates records twice; "
+        "`dohle streams-application-reset` also empties the stores");
+  }
   planner.plan.changes.push_back({Step::kSetOffsets,
                                   std::move(action),
                                   group.exists ? '~' : '+',
                                   owner,
                                   values_text(values, "(none)"),
-                                  skipped > 0 ? "the group never processes some records" : "",
+                                  fmt::to_string(fmt::join(harms, "; ")),
                                   values,
                                   {fmt::to_string(fmt::join(effects, " and ")), skipped}});
 }
@@ -58,7 +74,9 @@ void plan_group_reset(Planner& planner, const std::string& name, const ObservedG
 void plan_group_deletion(Planner& planner, const std::string& name, const ObservedGroup& group) {
   Change change{Step::kDeleteGroups, DeleteGroup{name}, '-', group_owner(name), "delete"};
   for (const auto& [partition, offset] : group.offsets) change.values.push_back(offset_change(group, partition, {}));
-  if (!group.offsets.empty()) {
+  // A coordinator leaves out the offsets of topics that the caller may not describe, but deletes them too.
+  const bool may_have_more = planner.observed.may_hide_topics;
+  if (!group.offsets.empty() || may_have_more) {
     std::int64_t unread = 0;
     bool is_complete = true;
     for (const auto& [partition, log] : group.logs) {
@@ -69,6 +87,7 @@ void plan_group_deletion(Planner& planner, const std::string& name, const Observ
     change.consequence.text =
         fmt::format("drops the offsets of {}, with {}{}", count_text(std::ssize(group.offsets), "partition"),
                     is_complete ? "" : "at least ", count_text(unread, "unread record"));
+    if (may_have_more) change.consequence.text += ", and any offsets in topics that you may not describe";
   }
   planner.plan.changes.push_back(std::move(change));
 }

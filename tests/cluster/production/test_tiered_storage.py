@@ -20,6 +20,8 @@ def test_segments_are_uploaded_read_and_deleted(production):
 
     eventually(lambda: int(run('get-offsets', '--topic', topic, '--time', 'earliest-local').split(':')[2]) > 1000)
     assert production.store.keys(f'tiered/{topic}-')
+    # The local segments alone are below this limit.
+    assert 'an unknown number' in production.cluster.run('topics', 'set', topic, 'retention.bytes=2MB', '--dry-run')
     for rack in production.cluster.racks:
         assert (
             run(

@@ -219,6 +219,8 @@ def test_consequences_of_other_settings(terminal, new_topic):
     terminal.run(f'seq 1000 | dohle produce {topic}; seq 7 | dohle produce {kept}')
     assert 'deletes about 9' in terminal.failure(f'dohle topics set {topic} retention.bytes=1KB')
     assert 'last record of each key' in terminal.failure(f'dohle topics set {topic} cleanup.policy=compact')
+    both = terminal.failure(f'dohle topics set {topic} cleanup.policy=compact,delete retention.ms=1ms')
+    assert 'deletes 1,000 of 1,000 records now, and keeps only the last record' in both
 
     def lost_by_default():
         return terminal.json('dohle brokers set log.retention.ms=1 --dry-run')['changes'][0]['lost_records']
@@ -226,6 +228,29 @@ def test_consequences_of_other_settings(terminal, new_topic):
     before = lost_by_default()
     terminal.run(f'dohle topics set {topic} retention.ms=-1')
     assert before - lost_by_default() == 1000
+
+
+def test_hidden_topics_are_not_counted_as_empty(terminal, new_topic):
+    topic = new_topic()
+    terminal.run(f'seq 5 | dohle produce {topic}; dohle groups reset audit --topic {topic} --to earliest')
+    terminal.run(
+        'dohle users create ops --allow All:group:audit --allow AlterConfigs:cluster --allow DescribeConfigs:cluster'
+    )
+    terminal.run('dohle profile add ops --command-config ops.properties')
+    eventually(lambda: terminal.attempt('dohle brokers show 0 --profile ops').returncode == 0)
+    assert 'may not describe' in terminal.failure('dohle groups delete audit --profile ops')
+    assert 'an unknown number' in terminal.failure('dohle brokers set log.retention.ms=1 --profile ops')
+
+
+def test_reset_of_a_streams_application(terminal):
+    names = ['views', 'clicks-a-repartition', 'clicks-b-subscription-response-topic']
+    for name in names:
+        terminal.run(f'dohle topics create {name} && seq 5 | dohle produce {name}')
+        terminal.run(f'dohle groups reset clicks --topic {name} --to latest --yes')
+    [change] = terminal.json('dohle groups reset clicks --to earliest --dry-run')['changes']
+    assert ([value['name'] for value in change['values']], change['harm']) == (['views-0'], None)
+    terminal.run('dohle topics create clicks-counts-changelog')
+    assert 'aggregates records twice' in terminal.failure('dohle groups reset clicks --to earliest')
 
 
 def test_share_group_and_active_group(platform, terminal, new_topic):
