@@ -51,11 +51,15 @@ std::vector<std::string_view> grant_names(std::vector<std::string_view> more = {
   return more;
 }
 
-// A name with a colon is a principal of any type, such as Group:ops.
-std::string principal_named(const std::string& name) { return name.contains(':') ? name : "User:" + name; }
-
+// A user may be written as its principal, User:NAME, or as plans print it, user:NAME.
 std::string user_named(const std::string& name) {
-  return name.starts_with("User:") ? std::string(security::split_principal(name).name) : name;
+  return ascii_lower(name).starts_with("user:") ? name.substr(name.find(':') + 1) : name;
+}
+
+// Any other name with a colon is a principal of another type, such as Group:ops.
+std::string principal_named(const std::string& name) {
+  const std::string user = user_named(name);
+  return user == name && name.contains(':') ? name : "User:" + user;
 }
 
 Checked<AclSet> granted_acls(const ParsedOptions& options, const std::string& principal) {
@@ -194,7 +198,8 @@ Task<Checked<>> change_acls(const VerbCall& call) {
 Checked<mirror::QuotaEntity> quota_entity(const ParsedOptions& options) {
   mirror::QuotaEntity entity;
   for (const char* type : {"user", "client-id", "ip"}) {
-    const auto name = options.text(type);
+    auto name = options.text(type);
+    if (name && std::string_view(type) == "user") name = user_named(*name);
     if (name == "") return complain(fmt::format("--{} is empty.", type));
     if (name) entity[type] = *name == apply::kDefaultEntityName ? std::nullopt : name;
   }

@@ -110,8 +110,14 @@ Checked<PropertyMap> parse_assignments(std::span<const std::string> words) {
     const auto equals = word.find('=');
     if (equals == 0 || equals == std::string::npos) return complain(fmt::format("'{}' is not KEY=VALUE.", word));
     const std::string key = word.substr(0, equals);
-    if (!settings.emplace(key, without_unit(key, word.substr(equals + 1))).second)
-      return complain(key + " is set twice.");
+    const std::string value = without_unit(key, word.substr(equals + 1));
+    const bool is_duration = key.ends_with(".ms");
+    if ((is_duration || key.contains("byte")) && value.find_first_of("0123456789") == 0 &&
+        !dohle::parse_number<double>(value)) {
+      return complain(fmt::format("{}: expected a whole number, alone or with one of the units {}.", word,
+                                  is_duration ? "ms, s, m, h and d" : "KB, MB, GB, TB, KiB, MiB, GiB and TiB"));
+    }
+    if (!settings.emplace(key, value).second) return complain(key + " is set twice.");
   }
   return settings;
 }

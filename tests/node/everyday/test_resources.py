@@ -253,6 +253,14 @@ def test_reset_of_a_streams_application(terminal):
     assert 'aggregates records twice' in terminal.failure('dohle groups reset clicks --to earliest')
 
 
+@pytest.mark.parametrize('name', ['User:eve', 'user:eve'])
+def test_a_user_may_have_its_prefix(terminal, name):
+    terminal.run(f'dohle acls create {name} --deny Read:topic:a && dohle quotas set --user {name} request_percentage=5')
+    shown = terminal.json('dohle users show eve')
+    assert (len(shown['acls']), len(shown['quotas'])) == (1, 1)
+    terminal.run(f'dohle users delete {name} --yes')
+
+
 def test_share_group_and_active_group(platform, terminal, new_topic):
     topic = new_topic()
     terminal.run(f'seq 5 | dohle produce {topic}')
@@ -275,7 +283,8 @@ def test_mistakes_change_nothing(terminal, new_topic):
     for line, message in {
         f'topics set {topic} segment.ms=1h retention.ms': 'not KEY=VALUE',
         f'topics set {topic} retention.mss=7d': 'retention.mss',
-        f'topics set {topic} retention.bytes=7d': '7d',
+        f'topics set {topic} retention.bytes=7d': 'GiB',
+        f'topics set {topic} retention.ms=1w': 'h and d',
         f'topics set {topic} --replication-factor 2': 'only 1 broker',
         f'topics show {topic} other': "unexpected argument 'other'",
         'topics delete __consumer_offsets --yes': 'the brokers manage',
