@@ -157,10 +157,11 @@ Task<Checked<>> store_password(Admin& admin, init::ScramPassword credential, app
   declared.locations[apply::user_owner(credential.user)] = "";
   apply::PlanOptions options;
   options.caller = std::move(caller);
-  DOHLE_CO_ASSIGN(const apply::Plan plan, co_await apply::prepare(admin, declared, options));
+  const apply::Platform platform{.admin = &admin};
+  DOHLE_CO_ASSIGN(const apply::Plan plan, co_await apply::prepare(platform, declared, options));
   if (!plan.errors.empty()) co_return complain(join(plan.errors, "\n"));
   const std::function<void(const apply::Change&)> ignore = [](const apply::Change& /*change*/) {};
-  DOHLE_CO_TRY(co_await apply::execute(admin, declared, options, plan, ignore));
+  DOHLE_CO_TRY(co_await apply::execute(platform, declared, options, plan, ignore));
   co_return Checked<>();
 }
 
