@@ -20,14 +20,16 @@ constexpr std::chrono::milliseconds kLastCall{256};
 constexpr std::chrono::milliseconds kLongestThrottle{500};  // then the rate may be another one
 constexpr std::uint64_t kMinBacklogRowBytes = 64U << 10U;
 constexpr std::uint64_t kMaxPushRequestBytes = 8U << 20U;
+constexpr std::int32_t kRequestsInWindow = 4;
 constexpr std::chrono::milliseconds kPushPatienceWithOtherDisks{50};
 
 std::optional<PushLimits> push_limits(const LocalBroker& broker) {
   const FetcherConfig& config = broker.replication_config().fetcher;
   if (config.max_in_flight == 1) return std::nullopt;
   const auto request_bytes = static_cast<std::int32_t>(std::min(broker.max_push_request_bytes(), kMaxPushRequestBytes));
+  // The leader holds unacknowledged frames in memory, so small nodes get a smaller window.
   return PushLimits{.max_frames = config.max_in_flight,
-                    .max_window_bytes = config.window_bytes,
+                    .max_window_bytes = std::min(config.window_bytes, kRequestsInWindow * request_bytes),
                     .max_frame_bytes = request_bytes - kPushFrameOverheadBytes};
 }
 

@@ -178,6 +178,9 @@ void set_options(int descriptor) {
   const int on = 1;
   setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   setsockopt(descriptor, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+  // Firewalls drop idle connections, such as a follower's Fetch connection while its partitions are pushed.
+  const int idle_seconds = 60;
+  setsockopt(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, &idle_seconds, sizeof(idle_seconds));
 }
 
 LiveConnection::LiveConnection(EventLoop& loop, int descriptor, Endpoint peer)
