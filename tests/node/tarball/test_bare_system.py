@@ -89,7 +89,7 @@ def test_every_library_that_the_program_names_is_bundled(machine):
 
 
 def test_steps_of_the_manual(machine):
-    [[_unpack, *steps]] = commands_by_section('INSTALL.md').values()
+    _unpack, *steps = commands_by_section('INSTALL.md')['The tarball']
     assert 'hello' in machine.run('\n'.join(steps)).splitlines()
 
     command = re.search(r'bin/dohle.sh console [^`]*', page_text('INSTALL.md'))[0]
