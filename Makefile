@@ -180,7 +180,7 @@ fuzz:
 	@$(call install,sanitize)
 	@tools/dev/fuzz.py --seconds $(or $(SECONDS),60) $(addprefix --target ,$(TARGET))
 
-# The command of each TIER; docs/TESTING.md describes them.
+# The command of each TIER; docs/development/TESTING.md describes them.
 long_extra         = $(call pytest_then_alone,extra,long and not other_shards)
 long_shards        = $(call pytest_then_alone,shards,other_shards)
 long_connectors    = $(call pytest,connectors,connectors and other_shards)

@@ -1,4 +1,4 @@
-# Everything comes from the distribution's packages; docs/DEPENDENCIES.md says why each is here.
+# Everything comes from the distribution's packages; docs/development/DEPENDENCIES.md says why each is here.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)

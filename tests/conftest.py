@@ -1,4 +1,4 @@
-"""Loads the plug-ins in runner/ and the fixtures in fixtures/. See docs/TESTING.md."""
+"""Loads the plug-ins in runner/ and the fixtures in fixtures/. See docs/development/TESTING.md."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""The production deployment, which tests get as the fixture `production`. docs/TESTING.md describes it."""
+"""The production deployment, which tests get as the fixture `production`. docs/development/TESTING.md describes it."""
 
 from .clients import Clients
 from .production import AUTHORIZER, PREREQUISITES, TIMEOUTS, production_deployment

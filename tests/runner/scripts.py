@@ -1,4 +1,4 @@
-"""Collects each executable named `run` as a test. docs/TESTING.md has the contract of such a script."""
+"""Collects each executable named `run` as a test. docs/development/TESTING.md has the contract of such a script."""
 
 import ast
 import contextlib

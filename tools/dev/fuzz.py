@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds the fuzz preset and searches: see docs/TESTING.md.
+"""Builds the fuzz preset and searches: see docs/development/TESTING.md.
 
     tools/dev/fuzz.py [--seconds N] [--target NAME]... [--no-build]
 

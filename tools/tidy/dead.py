@@ -74,8 +74,8 @@ def check_readmes(repository):
 
 
 def check_folders(repository):
-    """The table of folders in docs/ARCHITECTURE.md is the tree."""
-    page = 'docs/ARCHITECTURE.md'
+    """The table of folders in docs/development/ARCHITECTURE.md is the tree."""
+    page = 'docs/development/ARCHITECTURE.md'
     if page not in repository.paths:
         return [Finding(page, 1, 'folders', 'is missing')]
     described = set(TABLE_ROW.findall(repository.text(page)))

@@ -268,7 +268,7 @@ class Dead(Sample):
         self.assertEqual([finding.path for finding in dead.check_readmes(repository)], ['src/base/README.md', 'src/raft/README.md'])
 
     def test_folders(self):
-        repository = self.of({'docs/ARCHITECTURE.md': '| `src/base/` | x |\n| `src/raft/` | x |\n| `docs/` | x |\n', 'src/base/x.cc': '', 'web/x': ''})
+        repository = self.of({'docs/development/ARCHITECTURE.md': '| `src/base/` | x |\n| `src/raft/` | x |\n| `docs/` | x |\n', 'src/base/x.cc': '', 'web/x': ''})
         self.assertEqual([finding.message.split('/ is')[0] for finding in dead.check_folders(repository)], ['web', 'src/raft'])
 
 

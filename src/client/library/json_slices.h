@@ -1,5 +1,5 @@
 // JSON as far as a connector's conversation needs it: an object or list is cut into the texts of what is in it.
-// Record values must reach the program byte for byte, so they are not parsed (docs/DEPENDENCIES.md).
+// Record values must reach the program byte for byte, so they are not parsed (docs/development/DEPENDENCIES.md).
 #pragma once
 
 #include <string>
