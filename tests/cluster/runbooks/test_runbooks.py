@@ -158,7 +158,7 @@ def test_lagging_group_is_described_and_reset(cluster):
         eventually(lambda: 'orders' in retried(page.run, '--members'))
         assert 'Stable' in page.run('--state')
         member.stop()
-        assert re.search(r'orders +0 +10\b', retried(page.run, '--reset-offsets'))
+        assert 'orders-0 3 -> 10' in retried(page.run, 'groups reset')
 
 
 def test_stuck_group_skips_one_record(cluster):
