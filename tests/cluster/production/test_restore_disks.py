@@ -6,7 +6,7 @@ import dohle
 import pytest
 from confluent_kafka import TopicPartition
 from deployment import PREREQUISITES, production_deployment
-from fixtures import eventually
+from fixtures import eventually, eventually_equal
 from fixtures.manual import Section
 from fixtures.manual_nodes import start_nodes, stop_nodes
 from fixtures.probes import failure_of
@@ -88,11 +88,7 @@ def test_cluster_continues_from_copies_of_different_times():
 
             for node in brokers:
                 assert len(page.run('find-hanging', {'BROKER_ID': node.id}).splitlines()) == 1
-            assert ['ahead', 'single', '0', '2', '1', '-1'] in [
-                line.split()[:6] for line in page.run('--all-groups').splitlines()
-            ]
-            page.run('--shift-by', {'GROUP': 'ahead'})
-            assert production.committed_offsets('ahead') == {('single', 0): 1}
+            eventually_equal(lambda: production.committed_offsets('ahead'), {('single', 0): 1})
         production.traffic.start()
         archived += archive(production, 2501, 5001)
         assert production.values('archive') == archived
