@@ -120,7 +120,14 @@ Checked<std::optional<PropertyMap>> updated_profile(const InitFolder& folder, Pr
   const bool has_same_servers = std::ranges::any_of(list_items(profile.servers()), [&](const std::string& server) {
     return has_only_addresses_of(server, setting_text(before, "bootstrap.servers", settings.at("bootstrap.servers")));
   });
-  if (folder.content.empty() || !has_same_servers) {
+  if (folder.content.empty()) {
+    return complain(
+        fmt::format("{0} has no cluster, but the profile {1} exists. To change that cluster, give the path of its "
+                    "folder. For a new cluster, use another name, or run `dohle profile remove {1}`, which deletes "
+                    "that profile's password.",
+                    folder.path, folder.profile));
+  }
+  if (!has_same_servers) {
     return complain(
         fmt::format("The profile {0} belongs to another cluster. Give the folder another name, or run "
                     "`dohle profile remove {0}`.",
@@ -140,17 +147,20 @@ Checked<client::Properties> init_admin_settings(const InitFolder& folder) {
   return resolve_variables(std::move(settings));
 }
 
-Task<Checked<>> read_mechanisms(Admin& admin, std::string user, std::set<std::string>& out) {
+Task<Checked<>> read_credentials(Admin& admin, std::string user, std::optional<init::ScramPassword> stored,
+                                 init::Request& out) {
   DOHLE_CO_ASSIGN(const auto credentials, co_await mirror::list_scram_users(admin));
   for (const auto& [name, mechanism] : credentials) {
-    if (name == user) out.insert(mechanism);
+    if (name == user) out.mechanisms.insert(mechanism);
   }
+  if (!stored || out.mechanisms.empty()) co_return Checked<>();
+  const apply::Credential credential{user, stored->mechanism};
+  DOHLE_CO_ASSIGN(const auto check, co_await apply::check_password(admin.cluster(), credential, stored->password));
+  out.is_password_stale = check.verdict != apply::PasswordCheck::Verdict::kSame;
   co_return Checked<>();
 }
 
 Task<Checked<>> store_password(Admin& admin, init::ScramPassword credential, apply::Caller caller) {
-  // The planner compares the password by logging in, and the client would log that as a failure.
-  log::set_level("client", log::Level::kOff);
   apply::DeclaredState declared;
   declared.credentials.emplace(credential.user, credential.mechanism);
   declared.passwords[credential.user].value = credential.password;
@@ -173,7 +183,12 @@ Checked<> with_init_admin(const InitFolder& folder,
     outcome = complain(complaint.message);
     return 1;
   };
-  DOHLE_TRY(run_admin(settings, [&](Admin& admin) { return work(admin, settings); }, keep));
+  const auto run = [&](Admin& admin) {
+    // A password is compared by logging in with it, and the client would log a difference as a failure.
+    log::set_level("client", log::Level::kOff);
+    return work(admin, settings);
+  };
+  DOHLE_TRY(run_admin(settings, run, keep));
   return outcome;
 }
 
@@ -192,7 +207,7 @@ Checked<init::Request> init_request(const ParsedOptions& options, const InitFold
   request.retire = options.text("retire");
   if (const auto user = request.rotate ? request.rotate : request.retire) {
     DOHLE_TRY(with_init_admin(folder, [&](Admin& admin, const client::Properties& /*settings*/) {
-      return read_mechanisms(admin, *user, request.mechanisms);
+      return read_credentials(admin, *user, init::stored_password(folder.content, *user), request);
     }));
   }
   return request;

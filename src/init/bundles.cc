@@ -117,11 +117,14 @@ class Generator {
     return addresses(description_.hosts_of(kind.name), kind.port, "https://");
   }
 
-  // The first voters or brokers, which stay the same when a node is added.
+  // The voters, or the first broker of each rack, so that the list survives the loss of a rack and rarely changes.
   [[nodiscard]] std::string bootstrap_servers() const {
     constexpr std::size_t kCount = 3;
     std::vector<NodeDescription> brokers = description_.brokers();
-    std::ranges::sort(brokers, {}, [](const NodeDescription& node) { return std::pair(!node.is_voter(), node.id); });
+    std::ranges::sort(brokers, {}, [all = brokers](const NodeDescription& node) {
+      const bool is_first_of_rack = find_by(all, &NodeDescription::rack, node.rack)->id == node.id;
+      return std::pair(!node.is_voter() && !is_first_of_rack, node.id);
+    });
     brokers.resize(std::min(brokers.size(), kCount));
     return addresses(node_hosts(brokers), kClientPort);
   }

@@ -98,9 +98,27 @@ Result<bool> add_node(Description& description, const std::string& text, bool is
   return true;
 }
 
+// A first command that is repeated with a corrected name would add a broker, and leave a voter that never starts.
+Result<> check_no_voter_is_replaced(const Description& description, const Texts& nodes) {
+  const Texts hosts = to_vector(nodes, [](const auto& text) { return ascii_lower(text.substr(0, text.find('@'))); });
+  const auto is_known = [&](const std::string& host) {
+    return find_by(description.nodes, &NodeDescription::host, host) != nullptr;
+  };
+  if (std::ranges::all_of(hosts, is_known) || std::ranges::none_of(hosts, is_known)) return {};
+  for (const NodeDescription& voter : description.voters()) {
+    if (!voter.is_broker || std::ranges::count(hosts, voter.host) > 0) continue;
+    return invalid(
+        "--node omits {}, but a later run cannot replace a controller. To add brokers, name only the new ones. "
+        "If no bundle is installed yet, delete the folder and its profile, and repeat the command.",
+        voter.host);
+  }
+  return {};
+}
+
 Result<> add_nodes(Description& description, const Request& request, runtime::Random& random) {
   const bool is_new = description.nodes.empty();
   const bool is_single = description.brokers().size() == 1;
+  DOHLE_TRY(check_no_voter_is_replaced(description, request.nodes));
   for (const std::string& text : request.nodes) {
     DOHLE_ASSIGN(const bool is_added, add_node(description, text, true));
     if (is_added && is_single)

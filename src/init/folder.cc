@@ -48,6 +48,13 @@ Result<> add_generated(Update& update, const Files& folder, const GeneratedFiles
 
 }  // namespace
 
+std::optional<ScramPassword> stored_password(const Files& folder, std::string_view user) {
+  const Result<Secrets> secrets = parse_secrets(find_or(folder, kSecretsFile));
+  const UserSecret* secret = secrets ? find_or_null(secrets->users, user) : nullptr;
+  if (secret == nullptr) return std::nullopt;
+  return ScramPassword{secret->name, secret->mechanism, secret->password};
+}
+
 Result<Update> plan_update(const Files& folder, const Request& request, runtime::Random& random, std::int64_t now_ms) {
   const bool is_new = folder.empty();
   DOHLE_ASSIGN(const FolderState before, is_new ? FolderState{} : read_state(folder));

@@ -101,6 +101,19 @@ TEST_F(InitFolderTest, VotersAreInDifferentRacks) {
             "a:9093,c:9093,e:9093");
 }
 
+TEST_F(InitFolderTest, BootstrapServersAreInDifferentRacks) {
+  Request request = nodes({"a@x", "b@x", "c@x", "d@y", "e@y", "f@z"});
+  request.controllers = {"g", "h", "i"};
+  EXPECT_EQ(run(request).profile.at("bootstrap.servers"), "a:9092,d:9092,f:9092");
+}
+
+TEST_F(InitFolderTest, CorrectedNameOfAVoterIsNotAddedAsABroker) {
+  run(nodes({"a@x", "b@y", "typo@z"}));
+  EXPECT_THAT(error_of(nodes({"a@x", "b@y", "c@z"})), HasSubstr("omits typo"));
+  EXPECT_EQ(error_of(nodes({"A@x", "b@y", "typo@z", "c@z"})), "accepted");
+  EXPECT_EQ(error_of(nodes({"a@x"})), "accepted");
+}
+
 TEST_F(InitFolderTest, EachSecretIsOnlyWhereItIsNeeded) {
   run(platform());
   const auto holders = [&](const std::string& key) { return files_with(setting("secrets.properties", key)); };
@@ -217,6 +230,29 @@ TEST_F(InitFolderTest, RotatesAnApplicationOnlyIfItsMechanismIsKnown) {
   EXPECT_EQ(run(rotation("주문", {"SCRAM-SHA-256"})).credential.value().mechanism, "SCRAM-SHA-512");
   EXPECT_THAT(setting("clients/주문.properties", "sasl.jaas.config"), HasSubstr("\"주문\""));
   EXPECT_FALSE(run(rotation("주문", {}, true)).credential);
+}
+
+TEST_F(InitFolderTest, PasswordThatAnotherCommandReplacedIsNotRestored) {
+  run(platform());
+  EXPECT_FALSE(stored_password(folder, "shop"));
+  const ScramPassword added = run(rotation("shop", {"SCRAM-SHA-512"})).credential.value();
+  EXPECT_EQ(stored_password(folder, "shop").value().password, added.password);
+  const auto stale = [](Request request) {
+    request.is_password_stale = true;
+    return request;
+  };
+  const std::set<std::string> both{"SCRAM-SHA-256", "SCRAM-SHA-512"};
+  EXPECT_THAT(error_of(stale(rotation("shop", both, true))), HasSubstr("would restore it"));
+  EXPECT_THAT(error_of(stale(rotation("shop", both))), HasSubstr("--delete-config"));
+  EXPECT_NE(run(stale(rotation("shop", {"SCRAM-SHA-512"}))).credential.value().password, added.password);
+}
+
+TEST_F(InitFolderTest, DeletedServiceUserGetsANewPasswordOnlyInTheFolder) {
+  run(platform());
+  const std::string leaked = setting("secrets.properties", "password.connect");
+  EXPECT_FALSE(run(rotation("connect", {})).credential);
+  EXPECT_FALSE(run(rotation("connect", {}, true)).credential);
+  EXPECT_THAT(files_with(leaked), IsEmpty());
 }
 
 TEST_F(InitFolderTest, ExternalCaSignsOnlyWhatClientsSee) {

@@ -36,17 +36,18 @@ bool is_plain_token(std::string_view text) {
 
 bool is_api_user(std::string_view name) { return std::ranges::count(kApiUsers, name) > 0; }
 
-Result<> start_rotation(UserSecret& user, const std::set<std::string>& mechanisms, runtime::Random& random) {
-  if (user.is_rotating) {
+Result<> start_rotation(UserSecret& user, const Request& request, runtime::Random& random) {
+  if (user.is_rotating && !request.is_password_stale) {
     return fail(Errc::kInvalidConfig,
                 fmt::format("{0} still has two passwords. Finish that rotation with --retire {0}.", user.name));
   }
-  if (!is_api_user(user.name) && mechanisms.size() == 1) {
-    user.mechanism = *mechanisms.begin();
-  } else if (user.password.empty()) {
+  if (request.mechanisms.size() == 1) {
+    user.mechanism = *request.mechanisms.begin();
+  } else if (user.password.empty() || request.is_password_stale) {
     return fail(Errc::kInvalidConfig,
-                fmt::format("{} has passwords for both SCRAM mechanisms, and its clients may use either. "
-                            "Delete the unused one first.",
+                fmt::format("{0} has passwords for both SCRAM mechanisms that this folder does not know, and its "
+                            "clients may use either. First delete the one that is not their sasl.mechanism:\n"
+                            "  dohle configs --alter --user {0} --delete-config MECHANISM",
                             user.name));
   }
   user.mechanism = user.other_mechanism();
@@ -123,14 +124,20 @@ Result<std::optional<ScramPassword>> change_password(Secrets& secrets, const Req
     return fail(Errc::kInvalidConfig, "The user's name may have only letters, digits and -_.@+=");
   if (is_api_user(name) && !request.mechanisms.empty())
     return fail(Errc::kInvalidConfig, fmt::format("{} is both a SCRAM user and a login of the HTTP APIs.", name));
-  if (!is_api_user(name) && request.mechanisms.empty() && request.rotate)
+  // A deleted service user needs a new password before `dohle apply` creates it again.
+  if (!is_built_in_user(name) && request.mechanisms.empty() && request.rotate)
     return fail(Errc::kNotFound, fmt::format("The cluster has no SCRAM user {}.", name));
   UserSecret& user = secrets.users[name];
   user.name = name;
   if (request.rotate) {
-    DOHLE_TRY(start_rotation(user, request.mechanisms, random));
+    DOHLE_TRY(start_rotation(user, request, random));
   } else if (!user.is_rotating) {
     return fail(Errc::kInvalidConfig, fmt::format("{0} has no old password; --rotate {0} creates a new one.", name));
+  } else if (request.is_password_stale) {
+    return fail(Errc::kInvalidConfig,
+                fmt::format("Another command has replaced the password of {0} since --rotate, and --retire would "
+                            "restore it. Nothing was changed. --rotate {0} starts a new rotation.",
+                            name));
   } else {
     user.is_rotating = false;
     user.previous.clear();

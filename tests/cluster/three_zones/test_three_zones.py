@@ -10,7 +10,7 @@ from fixtures.probes import retried
 
 from .zones import COMMANDS
 
-AS_BILLING = '--command-config client.properties'
+AS_BILLING = '--command-config billing.properties'
 TOOLS = 'https://tools.example.com'
 NODE = 'https://kafka-1.example.com:9404'
 
@@ -64,7 +64,7 @@ def test_console_and_proxy_act_as_their_users(site):
     wait_for_services(site)
     console = site.console('admin', site.password('prod/clients/admin.properties'))
     eventually(lambda: console('/overview'), lambda overview: overview.get('gaps') == [])
-    login = f'billing:{site.password("client.properties")}'
+    login = f'billing:{site.password("billing.properties")}'
     status, body = site.request(f'{TOOLS}:8082/topics', '-u', login)
     assert status == 200
     assert {name[:6] for name in json.loads(body)} == {'orders'}
@@ -120,13 +120,20 @@ def test_second_run_changes_nothing(site):
     assert (site.admin.run(state), starts(site)) == before
 
 
-def test_install_rejects_another_bundle_an_edit_and_a_missing_disk(site):
+def test_run_in_another_directory_creates_no_cluster(site):
+    assert 'path of its folder' in failure(
+        site.admin, 'cd .config && dohle init prod --node kafka-4.example.com@zone-a'
+    )
+
+
+def test_install_rejects_a_wrong_or_partial_bundle_an_edit_and_a_missing_disk(site):
     node = site.machines['kafka-1']
     site.admin.run(f'scp -r prod/machines/kafka-2.example.com root@{node.name}:')
     assert 'belongs to kafka-1' in failure(node, 'sh kafka-2.example.com/install')
     node.run('cp -p /etc/dohle/server.properties saved; echo log.retention.hours=1000 >> /etc/dohle/server.properties')
     assert 'content that is not in the bundle' in failure(node, f'sh {node.name}/install')
     node.run('cp -p saved /etc/dohle/server.properties')
+    assert 'is empty' in failure(node, f'cp -r {node.name} partial; : > partial/dohle/node.pem; sh partial/install')
     assert '--new-disk' in failure(node, f'unshare --mount sh -c "mount -t tmpfs empty /srv && sh {node.name}/install"')
 
 
@@ -162,7 +169,7 @@ def test_passwords_are_rotated_without_a_failed_login(site):
     with site.load('prod/clients/billing.properties'):
         site.run(retire)
     eventually(lambda: 'Authentication' in site.admin.run(f'dohle topics --list {AS_BILLING} 2>&1 || true'))
-    site.admin.run('cp prod/clients/billing.properties client.properties')
+    site.admin.run('cp prod/clients/billing.properties .')
 
     old_admin = site.password('prod/clients/admin.properties')
     for step in 'rotate', 'retire':
@@ -172,6 +179,30 @@ def test_passwords_are_rotated_without_a_failed_login(site):
         wait_for_services(site)
     assert site.password('prod/clients/admin.properties') != old_admin
     assert 'No differences' in site.admin.run('dohle apply -f prod/users.yaml --check')
+
+
+def test_retiring_does_not_restore_a_replaced_password(site):
+    def wait_for_login(file, works):
+        script = f'dohle topics list --command-config {file} 2>&1 || true'
+        eventually(lambda: site.admin.run(script), lambda output: ('orders' if works else 'Authentication') in output)
+
+    site.run('dohle users create shop --read orders')
+    wait_for_login('shop.properties', works=True)
+    site.run('dohle init prod --rotate shop')
+    site.run('dohle users set shop --new-password --output replaced.properties --yes')
+    wait_for_login('prod/clients/shop.properties', works=False)
+    rejection = failure(site.admin, 'dohle init prod --retire shop')
+    assert 'would restore it' in rejection
+    assert 'error client' not in rejection
+
+    remedy = re.search(r'(?m)^  (dohle configs .*) MECHANISM$', failure(site.admin, 'dohle init prod --rotate shop'))[1]
+    in_use = re.search(r'SHA-(\d+)', (site.admin.home / 'replaced.properties').read_text())[1]
+    site.run(f'{remedy} SCRAM-SHA-{"256" if in_use == "512" else "512"}')
+    retried(site.admin.run, 'dohle init prod --rotate shop')
+    wait_for_login('prod/clients/shop.properties', works=True)
+    wait_for_login('replaced.properties', works=True)
+    retried(site.admin.run, 'dohle init prod --retire shop')
+    wait_for_login('replaced.properties', works=False)
 
 
 @pytest.mark.long

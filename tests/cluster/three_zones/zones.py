@@ -30,26 +30,6 @@ controller.quorum.request.timeout.ms=10000
 APPEND_SETTINGS = """
 for file in prod/machines/*/dohle/server.properties; do grep -q ^shards= $file || cat node-settings >> $file; done
 """
-APPLICATION = """
-apiVersion: kafka.strimzi.io/v1
-kind: KafkaUser
-metadata: {name: billing}
-spec:
-  authentication: {type: scram-sha-512}
-  authorization:
-    type: simple
-    acls:
-      - {resource: {type: topic, name: orders, patternType: prefix}, operations: [Read, Write]}
-      - {resource: {type: group, name: billing}, operations: [Read]}
-"""
-
-
-def create_application_user(admin):
-    """Creates `billing`, which may read and write orders* in the group billing, and its file client.properties."""
-    admin.run('DOHLE_SECRET_BILLING_PASSWORD=first-password dohle apply -f -', input=APPLICATION)
-    settings = (admin.home / 'prod/clients/admin.properties').read_text()
-    login = 'username="billing" password="first-password"'
-    admin.write('client.properties', re.sub(r'username="admin" password="\w+"', login, settings))
 
 
 class Site:
@@ -85,7 +65,6 @@ class Site:
         self.run(change(installation + '\ndone'))
         self.wait_for_brokers(3)
         self.run(first_use)
-        create_application_user(self.admin)
 
     def wait_for_brokers(self, count):
         """Returns their racks."""
@@ -121,7 +100,7 @@ class Site:
         }
 
     @contextlib.contextmanager
-    def load(self, settings='client.properties'):
+    def load(self, settings='billing.properties'):
         """Writes with librdkafka during the block, and then checks that each write has succeeded and is stored once."""
         writer = self.admin.spawn('writer', sys.executable, pathlib.Path(__file__).with_name('writer.py'), settings)
 

@@ -44,6 +44,7 @@ struct Request {
   std::optional<std::string> rotate;  // a user
   std::optional<std::string> retire;
   std::set<std::string> mechanisms;  // of that user's SCRAM credentials in the cluster
+  bool is_password_stale = false;    // the cluster rejects that user's stored_password()
 };
 
 struct ScramPassword {
@@ -61,6 +62,9 @@ struct Update {
   Texts unsigned_hosts;  // whose requests wait for the external CA
   PropertyMap profile;   // the administrator's client settings
 };
+
+// The password that the folder's files give to the user's clients, if it has one.
+[[nodiscard]] std::optional<ScramPassword> stored_password(const Files& folder, std::string_view user);
 
 // Fails with a sentence that names the option or the file. `random` must be fit for secrets.
 [[nodiscard]] Result<Update> plan_update(const Files& folder, const Request& request, runtime::Random& random,
