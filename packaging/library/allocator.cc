@@ -4,3 +4,5 @@ extern "C" void mi_collect(bool force);
 extern "C" void mi_collect(bool /*force*/) {}
 extern "C" void mi_option_set(int option, long value);
 extern "C" void mi_option_set(int /*option*/, long /*value*/) {}
+extern "C" void mi_thread_done();
+extern "C" void mi_thread_done() {}
