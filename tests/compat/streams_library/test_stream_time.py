@@ -6,7 +6,8 @@ from pathlib import Path
 
 import dohle
 import pytest
-from confluent_kafka import Producer
+from confluent_kafka import Producer, TopicPartition
+from confluent_kafka.admin import OffsetSpec
 from fixtures import WAIT_S, eventually
 
 from .applications import BROKER_SETTINGS, Applications, Clicks, wait_until_running
@@ -83,15 +84,16 @@ def test_memory_is_bounded_on_a_backlog_of_ten_times_the_size(apps):
         written = ends()
         instance = apps.start(name, 'minutes', {'processing.guarantee': 'at_least_once'})
         # The last windows stay open.
-        while (count := ends()) < written + seconds * 0.95:
-            instance.wait_until(lambda count=count: ends() > count)
+        for percent in range(5, 100, 5):
+            instance.wait_until(lambda percent=percent: ends() >= written + seconds * percent / 100)
         status = Path(f'/proc/{instance.pid}/status').read_text()
         assert instance.stop() == 0
         assert 'its window has closed' not in instance.log
         return int(re.search(r'VmHWM:\s+(\d+)', status)[1])
 
     def ends():
-        return int(apps.cluster.run('get-offsets', '--topic', 'minutes').rsplit(':', 1)[1])
+        (end,) = apps.admin.list_offsets({TopicPartition('minutes', 0): OffsetSpec.latest()}).values()
+        return end.result(WAIT_S).offset
 
     usual_seconds = 150_000
     apps.create_topic('clicks', 2)
