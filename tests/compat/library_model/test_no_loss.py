@@ -163,7 +163,8 @@ def test_member_without_commits_stores_its_start_once_the_group_has_offsets(
         assert driver('c', 'assign', topic, 1)
     else:
         assert driver('c', 'subscribe', topic)
-    driver.until(lambda: driver('c', 'poll', 30) and driver('c', 'position', topic, 1).numbers == [HISTORY])
+    driver.until(lambda: driver('c', 'poll', 30) and driver('c', 'position', topic, 1))  # fails until it is assigned
+    assert driver('c', 'position', topic, 1).numbers == [HISTORY]
     if committer == 'other member':
         site.commit(topic, topic, HISTORY)
         driver.until(lambda: driver('c', 'poll', 30) and len(site.offsets(topic)) == 2)
