@@ -84,6 +84,27 @@ def test_labels_that_the_catalog_shows_as_question_marks(server, capture, worker
     assert tables_corrected_by_catalog(worker) == []
 
 
+def test_boolean_has_one_type_in_snapshots_and_changes_unless_the_offset_is_inherited(server, capture):
+    server.run('create table t (f boolean); insert into t values (true)')
+    cdc = capture(server, {'database.include.list': 'shop'})
+    cdc.wait_for_snapshot()
+    server.run('alter table t modify f boolean default false; insert into t values (2)')
+    cdc.topic('t').wait_for('{"f":2}')
+    cdc.restart()
+    server.run('insert into t values (3)')
+    cdc.topic('t').wait_for('{"f":3}')
+    cdc.stop()
+
+    [(file, position, *_)] = server.run('show master status' if server.is_mariadb else 'show binary log status')
+    offset = {'file': file, 'pos': position, 'server_id': 1}
+    if server.is_mariadb:
+        offset['gtids'] = server.value('select @@gtid_binlog_pos')
+    cdc.request('PATCH', 'offsets', {'offsets': [{'partition': {'server': cdc.name}, 'offset': offset}]})
+    server.run('insert into t values (false)')
+    cdc.resume()
+    cdc.topic('t').wait_for('{"f":false}')
+
+
 @releases('mariadb', 'mysql-9', long=['mysql-8.4'])
 def test_rare_ddl(server, capture, worker):
     cdc = capture(server, {'database.include.list': 'shop'})

@@ -153,7 +153,7 @@ def test_two_blocking_snapshots_in_one_transaction_and_an_unlogged_alter(server,
 
 def test_blocking_snapshot_keeps_a_boolean_that_the_catalog_calls_tinyint(server, capture):
     server.run(CREATE_SIGNALS)
-    cdc = capture(server, {**BY_SIGNAL, 'database.include.list': 'shop'})
+    cdc = capture(server, {**BY_SIGNAL, 'database.include.list': 'shop', 'boolean.handling.mode': 'declared'})
     cdc.wait_for_snapshot()
     server.run('create table flags (f boolean primary key); insert into flags values (true)')
     server.run(insert_signal(snapshot_of('shop.flags', type='blocking')))

@@ -61,8 +61,9 @@ class Pipeline:
             return f'{name} {kind.sql} {"not null" if name in self.required else "null"} {default}'
 
         columns = ', '.join(itertools.starmap(definition, self.columns.items()))
+        self.definition = f'(id int primary key, version int not null, {columns})'
         for table in [self.name] + [f'{self.name}_copy'] * (not self.is_created_by_sink):
-            self.server.run(f'create table {table} (id int primary key, version int not null, {columns})')
+            self.server.run(f'create table {table} {self.definition}')
 
     def source_settings(self):
         if self.route == 'polled':
@@ -136,14 +137,9 @@ class Pipeline:
         self.ids.clear()
         self.server.run(f'truncate {self.name};\n{self.insert()}')
 
-    def create_like(self, table, model):
-        return f'create table {table} (like {model} {"including all" * self.is_postgres})'
-
     def recreate(self):
         self.ids.clear()
-        name, model = self.name, f'{self.name}_model'
-        statements = [self.create_like(model, name), f'drop table {name}', self.create_like(name, model), self.insert()]
-        self.server.run(';\n'.join(statements))
+        self.server.run(f'drop table {self.name}; create table {self.name} {self.definition};\n{self.insert()}')
 
     def swap(self):
         """Another table, which has only some of the rows, gets the name."""
@@ -152,7 +148,7 @@ class Pipeline:
         if not self.is_postgres:
             renames.append(f'rename table {name} to {name}_old, {name}_new to {name}')
         self.server.run(f"""
-            {self.create_like(f'{name}_new', name)};
+            create table {name}_new {self.definition};
             insert into {name}_new select * from {name} where id >= {self.ids[0]};
             {self.random.choice(renames)}; drop table {name}_old""")
 

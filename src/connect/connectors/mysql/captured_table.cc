@@ -63,7 +63,10 @@ Result<std::shared_ptr<const CapturedTable>> CapturedTable::make(const TableName
   }
   std::vector<ColumnConverter> converters;
   std::vector<SourceColumn> sources;
-  for (const ColumnDefinition& column : definition->columns) {
+  const bool has_integer_booleans = rules.config.is("boolean.handling.mode", "integer");
+  for (ColumnDefinition column : definition->columns) {
+    // The server shows a BOOLEAN as TINYINT(1), so a snapshot cannot give it any other type.
+    if (has_integer_booleans && column.kind == ColumnKind::kBoolean) column.kind = ColumnKind::kInteger;
     const bool is_bounded = column.kind == ColumnKind::kText && column.length;
     sources.push_back({.name = column.name,
                        .schema = converters.emplace_back(column, rules.style.modes).schema(),

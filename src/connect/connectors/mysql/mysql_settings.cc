@@ -45,6 +45,11 @@ ConfigKeys server_keys() {
        .about = "Whether the task's health reports changes that the binlog lacks: cascades, moved partitions, and "
                 "renamed tables.",
        .allowed = {"report", "ignore"}},
+      {.name = "boolean.handling.mode",
+       .otherwise = "",
+       .about = "A BOOLEAN is always an INT16 with integer. With declared, it is a boolean if the binlog has its "
+                "definition. If unset: integer, or declared for an offset of another implementation.",
+       .allowed = {"integer", "declared"}},
       {.name = "zero.date.handling.mode",
        .otherwise = "fail",
        .about = "For 0000-00-00 in a NOT NULL column. With null, all such columns have optional fields.",

@@ -7,6 +7,7 @@
 #include <base/collections.h>
 #include <base/log.h>
 
+#include "api/lossless_offset.h"
 #include "api/source_identity.h"
 #include "connectors/debezium/heartbeats.h"
 #include "connectors/debezium/incremental_snapshot.h"
@@ -252,6 +253,7 @@ class BinlogSourceTask final : public SourceTask {
 
   [[nodiscard]] Value offset_of(const BinlogPosition& position) const {
     Value out = position.offset();
+    if (rules_.config.is("boolean.handling.mode", "integer")) mark_lossless(out);
     session_->incremental->save(out);
     session_->signals->save(out);
     return out;
@@ -307,7 +309,11 @@ Result<std::unique_ptr<SourceTask>> make_binlog_task(TaskContext context) {
   const Config config = with_current_names(Keys(), context.config);
   const ConfigErrors errors = check_binlog_settings(Keys(), config);
   if (!errors.empty()) return fail(Errc::kInvalidConfig, errors.front().why);
-  DOHLE_ASSIGN(CaptureRules rules, CaptureRules::of(config, &Keys() == &mariadb_keys()));
+  const Value offset = context.stored_offset(object({{"server", config.text("topic.prefix")}}));
+  PropertyMap values = config.all();
+  if (config.text("boolean.handling.mode").empty() && has_lossless_schemas(context, offset))
+    values["boolean.handling.mode"] = "integer";
+  DOHLE_ASSIGN(CaptureRules rules, CaptureRules::of(Config(Keys(), std::move(values)), &Keys() == &mariadb_keys()));
   return std::make_unique<BinlogSourceTask>(std::move(context), std::move(rules));
 }
 
