@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/java_regex.h>
 #include <fmt/format.h>
 #include <serde/schema_tag.h>
@@ -53,6 +54,7 @@ Result<> SinkRun::open() {
   run_.sensors_.watch(ClientRole::kConsumer, settings["client.id"]);
   run_.sensors_.declare({Sensor::kRead, Sensor::kSent, Sensor::kPutTime, Sensor::kSinkCommits, Sensor::kCommitTime});
   DOHLE_ASSIGN(consumer_, run_.services_.clients.open_consumer(settings));
+  merge_ = TimestampMerge(parse_number<std::size_t>(settings["max.poll.records"]).value_or(SIZE_MAX));
   positions_.emplace(run_.services_, run_.id_.connector, *consumer_, run_.interruption_);
   // Leaving the group hands the partitions to the task's successor at once.
   run_.gate_.on_abandon([this] { close_clients(std::chrono::seconds(1)); });
@@ -132,8 +134,13 @@ Result<> SinkRun::poll_until_stopped() {
 
 Result<> SinkRun::poll_and_deliver() {
   const bool is_merged = task_->needs_timestamp_order();
-  if (is_merged) consumer_->pause_only(merge_.waiting());
-  auto records = consumer_->poll(kPoll);
+  if (is_merged) {
+    std::set<kafka::TopicPartition> paused = merge_.waiting();
+    // A long poll for only the idle partitions would delay the next fetch of the others.
+    if (merge_.has_due()) paused.insert(lag_.partitions.begin(), lag_.partitions.end());
+    consumer_->pause_only(paused);
+  }
+  auto records = consumer_->poll(merge_.has_due() ? std::chrono::milliseconds(0) : kPoll);
   DOHLE_TRY(close_revoked_partitions());
   if (is_merged && records && (!records->empty() || merge_.held() > 0))
     records = merge_.merge(*records, consumer_->unread());

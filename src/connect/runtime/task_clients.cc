@@ -143,7 +143,14 @@ class KafkaTaskConsumer final : public TaskConsumer {
   }
   std::vector<kafka::TopicPartition> unread() override {
     std::vector<kafka::TopicPartition> out = consumer_.assignment();
-    std::erase_if(out, [this](const auto& partition) { return consumer_.lag(partition).value_or(1) <= 0; });
+    // Each lag() waits for the consumer's thread, and the lag of a paused partition does not fall.
+    std::erase_if(out, [this](const auto& partition) {
+      if (paused_.contains(partition) && lagging_.contains(partition)) return false;
+      const std::optional<std::int64_t> lag = consumer_.lag(partition);
+      lagging_.erase(partition);
+      if (lag > 0) lagging_.insert(partition);
+      return lag && *lag <= 0;
+    });
     return out;
   }
   void pause_only(const std::set<kafka::TopicPartition>& partitions) override {
@@ -152,6 +159,7 @@ class KafkaTaskConsumer final : public TaskConsumer {
     for (auto& partition : consumer_.assignment()) {
       (partitions.contains(partition) ? paused : resumed).push_back(std::move(partition));
     }
+    paused_ = partitions;
     consumer_.pause(std::move(paused));
     consumer_.resume(std::move(resumed));
   }
@@ -320,6 +328,8 @@ class KafkaTaskConsumer final : public TaskConsumer {
   using EndResults = kafka::Each<kafka::TopicPartition, std::int64_t>;
   std::optional<kafka::Future<EndResults>> end_request_;
   EndOffsets end_offsets_;
+  std::set<kafka::TopicPartition> paused_;   // by pause_only()
+  std::set<kafka::TopicPartition> lagging_;  // when unread() last asked
 };
 
 class KafkaTaskProducer final : public TaskProducer {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <string_view>
 
 #include <base/collections.h>
 
@@ -38,28 +37,42 @@ kafka::Records TimestampMerge::merge(const kafka::Records& polled, const std::ve
   };
   const auto out = std::make_shared<Merged>();
   // The records of a topic stay together, so that a sink can write them in one statement.
-  std::map<std::string_view, std::vector<Held>> topics;
-  std::size_t count = 0;
+  std::map<std::string, std::vector<Queue*>> topics;
+  const auto limit_of = [&](const std::string& topic) { return find_or(limits, topic, Rank(INT64_MAX, INT32_MAX)); };
   for (auto& [partition, queue] : queues_) {
-    const Rank limit = find_or(limits, partition.topic, Rank(INT64_MAX, INT32_MAX));
-    const auto end = std::ranges::upper_bound(queue.records, limit, {}, &Held::rank);
-    if (end == queue.records.begin()) continue;
-    std::vector<Held>& due = topics[partition.topic];
-    count += static_cast<std::size_t>(end - queue.records.begin());
-    due.insert(due.end(), queue.records.begin(), end);
-    queue.records.erase(queue.records.begin(), end);
+    if (queue.records.empty() || queue.records.front().rank > limit_of(partition.topic)) continue;
+    topics[partition.topic].push_back(&queue);
     out->polls.insert(out->polls.end(), queue.polls.begin(), queue.polls.end());
-    if (queue.records.empty()) queue.polls.clear();
   }
-  const auto precedes = [](const Held& a, const Held& b) {
-    return a.rank == b.rank ? a.record->offset < b.record->offset : a.rank < b.rank;
-  };
-  out->records.reserve(count);
-  for (auto& [topic, due] : topics) {
-    if (!std::ranges::is_sorted(due, precedes)) std::ranges::sort(due, precedes);
-    for (const Held& held : due) out->records.push_back(*held.record);
-  }
+  has_due_ = false;
+  out->records.reserve(polled.size());
+  for (auto& [topic, due] : topics) take(std::move(due), limit_of(topic), out->records);
   return {out->records, out};
+}
+
+void TimestampMerge::take(std::vector<Queue*> due, Rank limit, std::vector<kafka::ConsumerRecord>& out) {
+  const auto is_later = [](const Queue* a, const Queue* b) {
+    return a->records.front().rank > b->records.front().rank;
+  };
+  std::ranges::make_heap(due, is_later);
+  for (std::size_t count = 0; count < max_records_ && !due.empty(); ++count) {
+    std::ranges::pop_heap(due, is_later);
+    Queue& queue = *due.back();
+    out.push_back(*queue.records.front().record);
+    queue.records.pop_front();
+    if (queue.records.empty()) queue.polls.clear();
+    if (queue.records.empty() || queue.records.front().rank > limit) {
+      due.pop_back();
+    } else {
+      std::ranges::push_heap(due, is_later);
+    }
+  }
+  if (!due.empty()) has_due_ = true;
+}
+
+void TimestampMerge::forget(const kafka::TopicPartition& partition) {
+  queues_.erase(partition);
+  has_due_ = false;
 }
 
 std::set<kafka::TopicPartition> TimestampMerge::waiting() const {

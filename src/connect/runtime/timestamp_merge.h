@@ -19,11 +19,16 @@ namespace dohle::connect {
 
 class TimestampMerge {
  public:
+  // `max_records` limits what one merge() returns of each topic, and so the time between two polls.
+  explicit TimestampMerge(std::size_t max_records = SIZE_MAX) : max_records_(max_records) {}
+
   // Takes a poll, and returns the records that are due. Those of a partition stay in the order of their offsets.
   // `unread` are the assigned partitions that may have records after this poll.
   [[nodiscard]] kafka::Records merge(const kafka::Records& polled, const std::vector<kafka::TopicPartition>& unread);
   // Drops what is held of a partition that is revoked, or read again from an earlier offset.
-  void forget(const kafka::TopicPartition& partition) { queues_.erase(partition); }
+  void forget(const kafka::TopicPartition& partition);
+  // Whether the last merge() reached its limit and left records that are due, so that the next poll must not wait.
+  [[nodiscard]] bool has_due() const { return has_due_; }
 
   // The partitions with held records. To bound the memory, they must not be polled; no record waits for one of them.
   [[nodiscard]] std::set<kafka::TopicPartition> waiting() const;
@@ -43,7 +48,11 @@ class TimestampMerge {
   };
 
   void add(const kafka::Records& polled);
+  // Moves records up to the rank `limit` from the queues of one topic to `out`. Each queue must have such a record.
+  void take(std::vector<Queue*> due, Rank limit, std::vector<kafka::ConsumerRecord>& out);
 
+  std::size_t max_records_;
+  bool has_due_ = false;
   std::map<kafka::TopicPartition, Queue> queues_;
 };
 

@@ -30,7 +30,8 @@ PartitionLogs random_partition_logs(std::mt19937& random, bool has_skew) {
 
 // Polls a few records of any partition that is not paused, until none is left.
 std::vector<kafka::ConsumerRecord> merge_random_polls(std::mt19937& random, PartitionLogs logs) {
-  TimestampMerge merge;
+  const std::size_t max_records = 1 + (random() % 20);
+  TimestampMerge merge(max_records);
   std::vector<kafka::ConsumerRecord> out;
   for (int polls = 0; polls < 10'000; ++polls) {
     const auto polled = std::make_shared<std::vector<kafka::ConsumerRecord>>();
@@ -44,8 +45,10 @@ std::vector<kafka::ConsumerRecord> merge_random_polls(std::mt19937& random, Part
     for (const auto& left : logs) {
       if (!left.empty()) unread.push_back({"t", left.front().partition});
     }
-    for (const kafka::ConsumerRecord& record : merge.merge({*polled, polled}, unread)) out.push_back(record);
-    if (unread.empty()) break;
+    const kafka::Records due = merge.merge({*polled, polled}, unread);
+    EXPECT_LE(due.size(), max_records);
+    out.insert(out.end(), due.begin(), due.end());
+    if (unread.empty() && !merge.has_due()) break;
   }
   EXPECT_EQ(merge.held(), 0);
   return out;

@@ -1,6 +1,9 @@
 """A sink writes each record exactly and in order, or reports it."""
 
+import json
+
 import pytest
+from confluent_kafka.admin import AdminClient, NewTopic
 from fixtures.jdbc import DEAD_LETTERS, UPSERT_BY_ID, rows
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
@@ -23,6 +26,19 @@ def test_interleaved_schemas_keep_their_order_and_only_the_rejected_row_is_skipp
     topics['t'].write([rows('int64' if index % 2 else 'int32', pair)[0] for index, pair in enumerate(pairs)])
     jdbc.sink(postgres.jdbc(), 't', UPSERT_BY_ID | DEAD_LETTERS)
     postgres.wait_for('select v from t order by id', [20, 10])
+
+
+def test_merged_partitions_are_written_in_batches_of_at_most_one_poll(postgres, private_broker, jdbc, topics):
+    """A poll of every partition in one batch could exceed max.poll.interval.ms, so that no offset is ever committed."""
+    admin = AdminClient(private_broker.client_config())
+    admin.create_topics([NewTopic('t', 6, 1)])['t'].result()
+    for i, row in enumerate(rows('int32', *((i, i) for i in range(120)))):
+        topics.producer.produce('t', json.dumps(row), partition=i % 6)
+    topics.producer.flush()
+    postgres.run('create table t (id int primary key, v int, written_by bigint default txid_current())')
+    jdbc.sink(postgres.jdbc(), 't', UPSERT_BY_ID | {'consumer.override.max.poll.records': 10})
+    postgres.wait_for('select count(*) from t', [120])
+    assert max(postgres.column('select count(*) from t group by written_by')) <= 10
 
 
 def test_last_record_wins_among_keys_that_only_the_database_sees_as_equal(postgres, jdbc, topics):
