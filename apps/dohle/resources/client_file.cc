@@ -41,14 +41,17 @@ Task<Checked<ClientFile>> prepare_client_file(const VerbCall& call, std::string 
 
   const apply::Caller caller = apply::identify_caller(call.settings, cluster.shard().files());
   const bool uses_scram = caller.credential && caller.credential->second.starts_with("SCRAM-");
-  file.credential = {user, uses_scram ? caller.credential->second : "SCRAM-SHA-512"};
+  file.credential = {user, "SCRAM-SHA-512"};  // as the console and the REST proxy log in
   const auto random = runtime::make_system_random();
   file.password = fmt::format("{:016x}{:016x}{:016x}", random->next(), random->next(), random->next());
-  if (!uses_scram && !call.options.has("sasl-server")) {
+  const bool is_known_to_work = uses_scram && caller.credential->second == file.credential.second;
+  if (!is_known_to_work && !call.options.has("sasl-server")) {
     // Only a login shows which mechanisms a listener has, and this one is meant to fail.
     log::set_level("client", log::Level::kOff);
     DOHLE_CO_ASSIGN(const auto check, co_await apply::check_password(cluster, file.credential, file.password));
-    if (check.verdict == apply::PasswordCheck::Verdict::kUnknown) {
+    if (check.verdict == apply::PasswordCheck::Verdict::kUnknown && uses_scram) {
+      file.credential.second = caller.credential->second;
+    } else if (check.verdict == apply::PasswordCheck::Verdict::kUnknown) {
       co_return complain(fmt::format("The user could not log in with {}, because {}. Name another with --sasl-server.",
                                      file.credential.second, check.reason));
     }
