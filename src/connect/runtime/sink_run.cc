@@ -136,17 +136,23 @@ Result<> SinkRun::poll_and_deliver() {
   const bool is_merged = task_->needs_timestamp_order();
   if (is_merged) {
     std::set<kafka::TopicPartition> paused = merge_.waiting();
-    // A long poll for only the idle partitions would delay the next fetch of the others.
+    // Deliver the due records before reading more. The poll only keeps the task in its group.
     if (merge_.has_due()) paused.insert(lag_.partitions.begin(), lag_.partitions.end());
     consumer_->pause_only(paused);
   }
   auto records = consumer_->poll(merge_.has_due() ? std::chrono::milliseconds(0) : kPoll);
+  const bool is_idle = !records || (records->empty() && !merge_.has_due());
   DOHLE_TRY(close_revoked_partitions());
-  if (is_merged && records && (!records->empty() || merge_.held() > 0))
-    records = merge_.merge(*records, consumer_->unread());
+  if (is_merged && records) {
+    if (records->empty() && merge_.has_due()) {
+      records = merge_.next_batch();
+    } else if (!records->empty() || merge_.held() > 0) {
+      records = merge_.merge(*records, consumer_->unread());
+    }
+  }
   measure_lag();
   // This measurement says nothing about the records that end the wait, and their put() may block for ever.
-  if (!records || records->empty()) next_measurement_ = {};
+  if (is_idle) next_measurement_ = {};
   if (!records) {
     const Error why = error_of(records.error());
     if (is_worth_another_try(why)) report_health({}, why.message);

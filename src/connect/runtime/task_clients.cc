@@ -109,8 +109,10 @@ class DeletedRecords {
 
 class KafkaTaskConsumer final : public TaskConsumer {
  public:
-  KafkaTaskConsumer(kafka::Consumer consumer, kafka::Settings settings)
-      : consumer_(std::move(consumer)), settings_(std::move(settings)) {}
+  // The consumer's interceptor calls `after_records`, if it is set, at the end of a poll that has records.
+  KafkaTaskConsumer(kafka::Consumer consumer, kafka::Settings settings,
+                    std::shared_ptr<std::function<void()>> after_records)
+      : consumer_(std::move(consumer)), settings_(std::move(settings)), after_records_(std::move(after_records)) {}
 
   kafka::Result<> subscribe(std::vector<std::string> topics, kafka::RebalanceListener listener) override {
     if (!topics.empty()) subscription_->topic = topics.front();
@@ -127,8 +129,12 @@ class KafkaTaskConsumer final : public TaskConsumer {
     return consumer_.subscribe(std::move(noting_matches), watching_membership(std::move(listener)));
   }
   kafka::Result<kafka::Records> poll(std::chrono::milliseconds timeout) override {
+    unread_.reset();
     auto records = consumer_.poll(timeout).get();
-    if (subscription_->has_rebalanced.exchange(false)) deleted_.forget_positions();
+    if (subscription_->has_rebalanced.exchange(false)) {
+      deleted_.forget_positions();
+      paused_.reset();
+    }
     if (records) deleted_.observe(consumer_, *records);
     return records;
   }
@@ -142,18 +148,12 @@ class KafkaTaskConsumer final : public TaskConsumer {
     if (std::ranges::find(assigned, partition) != assigned.end()) consumer_.seek(partition, offset);
   }
   std::vector<kafka::TopicPartition> unread() override {
-    std::vector<kafka::TopicPartition> out = consumer_.assignment();
-    // Each lag() waits for the consumer's thread, and the lag of a paused partition does not fall.
-    std::erase_if(out, [this](const auto& partition) {
-      if (paused_.contains(partition) && lagging_.contains(partition)) return false;
-      const std::optional<std::int64_t> lag = consumer_.lag(partition);
-      lagging_.erase(partition);
-      if (lag > 0) lagging_.insert(partition);
-      return lag && *lag <= 0;
-    });
-    return out;
+    // From here, each lag() waits for the consumer's thread. So later polls find the partitions on that thread.
+    if (!*after_records_) *after_records_ = [this] { unread_ = find_unread(); };
+    return unread_ ? *unread_ : find_unread();
   }
   void pause_only(const std::set<kafka::TopicPartition>& partitions) override {
+    if (paused_ == partitions) return;
     std::vector<kafka::TopicPartition> paused;
     std::vector<kafka::TopicPartition> resumed;
     for (auto& partition : consumer_.assignment()) {
@@ -241,6 +241,12 @@ class KafkaTaskConsumer final : public TaskConsumer {
  private:
   using EndOffsets = std::map<kafka::TopicPartition, std::int64_t>;
 
+  [[nodiscard]] std::vector<kafka::TopicPartition> find_unread() const {
+    std::vector<kafka::TopicPartition> out = consumer_.assignment();
+    std::erase_if(out, [this](const auto& partition) { return consumer_.lag(partition).value_or(1) <= 0; });
+    return out;
+  }
+
   kafka::RebalanceListener watching_membership(kafka::RebalanceListener listener) {
     listener.assigned = [state = subscription_](const auto& /*partitions*/) {
       state->has_joined = true;
@@ -315,6 +321,7 @@ class KafkaTaskConsumer final : public TaskConsumer {
 
   kafka::Consumer consumer_;
   kafka::Settings settings_;
+  std::shared_ptr<std::function<void()>> after_records_;
   std::optional<kafka::Admin> admin_;  // opened when first needed
   std::shared_ptr<Subscription> subscription_ = std::make_shared<Subscription>();
   DeletedRecords deleted_;
@@ -328,8 +335,8 @@ class KafkaTaskConsumer final : public TaskConsumer {
   using EndResults = kafka::Each<kafka::TopicPartition, std::int64_t>;
   std::optional<kafka::Future<EndResults>> end_request_;
   EndOffsets end_offsets_;
-  std::set<kafka::TopicPartition> paused_;   // by pause_only()
-  std::set<kafka::TopicPartition> lagging_;  // when unread() last asked
+  std::optional<std::set<kafka::TopicPartition>> paused_;     // by pause_only(), since the last rebalance
+  std::optional<std::vector<kafka::TopicPartition>> unread_;  // at the end of the last poll, if it had records
 };
 
 class KafkaTaskProducer final : public TaskProducer {
@@ -355,8 +362,13 @@ class KafkaTaskProducer final : public TaskProducer {
 class KafkaTaskClients final : public TaskClients {
  public:
   Result<std::unique_ptr<TaskConsumer>> open_consumer(const kafka::Settings& settings) override {
-    DOHLE_ASSIGN(auto consumer, open_client<kafka::Consumer>(settings));
-    return std::make_unique<KafkaTaskConsumer>(std::move(consumer), settings);
+    const auto after_records = std::make_shared<std::function<void()>>();
+    const auto on_consume = [after_records](const kafka::Records& /*records*/) {
+      if (*after_records) (*after_records)();
+    };
+    auto consumer = kafka::Consumer::open(settings, {.interceptors = {{.on_consume = on_consume}}});
+    if (!consumer) return fail(Errc::kInvalidConfig, consumer.error().message);
+    return std::make_unique<KafkaTaskConsumer>(std::move(*consumer), settings, after_records);
   }
 
   Result<std::unique_ptr<TaskProducer>> open_producer(const kafka::Settings& settings) override {

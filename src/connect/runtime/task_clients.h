@@ -53,7 +53,7 @@ class TaskConsumer {
                                                          runtime::Cancellation& interruption) = 0;
   // Does nothing for a partition that is no longer assigned.
   virtual void seek(const kafka::TopicPartition& partition, std::int64_t offset) = 0;
-  // The assigned partitions whose lag is not known to be 0. Does not wait for the brokers.
+  // The assigned partitions whose lag was not known to be 0 after the last poll. Does not wait for the brokers.
   [[nodiscard]] virtual std::vector<kafka::TopicPartition> unread() = 0;
   // Pauses these partitions if they are assigned, and resumes the others.
   virtual void pause_only(const std::set<kafka::TopicPartition>& partitions) = 0;

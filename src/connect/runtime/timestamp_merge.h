@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -19,18 +20,21 @@ namespace dohle::connect {
 
 class TimestampMerge {
  public:
-  // `max_records` limits what one merge() returns of each topic, and so the time between two polls.
+  // `max_records` limits the records of each topic in one batch, and so the time between two polls.
   explicit TimestampMerge(std::size_t max_records = SIZE_MAX) : max_records_(max_records) {}
 
-  // Takes a poll, and returns the records that are due. Those of a partition stay in the order of their offsets.
-  // `unread` are the assigned partitions that may have records after this poll.
+  // Takes a poll, and returns next_batch(). `unread` are the assigned partitions that may have records after this poll.
   [[nodiscard]] kafka::Records merge(const kafka::Records& polled, const std::vector<kafka::TopicPartition>& unread);
+  // Returns records that are due. Those of a partition stay in the order of their offsets. A topic's small batch waits
+  // for the next merge() if the last one had records of the topic and more are unread.
+  [[nodiscard]] kafka::Records next_batch();
   // Drops what is held of a partition that is revoked, or read again from an earlier offset.
   void forget(const kafka::TopicPartition& partition);
-  // Whether the last merge() reached its limit and left records that are due, so that the next poll must not wait.
-  [[nodiscard]] bool has_due() const { return has_due_; }
+  // Whether next_batch() has records, so that the next poll must not wait.
+  [[nodiscard]] bool has_due() const;
 
-  // The partitions with held records. To bound the memory, they must not be polled; no record waits for one of them.
+  // The partitions with records that are not due. To bound the memory, they must not be polled; no record waits for
+  // one of them.
   [[nodiscard]] std::set<kafka::TopicPartition> waiting() const;
   [[nodiscard]] std::int64_t held() const;
 
@@ -39,21 +43,26 @@ class TimestampMerge {
   using Rank = std::pair<std::int64_t, std::int32_t>;
   struct Held {
     Rank rank;
-    const kafka::ConsumerRecord* record = nullptr;
+    std::shared_ptr<const kafka::ConsumerRecord> record;  // owns its poll
   };
   struct Queue {
-    std::deque<Held> records;           // with ascending ranks
-    std::vector<kafka::Records> polls;  // own them
-    std::int64_t last_ms = INT64_MIN;   // in the rank of the record that was polled last
+    std::deque<Held> records;          // with ascending ranks
+    std::int64_t last_ms = INT64_MIN;  // in the rank of the record that was polled last
+  };
+  // The records of a topic that no unread record precedes.
+  struct Due {
+    std::deque<Held> records;
+    bool may_grow = false;  // the next poll is expected to add records
   };
 
   void add(const kafka::Records& polled);
   // Moves records up to the rank `limit` from the queues of one topic to `out`. Each queue must have such a record.
-  void take(std::vector<Queue*> due, Rank limit, std::vector<kafka::ConsumerRecord>& out);
+  static void take(std::vector<Queue*> queues, Rank limit, std::deque<Held>& out);
+  [[nodiscard]] bool is_ready(const Due& due) const;
 
   std::size_t max_records_;
-  bool has_due_ = false;
   std::map<kafka::TopicPartition, Queue> queues_;
+  std::map<std::string, Due> due_;  // by topic
 };
 
 }  // namespace dohle::connect

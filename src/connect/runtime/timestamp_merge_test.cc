@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <random>
+#include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -45,10 +46,11 @@ std::vector<kafka::ConsumerRecord> merge_random_polls(std::mt19937& random, Part
     for (const auto& left : logs) {
       if (!left.empty()) unread.push_back({"t", left.front().partition});
     }
-    const kafka::Records due = merge.merge({*polled, polled}, unread);
+    const kafka::Records due =
+        polled->empty() && merge.has_due() ? merge.next_batch() : merge.merge({*polled, polled}, unread);
     EXPECT_LE(due.size(), max_records);
     out.insert(out.end(), due.begin(), due.end());
-    if (unread.empty() && !merge.has_due()) break;
+    if (unread.empty() && merge.held() == 0) break;
   }
   EXPECT_EQ(merge.held(), 0);
   return out;
@@ -76,6 +78,37 @@ TEST(TimestampMerge, WaitsOnlyWithinATopicAndDropsAForgottenPartition) {
   EXPECT_EQ(merge.held(), 1);
   merge.forget({"a", 1});
   EXPECT_TRUE(merge.merge({}, {}).empty());
+}
+
+TEST(TimestampMerge, FillsABatchOnlyWhilePollsHaveRecordsOfItsTopic) {
+  const std::vector<kafka::ConsumerRecord> two{{.topic = "a"}, {.topic = "a"}};
+  const std::vector<kafka::ConsumerRecord> other{{.topic = "b"}};
+  TimestampMerge merge(3);
+  EXPECT_TRUE(merge.merge({two, nullptr}, {{"a", 0}}).empty());
+  EXPECT_TRUE(merge.waiting().empty());
+  EXPECT_EQ(merge.merge({two, nullptr}, {{"a", 0}}).size(), 3U);
+  EXPECT_FALSE(merge.has_due());
+  EXPECT_EQ(merge.held(), 1);
+  EXPECT_EQ(merge.merge({other, nullptr}, {{"a", 0}}).size(), 2U);
+}
+
+TEST(TimestampMerge, DoesNotFillABatchOfLargeRecords) {
+  const std::string value(std::size_t{4} << 20U, 'x');
+  const std::vector<kafka::ConsumerRecord> polled{{.topic = "a", .value = value}};
+  EXPECT_EQ(TimestampMerge(3).merge({polled, nullptr}, {{"a", 0}}).size(), 1U);
+}
+
+TEST(TimestampMerge, HoldsDueRecordsWhileAForgottenPartitionIsReadAgain) {
+  const std::vector<kafka::ConsumerRecord> first{{.topic = "a", .timestamp_ms = 1}};
+  const std::vector<kafka::ConsumerRecord> second{{.topic = "a", .partition = 1, .timestamp_ms = 2}};
+  TimestampMerge merge(1);
+  EXPECT_TRUE(merge.merge({second, nullptr}, {{"a", 0}}).empty());
+  EXPECT_EQ(merge.merge({first, nullptr}, {}).size(), 1U);
+  merge.forget({"a", 0});
+  EXPECT_FALSE(merge.has_due());
+  EXPECT_TRUE(merge.merge({}, {{"a", 0}}).empty());
+  EXPECT_EQ(merge.merge({first, nullptr}, {})[0].timestamp_ms, 1);
+  EXPECT_EQ(merge.next_batch()[0].timestamp_ms, 2);
 }
 
 }  // namespace
