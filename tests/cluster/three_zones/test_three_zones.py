@@ -181,6 +181,22 @@ def test_passwords_are_rotated_without_a_failed_login(site):
     assert 'No differences' in site.admin.run('dohle apply -f prod/users.yaml --check')
 
 
+def test_new_user_can_use_the_console_and_proxy_after_admin_is_rotated(site):
+    def mechanism(file):
+        return re.search(r'(?m)^sasl.mechanism=(.*)', (site.admin.home / file).read_text())[1]
+
+    if mechanism('prod/clients/admin.properties') == 'SCRAM-SHA-512':  # An earlier test may have rotated it.
+        site.run('dohle init prod --rotate admin')
+        retried(site.admin.run, 'dohle init prod --retire admin')
+    assert mechanism('prod/clients/admin.properties') == 'SCRAM-SHA-256'
+
+    site.run('dohle users create analyst --read orders')
+    assert mechanism('analyst.properties') == 'SCRAM-SHA-512'
+    password = site.password('analyst.properties')
+    eventually_equal(lambda: site.request(f'{TOOLS}:8082/topics', '-u', f'analyst:{password}'), (200, '["orders"]'))
+    eventually(lambda: site.console('analyst', password))
+
+
 def test_retiring_does_not_restore_a_replaced_password(site):
     def wait_for_login(file, works):
         script = f'dohle topics list --command-config {file} 2>&1 || true'
