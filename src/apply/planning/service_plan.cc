@@ -218,12 +218,14 @@ void plan_connectors(Planner& planner) {
   for (const auto& [name, connector] : planner.observed.connectors) {
     if (planner.declared.connectors.contains(name) || !planner.prunes(connector_owner(name), "", false)) continue;
     const std::string owner = connector_owner(name);
-    const bool may_be_wrong_files =
-        !planner.declared.edit && planner.declared.connectors.empty() && !planner.options.prune.names_exactly(owner);
-    planner.plan.changes.push_back(
-        {Step::kHaltConnectors, CallService{kConnect, {"DELETE", connector_path(name)}}, '-', owner,
-         "delete; its offsets stay",
-         may_be_wrong_files ? "the files declare no connector, and its settings cannot be restored" : ""});
+    std::string harm;
+    if (planner.declared.edit) {
+      harm = "its settings and secrets cannot be restored";
+    } else if (planner.declared.connectors.empty() && !planner.options.prune.names_exactly(owner)) {
+      harm = "the files declare no connector, and its settings cannot be restored";
+    }
+    planner.plan.changes.push_back({Step::kHaltConnectors, CallService{kConnect, {"DELETE", connector_path(name)}}, '-',
+                                    owner, "delete; its offsets stay", harm});
   }
 }
 

@@ -151,7 +151,8 @@ def test_connectors(terminal, new_topic):
     for action, state in ('pause', 'PAUSED'), ('stop', 'STOPPED'), ('resume', 'RUNNING'), ('restart', 'RUNNING'):
         terminal.run(f'dohle connectors {action} users')
         eventually(lambda state=state: terminal.json('dohle connectors show users')['connector']['state'] == state)
-    terminal.run('dohle connectors delete users')
+    assert 'cannot be restored' in terminal.failure('dohle connectors delete users')
+    terminal.run('dohle connectors delete users --yes')
     assert '404' in terminal.failure('dohle connectors set users tasks.max=2')
     assert 'connect-file' in terminal.failure(
         'dohle connectors create f connector.class=FileStreamSinkConnector topics=t'

@@ -97,7 +97,7 @@ def test_converters_reject_a_schema_that_encrypts(platform, terminal, new_topic,
     }
     terminal.run(f'dohle connectors create {topic} --file -', json.dumps(settings))
     eventually(lambda: "'hide' (ENCRYPT)" in terminal.attempt(f'dohle connectors show {topic}').stdout)
-    terminal.run(f'dohle connectors delete {topic}')
+    terminal.run(f'dohle connectors delete {topic} --yes')
     assert stored(terminal, topic) == []
 
 
