@@ -174,16 +174,10 @@ def test_quorum_and_replication_are_measured(outage):
         'response_total': 2,
     }.items():
         eventually(lambda: len(outage.prometheus.query(f'{{__name__=~"kafka_server_raft.*_{name}"}} > 0')) >= nodes)
-    eventually(
-        lambda: (
-            len(
-                outage.prometheus.query(
-                    'kafka_network_requestmetrics_remotetimems{request="FetchFollower", quantile="0.99"} > 1'
-                )
-            )
-            == 3
-        )
-    )
+    # The quorum's followers keep fetching. Those of partitions stop once their leaders push.
+    waits = 'kafka_network_requestmetrics_remotetimems{request="FetchFollower", quantile="0.99"} > 1'
+    eventually(lambda: outage.prometheus.query(waits))
+    eventually(lambda: len(outage.prometheus.query('dohle_replication_pushed_replicas > 0')) == 3)
 
 
 def test_healthy_cluster_raises_no_alert(outage):
