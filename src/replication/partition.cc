@@ -111,6 +111,7 @@ std::optional<Error> Partition::refuse_append(bool wait_for_all) const {
 storage::AppendResult Partition::append(Slice records, bool wait_for_all, storage::AppendOptions options) {
   if (auto error = refuse_append(wait_for_all)) return std::unexpected(AppendFailure{*error, {}});
   if (is_held(wait_for_all)) return std::unexpected(AppendFailure{{Errc::kWouldBlock, {}}, {}});
+  options.awaits_commit = wait_for_all;
   auto appended = log_->append_as_leader(std::move(records), epoch_, options);
   appended ? after_append(*appended, wait_for_all) : after_failed_append(appended.error().error);
   return appended;
@@ -122,6 +123,7 @@ runtime::Task<storage::AppendResult> Partition::append_waiting(
   const auto pass = gate_.enter();
   while (is_held(wait_for_all)) co_await runtime::sleep_for(kHeldAppendCheckInterval);
   if (auto error = refuse_append(wait_for_all)) co_return std::unexpected(AppendFailure{*error, {}});
+  options.awaits_commit = wait_for_all;
   const LeaderEpoch epoch = epoch_;
   // Validation stamps LogAppendTime into the header, and rejects a batch that has it, so a retry needs the original.
   std::array<std::uint8_t, records::kBatchHeaderBytes> header{};
@@ -247,7 +249,7 @@ storage::ReadLimits Partition::limits_of(const ReadRequest& request) const {
           .upper_bound = fetchable_end(request.isolation),
           .min_one_batch = request.min_one_batch,
           .tell_aborted = request.isolation == Isolation::kReadCommitted,
-          .needs_next_offset = request.follower.has_value()};
+          .needs_next_offset = request.follower && request.follower->push_token != kNoPushToken};
 }
 
 Result<PartitionRead> Partition::read_now(const ReadRequest& request) {

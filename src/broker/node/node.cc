@@ -185,6 +185,7 @@ Result<> NodeOfRoles::open_directories() {
   if (memory_) {
     manager.tail_cache_bytes_per_shard = memory_->tail_cache_bytes;
     manager.buffer_bytes = memory_->buffer_bytes;
+    manager.write_buffer_bytes = std::min(manager.write_buffer_bytes, memory_->buffer_bytes / 16);
   }
   manager.journal_bytes = std::min(manager.journal_bytes, options_.journal_bytes);
   manager.open_segments_per_shard = options_.open_segments_per_shard;

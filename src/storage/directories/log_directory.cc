@@ -11,6 +11,7 @@
 
 #include "directories/checkpoint_ledger.h"
 #include "directories/start_reserve.h"
+#include "durability/sync_set.h"
 #include "files/checkpoint_file.h"
 #include "files/clean_marker.h"
 #include "files/kafka_guard.h"
@@ -313,7 +314,7 @@ runtime::Task<Result<>> LogDirectory::write_clock(std::int64_t settled_ms) {
 }
 
 runtime::Task<void> LogDirectory::sync_everything() {
-  const auto synced = co_await runtime::run_on(disk_.background(), [this] { return files_.sync_all(path_); });
+  const auto synced = co_await runtime::run_on(disk_.background(), [this] { return sync_file_system(files_, path_, disk_.write_buffers()); });
   if (!synced) disk_.report_failure(synced.error());
 }
 

@@ -425,6 +425,7 @@ runtime::Task<void> LogManager::State::begin_journals(State* self) {
     if (!guarded) {
       log::warn("storage", "log directory {} runs without a journal: {}", directory->path(), guarded.error().message);
     }
+    directory->disk().write_buffers().set_capacity(self->config.write_buffer_bytes / self->slots.size());
     if (!needed && !directory->offline()) co_await directory->begin_journal(guarded ? self->config.journal_bytes : 0);
   }
 }

@@ -289,6 +289,9 @@ runtime::Task<void> ShardLogsImpl::tick() {
     if (stop_.stopped()) co_return;
     at = logs_.lower_bound(next);
   }
+  if (shard_.id() == 0) {
+    for (const auto& slot : directories_) slot->directory->disk().write_buffers_soon();
+  }
   remove_due_directories(now_ms);
   start_file_checks(now_ms);
   if (now_ms - last_retention_ms_ >= retention_interval_ms) {

@@ -186,7 +186,7 @@ void CommitLog::make_journal_if_useful(const Commits& round) {
 }
 
 Result<> CommitLog::flush_files(CommitSet set) {
-  return settled(disk_.offline() ? Result<>{} : sync_set(fs_, directory_, std::move(set)));
+  return settled(disk_.offline() ? Result<>{} : sync_set(fs_, directory_, disk_.write_buffers(), std::move(set)));
 }
 
 void CommitLog::sync_files(Commits round) {

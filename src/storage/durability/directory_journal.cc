@@ -69,7 +69,7 @@ Result<> DirectoryJournal::append(std::span<CommitRun* const> runs) {
   if (!untold) return {};
   // No room. What was cut must not come back: so it is forgotten altogether.
   DOHLE_MARK("storage.journal_started_over");
-  DOHLE_TRY(fs_.sync_all(path_));
+  DOHLE_TRY(sync_file_system(fs_, path_, directory_.write_buffers()));
   return journal->start_over();
 }
 
@@ -107,7 +107,7 @@ Result<> DirectoryJournal::checkpoint(const CommitJournal::Sealed& sealed) {
   DOHLE_MARK("storage.journal_checkpointed");
   // It should end when the other file is half full, which leaves as much time again for a stall or a burst.
   const auto due_share = [this] { return is_ending_.load() ? 1.0 : 2 * journal_.load()->used_share(); };
-  DOHLE_TRY(sync_gradually(fs_, path_, sealed.files, due_share));
+  DOHLE_TRY(sync_gradually(fs_, path_, directory_.write_buffers(), sealed.files, due_share));
   return journal_.load()->clear(sealed.generation);
 }
 

@@ -16,6 +16,7 @@ Disk::Disk(const std::string& directory, runtime::Shards& shards, runtime::Shard
       on_failure_(std::make_shared<std::function<void(const Error&)>>(std::move(on_failure))),
       space_(directory, owner.files()),
       slow_writes_(directory),
+      write_buffers_([this](const Error& error) { report_failure(error); }),
       background_(shards.make_io_thread("tidy " + directory)),
       writes_(shards.make_io_thread("write " + directory)),
       cold_reader_(owner.files(), shards.make_io_thread("read " + directory)),
@@ -29,6 +30,15 @@ std::vector<runtime::IoThread*> Disk::serving_threads() {
 }
 
 void Disk::run_in_background(runtime::Work work) { background_->post(std::move(work)); }
+
+void Disk::write_buffers_soon() {
+  if (write_buffers_.empty() || offline() || is_writing_buffers_.exchange(true)) return;
+  background_->post([this] {
+    const auto written = write_buffers_.write_all();
+    if (!written && written.error().code != Errc::kNoSpace) report_failure(written.error());
+    is_writing_buffers_.store(false);
+  });
+}
 
 void Disk::report_failure(const Error& error) {
   if (offline_.exchange(true)) return;

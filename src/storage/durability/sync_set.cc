@@ -38,13 +38,18 @@ Result<> unless_removed(Result<> synced) { return ignoring(Errc::kNotFound, std:
 
 }  // namespace
 
+Result<> sync_file_system(runtime::FileSystem& fs, const std::string& directory, WriteBuffers& buffers) {
+  DOHLE_TRY(buffers.write_all());
+  return fs.sync_all(directory);
+}
+
 bool may_overlap_other_syncs(const CommitSet& set) {
   return set.small_files.empty() && set.directories.empty() && set.files.size() < kMaxSeparateSyncs;
 }
 
-Result<> sync_set(runtime::FileSystem& fs, const std::string& directory, CommitSet set) {
+Result<> sync_set(runtime::FileSystem& fs, const std::string& directory, WriteBuffers& buffers, CommitSet set) {
   const auto size = [&set] { return set.files.size() + set.small_files.size() + set.directories.size(); };
-  if (size() >= kMaxSeparateSyncs) return fs.sync_all(directory);
+  if (size() >= kMaxSeparateSyncs) return sync_file_system(fs, directory, buffers);
   remove_duplicates(set.files);
   remove_duplicates(set.small_files);
   remove_duplicates(set.directories);
@@ -59,7 +64,7 @@ Result<> sync_set(runtime::FileSystem& fs, const std::string& directory, CommitS
   });
 }
 
-Result<> sync_gradually(runtime::FileSystem& fs, const std::string& directory,
+Result<> sync_gradually(runtime::FileSystem& fs, const std::string& directory, WriteBuffers& buffers,
                         std::span<const std::weak_ptr<runtime::File>> files, const std::function<double()>& due_share) {
   // With more files than steps, each step waits for only one of its files, which is enough to pace the others.
   const std::size_t files_per_step = (files.size() + kMaxGradualSteps - 1) / kMaxGradualSteps;
@@ -67,7 +72,7 @@ Result<> sync_gradually(runtime::FileSystem& fs, const std::string& directory,
   for (std::size_t i = 0; i < files.size(); ++i) {
     const double due = due_share() * static_cast<double>(files.size());
     if (files.size() - i >= kMaxSeparateSyncs && due >= static_cast<double>(files.size()))
-      return fs.sync_all(directory);
+      return sync_file_system(fs, directory, buffers);
     const runtime::FileRef file = files[i].lock();
     if (file && (i + 1) % files_per_step == 0) {
       if (static_cast<double>(i) > due) runtime::pause_io_thread(kGradualPause);
@@ -77,7 +82,7 @@ Result<> sync_gradually(runtime::FileSystem& fs, const std::string& directory,
     is_all_synced = false;
     if (file) file->start_writeback();
   }
-  return is_all_synced ? Result<>{} : fs.sync_all(directory);
+  return is_all_synced ? Result<>{} : sync_file_system(fs, directory, buffers);
 }
 
 }  // namespace dohle::storage

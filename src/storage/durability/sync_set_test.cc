@@ -31,6 +31,7 @@ struct DirtyFiles {
   }
 
   runtime::MemoryShards shards{1};
+  WriteBuffers buffers{[](const Error& error) { ADD_FAILURE() << error.message; }};
   std::vector<runtime::FileRef> open;
   std::vector<std::weak_ptr<runtime::File>> noted;
 };
@@ -42,7 +43,8 @@ TEST(SyncGradually, MakesEveryFileDurable) {
         DirtyFiles files(count);
         if (closes_one) files.open[count / 2] = nullptr;
         std::size_t steps = 0;
-        ASSERT_TRUE(sync_gradually(files.fs(), "/d", files.noted, [&] { return ++steps > calm_steps ? 1.0 : 0.0; }));
+        ASSERT_TRUE(sync_gradually(files.fs(), "/d", files.buffers, files.noted,
+                                   [&] { return ++steps > calm_steps ? 1.0 : 0.0; }));
         EXPECT_EQ(files.count_after_power_loss(), count) << calm_steps << ' ' << closes_one;
       }
     }
@@ -53,7 +55,7 @@ TEST(SyncGradually, SyncsOtherFilesOnlyWhenUrgent) {
   for (const bool is_urgent : {false, true}) {
     DirtyFiles files(300);
     files.noted.pop_back();
-    ASSERT_TRUE(sync_gradually(files.fs(), "/d", files.noted, [&] { return is_urgent ? 1.0 : 0.9; }));
+    ASSERT_TRUE(sync_gradually(files.fs(), "/d", files.buffers, files.noted, [&] { return is_urgent ? 1.0 : 0.9; }));
     EXPECT_EQ(files.count_after_power_loss(), is_urgent ? 300U : 299U);
   }
 }
@@ -61,7 +63,7 @@ TEST(SyncGradually, SyncsOtherFilesOnlyWhenUrgent) {
 TEST(SyncGradually, ReportsAFailedSync) {
   DirtyFiles files(300);
   files.fs().inject({.path_part = path_of(200)});
-  EXPECT_FALSE(sync_gradually(files.fs(), "/d", files.noted, [] { return 0.0; }));
+  EXPECT_FALSE(sync_gradually(files.fs(), "/d", files.buffers, files.noted, [] { return 0.0; }));
 }
 
 }  // namespace

@@ -62,7 +62,8 @@ Append append_of_validated(records::Validated&& validated, const AppendOptions& 
                 .update = {},
                 .transaction = options.transaction,
                 .now_ms = now_ms,
-                .is_recent = true};
+                .is_recent = true,
+                .awaits_commit = options.awaits_commit};
 }
 
 Result<Append> append_of_given(const Slice& records, LeaderEpoch epoch, AppendOrigin origin, std::int64_t now_ms) {

@@ -25,6 +25,7 @@ struct Append {
   std::int64_t now_ms = 0;  // wall clock
   // The batches were produced just now, so their producers may still retry them. False for copies of older batches.
   bool is_recent = false;
+  bool awaits_commit = false;  // see AppendOptions
 };
 
 // What the validator is to hold a client's or a coordinator's records against.

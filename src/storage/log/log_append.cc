@@ -93,6 +93,7 @@ runtime::Task<Result<AppendInfo>> Log::append_as_follower_waiting(Slice records,
   DOHLE_CO_ASSIGN(Append append,
                   append_of_given(records, current_epoch, AppendOrigin::kReplication, state->services.clock.wall_ms()));
   append.is_recent = append.info.last_offset >= leader_high_watermark.prev();
+  append.awaits_commit = true;
   const std::uint64_t cuts = state->journaled_log->cuts;
   const auto turn = co_await state->door.lock();
   DOHLE_CO_TRY(state->check_turn(still_wanted, "fetched records were written"));
@@ -199,7 +200,7 @@ runtime::Task<Result<AppendInfo>> Log::State::write_in_turn(const Append& append
 
 Result<> Log::State::place(const Append& append) {
   DOHLE_ASSIGN(Placement placement, prepare_placement(append, nullptr));
-  auto placed = placement.run(services.files, services.clock, services.disk);
+  auto placed = placement.run_in_memory() ? Result<>{} : placement.run(services.files, services.clock, services.disk);
   finish_placement(placement);
   return placed;
 }
@@ -212,13 +213,16 @@ bool Log::State::may_block(std::size_t bytes) {
 // On the write thread if it may block.
 runtime::Task<Result<>> Log::State::place_in_turn(const Append& append) {
   if (!may_block(append.bytes.size())) co_return place(append);
-  DOHLE_MARK("storage.append_on_the_thread");
   DOHLE_CO_ASSIGN(Placement placement, co_await look_until_warm(services.disk, [&](Probe probe) {
                     return prepare_placement(append, probe);
                   }));
-  auto placed = co_await runtime::run_on(services.disk.writes(), [this, &placement] {
-    return placement.run(services.files, services.clock, services.disk);
-  });
+  Result<> placed;
+  if (!placement.run_in_memory()) {
+    DOHLE_MARK("storage.append_on_the_thread");
+    placed = co_await runtime::run_on(services.disk.writes(), [this, &placement] {
+      return placement.run(services.files, services.clock, services.disk);
+    });
+  }
   finish_placement(placement);
   co_return placed;
 }
@@ -245,7 +249,9 @@ Result<Placement> Log::State::prepare_placement(const Append& append, Probe prob
     DOHLE_ASSIGN(out.roll, prepare_roll(append.info.first_offset, probe));
     if (out.roll) out.segment = out.roll->fresh.get();
   }
-  DOHLE_ASSIGN(out.write, out.segment->prepare_append(append.bytes.bytes(), probe));
+  const bool may_buffer = append.awaits_commit && config.flush_before_ack() && commits_may_overlap;
+  DOHLE_ASSIGN(out.write, out.segment->prepare_append(append.bytes.bytes(), probe,
+                                                      may_buffer ? &services.disk.write_buffers() : nullptr));
   out.write.follows_large = out.roll && out.grows_by_much;
   out.write.exact = setup.writes_inline;
   touched = true;

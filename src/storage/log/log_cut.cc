@@ -10,6 +10,7 @@
 
 #include "log/log_state.h"
 #include "producers/producer_replay.h"
+#include "segment/buffered_file.h"
 
 namespace dohle::storage {
 
@@ -54,6 +55,9 @@ runtime::Task<Result<ProducerState>> Log::State::replay_producers(Offset end) {
     work.start.emplace(config.producer_id_expiration_ms).load(mark->producers, mark->offset, std::nullopt);
     // The replay finds the mark through the index file. Without its newest entries the search only takes longer.
     static_cast<void>(segments.active().offset_index().file().write_out(true));
+  }
+  if (const auto buffer = segments.active().buffer()) {
+    DOHLE_CO_TRY(guard(co_await runtime::run_on(services.disk.writes(), [&buffer] { return buffer->write_buffer(); })));
   }
   for (auto& [base, segment] : segments) work.segments.emplace_back(base, segment->size());
   ProducerReplay replay(std::move(work));

@@ -29,6 +29,8 @@ struct Placement {
   Segment* segment = nullptr;  // that is written to
   bool grows_by_much = false;  // the active one, or it is rolled for that
   SegmentWrite write;
+  // Does it if that needs no I/O, and returns whether it did.
+  [[nodiscard]] bool run_in_memory() { return !metadata && !roll && !epochs && write.run_in_memory(); }
   // On whichever thread. Tells the directory how long it took, which may count as slow for that.
   [[nodiscard]] Result<> run(runtime::FileSystem& fs, const runtime::Clock& clock, Disk& directory);
 };

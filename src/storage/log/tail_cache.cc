@@ -1,6 +1,7 @@
 #include "log/tail_cache.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 namespace dohle::storage {
@@ -62,19 +63,24 @@ void TailCache::append(const Slice& bytes, std::span<const BatchPlace> batches, 
   pool_.shrink();
 }
 
+// Most readers want the last batches, and the older ones are not in the CPU's cache.
 std::size_t TailCache::first_ending_at_or_after(Offset offset) const {
-  const auto at =
-      std::ranges::partition_point(*entries_, [&](const CachedBatch& entry) { return entry.last < offset; });
+  const auto is_before = [&](const CachedBatch& entry) { return entry.last < offset; };
+  const auto size = std::ssize(*entries_);
+  std::ptrdiff_t newest = 1;
+  while (newest < size && !is_before(entries_->end()[-newest])) newest *= 2;
+  const auto at = std::partition_point(entries_->end() - std::min(newest, size), entries_->end(), is_before);
   return static_cast<std::size_t>(at - entries_->begin());
 }
 
 std::optional<ReadInfo> TailCache::read(Offset from, Offset upper, std::uint64_t max_bytes, bool min_one) {
   if (!entries_) return std::nullopt;
   const auto& entries = *entries_;
-  if (from < entries.front().base || from > entries.back().last) return std::nullopt;
+  const std::size_t first = first_ending_at_or_after(from);
+  if (first == entries.size() || from < entries[first].base) return std::nullopt;
   ++reads_;
   ReadInfo found;
-  for (std::size_t i = first_ending_at_or_after(from); i < entries.size(); ++i) {
+  for (std::size_t i = first; i < entries.size(); ++i) {
     const CachedBatch& entry = entries[i];
     if (entry.last >= upper) break;
     const bool fits = found.bytes + entry.bytes.size() <= max_bytes;

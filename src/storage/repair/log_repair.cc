@@ -75,6 +75,7 @@ SegmentScan LogRepair::scan_of(Offset base) const {
   const Offset end = next == log_->segments.end() ? log_->log_end : next->first;
   return SegmentScan({.files = log_->services.files,
                       .path = at->second->path(),
+                      .buffer = at->second->buffer(),
                       .size = at->second->size(),
                       .offsets = {base, end},
                       .latest_epoch = latest ? std::optional(latest->epoch) : std::nullopt,

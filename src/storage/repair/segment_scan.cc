@@ -11,6 +11,7 @@ constexpr std::uint64_t kScanStepBytes = std::uint64_t{4} << 20U;
 
 Result<std::optional<DamagedBytes>> SegmentScan::advance(const Visitor& visit) {
   if (file_ == nullptr) {
+    if (setup_.buffer) DOHLE_TRY(setup_.buffer->write_buffer());
     DOHLE_ASSIGN(file_, setup_.files.open(setup_.path, runtime::OpenMode::kRead));
   }
   BatchFileReader reader(file_, position_, setup_.size);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,6 +15,8 @@
 #include <runtime/file_system.h>
 #include <storage/batch_scan.h>
 #include <storage/damage.h>
+
+#include "segment/buffered_file.h"
 
 namespace dohle::storage {
 
@@ -29,6 +32,7 @@ class SegmentScan {
   struct Setup {
     runtime::FileSystem& files;
     std::string path;
+    std::shared_ptr<BufferedFile> buffer;  // may be null
     std::uint64_t size = 0;
     OffsetSpan offsets;  // from its base to the next segment's, or to the log end
     std::optional<LeaderEpoch> latest_epoch;

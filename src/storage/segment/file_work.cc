@@ -4,6 +4,7 @@
 
 #include <base/mark.h>
 
+#include "segment/buffered_file.h"
 #include "segment/reused_file.h"
 
 namespace dohle::storage {
@@ -57,9 +58,21 @@ Result<> SegmentWrite::reserve() {
   return {};
 }
 
+// Only where the file has blocks, because a full disk must reject the append.
+bool SegmentWrite::may_buffer() const {
+  return buffered != nullptr && !tail.is_unknown && size >= tail.stale_end && size + bytes.size() <= tail.allocated;
+}
+
+bool SegmentWrite::run_in_memory() {
+  if (!may_buffer() || !offset_index.entries.empty() || !time_index.entries.empty()) return false;
+  done = buffered->try_collect(size, bytes);
+  return done;
+}
+
 Result<> SegmentWrite::write() {
   if (size < tail.stale_end) return append_over_stale(*log.file, size, bytes, tail.stale_end);
   if (exact) return log.file->write_at(size, bytes);
+  if (may_buffer()) return buffered->collect(size, bytes);
   DOHLE_ASSIGN(const std::uint64_t reaches, log.file->append_at(size, bytes, tail.allocated));
   tail.length = std::max(tail.length, reaches);
   return {};

@@ -12,6 +12,8 @@
 
 namespace dohle::storage {
 
+class BufferedFile;
+
 // A file of a log: open already, or opened by the work.
 struct WorkFile {
   const std::string* path = nullptr;  // of its LazyFile
@@ -49,12 +51,16 @@ struct SegmentWrite {
   Bytes bytes;
   std::uint64_t size = 0;  // of the segment; after it what is written
   FileTail tail;
+  BufferedFile* buffered = nullptr;  // the file of `log`, if the bytes may stay in memory
   bool exact = false;          // the file may not continue with filler
   bool follows_large = false;  // a segment that was: this one will be, too
   bool done = false;
   [[nodiscard]] Result<> run(runtime::FileSystem& fs);
+  // Does it if that needs no I/O, and returns whether it did.
+  [[nodiscard]] bool run_in_memory();
 
  private:
+  [[nodiscard]] bool may_buffer() const;
   [[nodiscard]] Result<> reserve();
   [[nodiscard]] Result<> write();
 };

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "segment/buffered_file.h"
+
 namespace dohle::storage {
 namespace {
 // However many files are in use, to open another takes no longer than this.
@@ -65,15 +67,23 @@ void LazyFile::adopt(const runtime::FileRef& file) {
   pool_->add(*this);
 }
 
+BufferedFile* LazyFile::buffered(WriteBuffers& buffers) {
+  if (file_ && buffered_ == nullptr) file_ = buffered_ = BufferedFile::wrap(file_, buffers);
+  return buffered_.get();
+}
+
+std::size_t LazyFile::buffered_bytes() const { return buffered_ == nullptr ? 0 : buffered_->buffered_bytes(); }
+
 void LazyFile::move_to(OpenFiles& pool) {
-  const runtime::FileRef file = file_;
-  drop();
+  if (file_) pool_->files_.erase(place_);
   pool_ = &pool;
-  adopt(file);
+  used_ = false;
+  if (file_) pool_->add(*this);
 }
 
 void LazyFile::drop() {
   if (!file_) return;
+  if (buffered_ != nullptr) std::exchange(buffered_, nullptr)->close();
   pool_->files_.erase(place_);
   file_.reset();
 }

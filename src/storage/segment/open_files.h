@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -18,7 +19,9 @@
 
 namespace dohle::storage {
 
+class BufferedFile;
 class LazyFile;
+class WriteBuffers;
 
 class OpenFiles {
  public:
@@ -58,6 +61,10 @@ class LazyFile {
   // Open already, or for whoever opens it elsewhere and then hands it to adopt().
   [[nodiscard]] WorkFile for_work();
   void adopt(const runtime::FileRef& file);
+  // Lets the open file collect appends in memory until it is closed. Null while it is closed.
+  [[nodiscard]] BufferedFile* buffered(WriteBuffers& buffers);
+  [[nodiscard]] const std::shared_ptr<BufferedFile>& if_buffered() const { return buffered_; }
+  [[nodiscard]] std::size_t buffered_bytes() const;
   // The descriptor goes along.
   void move_to(OpenFiles& pool);
   void drop();
@@ -70,6 +77,7 @@ class LazyFile {
   OpenFiles* pool_;
   std::string path_;
   runtime::FileRef file_;
+  std::shared_ptr<BufferedFile> buffered_;  // file_, if it is one
   bool used_ = false;  // since OpenFiles last looked
   std::list<LazyFile*>::iterator place_;
 };

@@ -18,6 +18,9 @@ namespace dohle::storage {
 
 namespace {
 
+// Beyond it, the second copy costs as much as the saved system call.
+constexpr std::size_t kMaxBufferedAppendBytes = 8U << 10U;
+
 std::string path_of(const SegmentSetup& setup, std::string_view suffix) {
   return runtime::join_path(setup.directory, file_name(setup.base, suffix));
 }
@@ -90,16 +93,26 @@ Result<> Segment::load_indexes(const SegmentSizes& sizes, bool verify) {
   return sizes.transaction_index ? txn_index_.load(base_) : Result<>{};
 }
 
-Result<SegmentWrite> Segment::prepare_append(Bytes bytes, Probe probe) {
+Result<SegmentWrite> Segment::prepare_append(Bytes bytes, Probe probe, WriteBuffers* buffers) {
   // Known from here on, so that the end of the append reads nothing.
   DOHLE_TRY(time_index_.last(probe));
   DOHLE_TRY(max_timestamp(probe));
+  BufferedFile* buffered = nullptr;
+  if (buffers != nullptr && (bytes.size() <= kMaxBufferedAppendBytes || log_.buffered_bytes() > 0)) {
+    if (DOHLE_ODD("storage.early_buffering")) appends_until_buffered_ = 0;
+    if (appends_until_buffered_ > 0) {
+      --appends_until_buffered_;
+    } else {
+      buffered = log_.buffered(*buffers);
+    }
+  }
   return SegmentWrite{.log = log_.for_work(),
                       .offset_index = index_.file().prepare_write(false),
                       .time_index = time_index_.file().prepare_write(false),
                       .bytes = bytes,
                       .size = size_,
-                      .tail = tail_};
+                      .tail = tail_,
+                      .buffered = buffered};
 }
 
 void Segment::finish_append(const SegmentWrite& write, std::span<const BatchPlace> batches,
@@ -310,7 +323,7 @@ void Segment::list_files(std::vector<ExpectedFile>& into, bool with_descriptors)
     into.push_back(
         {.path = file.path(), .min_size = size, .segment = base_, .open = with_descriptors ? file.if_open() : nullptr});
   };
-  add(log_, size_);
+  add(log_, size_ - std::min<std::uint64_t>(size_, log_.buffered_bytes()));
   add(index_.file().lazy(), index_.file().written_bytes());
   add(time_index_.file().lazy(), time_index_.file().written_bytes());
   if (txn_index_.written_bytes() > 0) add(txn_index_.lazy(), txn_index_.written_bytes());
@@ -478,7 +491,7 @@ Result<SegmentSeal> Segment::prepare_seal(Probe probe) {
                    .offset_index = index_.file().prepare_write(true),
                    .time_index = time_index_.file().prepare_write(true),
                    .size = size_,
-                   .cut = tail_.allocated > size_ || tail_.is_unknown};
+                   .cut = tail_.allocated > size_ || tail_.is_unknown || log_.buffered_bytes() > 0};
   // Open all the same: they are to be synced.
   if (seal.offset_index.entries.empty()) seal.offset_index.file = index_.file().lazy().for_work();
   if (seal.time_index.entries.empty()) seal.time_index.file = time_index_.file().lazy().for_work();

@@ -88,7 +88,9 @@ class Segment {
   }
   // An append is prepared, run, and finished however it went. `batches` describe its bytes, one after the other. All or
   // nothing: a short write is cut off.
-  [[nodiscard]] Result<SegmentWrite> prepare_append(Bytes bytes, Probe probe = nullptr);
+  // With `buffers`, small appends to a busy segment stay in memory for a while.
+  [[nodiscard]] Result<SegmentWrite> prepare_append(Bytes bytes, Probe probe = nullptr,
+                                                    WriteBuffers* buffers = nullptr);
   void finish_append(const SegmentWrite& write, std::span<const BatchPlace> batches, std::int32_t index_interval_bytes);
   // Whether the append needs a new segment whatever the age of this one.
   [[nodiscard]] bool must_roll(const RollQuestion& question, const LogConfig& config);
@@ -128,6 +130,8 @@ class Segment {
   [[nodiscard]] Result<std::optional<TimestampOffset>> find_by_timestamp(std::int64_t timestamp, Offset from,
                                                                          Probe probe);
   [[nodiscard]] Result<runtime::FileRef> file(Probe probe = nullptr) { return log_.get(probe); }
+  // Whoever opens path() must first write this buffer, unless it is null.
+  [[nodiscard]] std::shared_ptr<BufferedFile> buffer() const { return log_.if_buffered(); }
 
   // Cuts what begins at or above `offset`; returns the bytes cut.
   [[nodiscard]] Result<std::uint64_t> truncate_to(Offset offset, std::int64_t now_ms);
@@ -195,6 +199,7 @@ class Segment {
   std::uint64_t size_ = 0;
   FileTail tail_;
   std::unique_ptr<std::vector<std::uint32_t>> split_headers_;
+  std::uint32_t appends_until_buffered_ = 64;  // the few records of a quiet log are in its file at once
   bool index_damage_told_ = false;
   bool skipped_damage_ = false;
   bool time_entry_is_doubtful_ = false;  // between reset_indexes() and settle_time_index()

@@ -114,7 +114,7 @@ Log& StorageWorld::log(const std::string& topic, std::int32_t partition, const L
 
 std::expected<AppendInfo, AppendFailure> StorageWorld::append(Log& log, const BatchSpec& spec, int epoch) {
   const auto scope = shards.enter(shard_of(log.partition().partition));
-  return log.append_as_leader(make_batch(spec), LeaderEpoch(epoch));
+  return log.append_as_leader(make_batch(spec), LeaderEpoch(epoch), {.awaits_commit = spec.awaits_commit});
 }
 
 Result<> StorageWorld::commit(Log& log) {

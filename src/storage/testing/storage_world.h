@@ -23,6 +23,7 @@ struct BatchSpec {
   Offset base_offset{0};
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   bool transactional = false;
+  bool awaits_commit = false;  // see AppendOptions
 };
 // A batch as a producer, or with base_offset and leader_epoch a leader, sends it. In a buffer of its own.
 [[nodiscard]] Slice make_batch(const BatchSpec& spec = {});

@@ -17,6 +17,7 @@
 #include <storage/commit_log.h>
 #include <storage/disk_space.h>
 #include <storage/slow_writes.h>
+#include <storage/write_buffers.h>
 
 namespace dohle::storage {
 
@@ -41,6 +42,9 @@ class Disk {
   [[nodiscard]] const DiskSpace& space() const { return space_; }
   [[nodiscard]] SlowWrites& slow_writes() { return slow_writes_; }
   [[nodiscard]] const SlowWrites& slow_writes() const { return slow_writes_; }
+  [[nodiscard]] WriteBuffers& write_buffers() { return write_buffers_; }
+  // Writes them in the background.
+  void write_buffers_soon();
 
   // The thread for file work that clients wait for and that may block: slow appends and new logs.
   [[nodiscard]] runtime::IoThread& writes() { return *writes_; }
@@ -67,6 +71,8 @@ class Disk {
   std::atomic<bool> stalled_{false};
   DiskSpace space_;
   SlowWrites slow_writes_;
+  WriteBuffers write_buffers_;
+  std::atomic<bool> is_writing_buffers_{false};
   // The threads use the members above, so they end first.
   std::unique_ptr<runtime::IoThread> background_;
   std::unique_ptr<runtime::IoThread> writes_;

@@ -48,6 +48,7 @@ struct LogManagerConfig {
   std::int64_t producer_id_expiration_check_interval_ms = 600'000;
   std::int64_t stray_retention_ms = 7LL * 24 * 3600 * 1000;  // log.stray.retention.ms; -1: never removed
   std::int64_t erase_delay_ms = 24LL * 3600 * 1000;          // log.erase.delay.ms; -1: segments are not rewritten
+  std::uint64_t write_buffer_bytes = 32U << 20U;  // of all directories
   std::uint64_t journal_bytes = 64U << 20U;  // of each of a directory's two journal files; 0: none
   // Of a shard in one directory; when more have something to write at a clean stop, the file system is synced for all.
   std::size_t logs_closed_one_by_one = 100;

@@ -37,6 +37,9 @@ struct AppendOptions {
   // kWouldBlock instead of walking more (decompressed) bytes of records than this.
   std::size_t inline_bytes = SIZE_MAX;
   TransactionCheck transaction;
+  // The caller acknowledges the records only once they are below acknowledged_end(). Otherwise they must survive kill
+  // -9 from the append on.
+  bool awaits_commit = false;
 };
 
 struct AppendInfo {
