@@ -72,7 +72,7 @@ if(DOHLE_COMPILER_ALLOCATOR AND NOT CMAKE_CROSSCOMPILING AND NOT DEFINED ENV{LD_
   list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env LD_PRELOAD=${DOHLE_COMPILER_ALLOCATOR} MIMALLOC_LARGE_OS_PAGES=1)
 endif()
 
-# It only detects a hang. Beside the other tiers of `make test-all`, a test program gets a seventh of a core on a machine with two.
+# It only detects a hang. Beside the other tiers of `make check`, a test program gets a seventh of a core on a machine with two.
 set(DOHLE_UNIT_TIMEOUT_S 900)
 if(DOHLE_SANITIZE)
   set(DOHLE_UNIT_TIMEOUT_S 1800)

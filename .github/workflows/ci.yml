@@ -71,4 +71,4 @@ jobs:
       - name: Build and test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          make test-all
+          make check

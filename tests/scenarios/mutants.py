@@ -1,4 +1,4 @@
-"""Plants one bug after the other and looks for a seed that catches it: make mutants [MUTANT=x] [TRIES=n].
+"""Plants one bug after the other and looks for a seed that catches it: mutants.py [--mutant x] [--tries n].
 
 A mutant is caught when one of its checkers reports it, and the same seed is green without it. The last line counts them.
 """

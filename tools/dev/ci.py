@@ -1,7 +1,10 @@
-"""Runs the jobs of ci_plan.py for .ci/run, in the root of the checkout: ci.py SECONDS_ALREADY_USED"""
+"""Runs a list of ci_plan.py, or with `gate` all parts of the release gate, in the root of the checkout."""
 
+import argparse
 import contextlib
+import fcntl
 import json
+import math
 import os
 import pathlib
 import re
@@ -10,10 +13,13 @@ import signal
 import subprocess
 import sys
 import time
+from collections.abc import Sequence
 
 import ci_plan
+import ci_record
 import ci_summary
-from ci_plan import State
+from ci_plan import Plan, State
+from ci_record import Record
 from ci_summary import Result
 
 DEFAULT_MINUTES = 75
@@ -32,6 +38,7 @@ LOW_PRIORITY = ['sh', '-c', 'echo 10 >/proc/self/autogroup; exec nice "$@"', 'sh
 # In the output of pytest --verbose, or of a `run` script.
 FAILED_CASE = re.compile(r'^(?:tests/\S+::.* (?:FAILED|ERROR) +\[ *\d+%\]|FAILED .*)$', re.MULTILINE)
 NO_TEST_PASSED = 5
+LOCK = pathlib.Path('.cache/ci.lock')
 
 
 class Process:
@@ -91,14 +98,23 @@ class Process:
 
 
 class Run:
-    def __init__(self, limit_minutes: int, used_s: float) -> None:
+    def __init__(self, plan: Plan, limit_minutes: float, used_s: float, record: Record | None) -> None:
+        """With a `record`, this is a part of the gate: it omits the jobs that have passed, and accepts no skip."""
+        self.plan = plan
+        self.record = record
         self.started = time.monotonic() - used_s
         self.limit_s = 60 * limit_minutes
         self.required_limit_s = 60 * (max(limit_minutes, DEFAULT_MINUTES) + OVERRUN_MINUTES)
-        self.results = {job.name: Result(job) for job in ci_plan.FIRST_JOBS}
+        self.results: dict[str, Result] = {}
+        self.add(plan.jobs)
         self.running: list[Process] = []
         self.is_cancelled = False
         self.printed_s = used_s
+
+    def add(self, jobs: Sequence[ci_plan.Job]) -> None:
+        for job in jobs:
+            has_passed = self.record and job.name in self.record.passed and not ci_plan.is_preparation(job)
+            self.results[job.name] = Result(job, State.PASSED if has_passed else State.WAITING)
 
     def now_s(self) -> float:
         return time.monotonic() - self.started
@@ -122,11 +138,22 @@ class Run:
                 return
             self.running.append(Process(self.results[job.name], self.now_s()))
 
+    def update_record(self, record: Record, result: Result) -> None:
+        if result.state is State.PASSED and ci_summary.has_skipped_tests(result.output):
+            result.state = State.SKIPPED
+        if changed := record.code.changed_file():
+            self.report(f'{changed} has changed during the run, so no further result counts.')
+            self.cancel()
+        elif result.state is State.PASSED:
+            record.add(result.job.name)
+
     def finish(self, result: Result) -> None:
+        if self.record:
+            self.update_record(self.record, result)
         self.report(f'{result.job.name}: {result.state.value} after {result.wall_s:.0f} s, CPU {result.cpu_s:.0f} s')
         if result.job.name == 'collect' and result.state is State.PASSED:
             tiers = [ci_plan.Tier(**tier) for tier in json.loads(pathlib.Path(ci_plan.TIER_LIST).read_text())]
-            self.results |= {job.name: Result(job) for job in ci_plan.later_jobs(tiers)}
+            self.add(ci_plan.later_jobs(self.plan, tiers))
         (REPORTS / 'ci.tsv').write_text(ci_summary.times(list(self.results.values())))
 
     def execute(self) -> None:
@@ -144,14 +171,19 @@ class Run:
                 self.report(f'running: {" ".join(process.result.job.name for process in self.running)}')
 
 
-def main() -> int:
+def time_limit_minutes() -> int:
     minutes = os.environ.get('DOHLE_CI_MINUTES') or str(DEFAULT_MINUTES)
     if not minutes.isdecimal():
         sys.exit(f'DOHLE_CI_MINUTES is "{minutes}": set it to a whole number, such as {DEFAULT_MINUTES}.')
+    return int(minutes)
+
+
+def run_plan(plan: Plan, used_s: float = 0, record: Record | None = None) -> tuple[bool, bool]:
+    """Prints the summary, and returns whether the run has passed and whether it was cancelled."""
+    run = Run(plan, time_limit_minutes() if plan.has_time_limit else math.inf, used_s, record)
     for folder in (LOGS, REPORTS / 'ci'):
         shutil.rmtree(folder, ignore_errors=True)
         folder.mkdir(parents=True)
-    run = Run(int(minutes), float(sys.argv[1]))
     signal.signal(signal.SIGINT, run.cancel)
     signal.signal(signal.SIGTERM, run.cancel)
     if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
@@ -163,8 +195,53 @@ def main() -> int:
         for process in run.running:
             process.send(signal.SIGTERM)
     lines, has_passed = ci_summary.summary(list(run.results.values()), run.now_s())
-    print('', *lines, *(['FAILED: the run was cancelled'] if run.is_cancelled else []), sep='\n')
-    return 0 if has_passed and not run.is_cancelled else 1
+    print('', *lines, *(['FAILED: the run was cancelled'] if run.is_cancelled else []), sep='\n', flush=True)
+    has_passed = has_passed and not run.is_cancelled
+    if record:
+        record.end_run(has_passed, run.now_s())
+        # The next part would replace them.
+        shutil.copytree(LOGS, record.folder, dirs_exist_ok=True)
+        shutil.copy(REPORTS / 'ci.tsv', record.folder)
+    return has_passed, run.is_cancelled
+
+
+def run_gate(parts: Sequence[str], only_status: bool) -> bool:
+    """Continues after a part that fails. Returns whether all `parts` have passed on the present code."""
+    code = ci_record.Code()
+    if not only_status:
+        if settings := ci_record.overriding_variables(os.environ):
+            sys.exit(f'These variables would change what the gate tests; unset them: {" ".join(settings)}')
+        # An inherited flag such as --ignore-errors would turn a failure into a pass.
+        os.environ.update(CI='true', MAKEFLAGS='', GNUMAKEFLAGS='')
+        for part in parts:
+            if not (record := Record(code, part)).is_complete:
+                print(f'\n{part}: about {ci_plan.GATE[part].minutes} minutes', flush=True)
+                _, is_cancelled = run_plan(ci_plan.GATE[part], record=record)
+                if is_cancelled:
+                    break
+        code = ci_record.Code()
+    records = {part: Record(code, part) for part in ci_plan.GATE}
+    print('', *ci_record.table(records), sep='\n')
+    return all(records[part].is_complete for part in parts)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('list', choices=[*ci_plan.PLANS, 'gate', 'gate-status'])
+    parser.add_argument('--used-seconds', type=float, default=0, help='the part of the time limit that has passed')
+    options = parser.parse_args()
+    if options.list == 'gate-status':
+        return 0 if run_gate(list(ci_plan.GATE), only_status=True) else 1
+    LOCK.parent.mkdir(exist_ok=True)
+    with LOCK.open('w') as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            sys.exit('Another list of tests is running in this checkout.')
+        if parts := [part for part in ci_plan.GATE if options.list in (part, 'gate')]:
+            return 0 if run_gate(parts, only_status=False) else 1
+        has_passed, _ = run_plan(ci_plan.PLANS[options.list], options.used_seconds)
+        return 0 if has_passed else 1
 
 
 if __name__ == '__main__':

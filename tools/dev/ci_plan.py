@@ -1,11 +1,11 @@
-"""What .ci/run runs, and when each job may start. There is no I/O here."""
+"""The named lists of jobs that ci.py runs, and when each job may start. There is no I/O here."""
 
 import dataclasses
 import enum
 import fnmatch
 from collections.abc import Mapping, Sequence
 
-# Every run has the lint, `make test`, the other tiers of `make test-all`, and these.
+# Every run of CI has the lint, `make test`, the tiers with the marker `short`, and these.
 REQUIRED = [
     'cluster/production',
     'cluster/sanitized',
@@ -48,7 +48,7 @@ CPU_BOUND_SLOTS = 3
 # The slots of each lane. Only one command at a time can compile in build/release.
 LANES = {'release': 1, 'background': 1, 'downloads': 1, 'tiers': 7}
 # `make test` runs the marker `smoke`.
-MARKERS = '(short or interop) and not other_shards'
+CI_MARKERS = '(short or interop) and not other_shards'
 REPORTS = 'build/release/reports'
 TIER_LIST = 'build/ci/tiers.json'
 
@@ -88,75 +88,230 @@ class Job:
         return self.is_low_priority or self.slots > 1
 
 
+@dataclasses.dataclass(frozen=True)
+class Plan:
+    """A list of jobs. If it has `markers`, the job `collect` adds a job for each tier with such tests."""
+
+    jobs: Sequence[Job]
+    # An `or` must be in parentheses.
+    markers: str = ''
+    preset: str = 'release'
+    # The tiers that are not required then run only until the time limit.
+    has_time_limit: bool = False
+    # For a part of the gate: its estimated duration on two cores, with empty caches.
+    minutes: int = 0
+
+
 def make(*targets: str) -> list[str]:
     return ['make', '--no-print-directory', *targets]
 
 
-FIRST_JOBS = [
+def build(preset: str, *arguments: str) -> list[str]:
+    return ['tools/dev/build.py', *([] if preset == 'release' else ['--preset', preset]), *arguments]
+
+
+def junit(name: str) -> str:
+    return f'--junitxml={REPORTS}/ci/{name.replace("/", "-")}.xml'
+
+
+def collect(markers: str, paths: Sequence[str] = ('tests',)) -> Job:
+    command = ['tests/run', '--collect-only', '-qq', '-m', markers, f'--list-tiers={TIER_LIST}', *paths]
+    return Job('collect', command, 'downloads', ['packages'])
+
+
+JARS = Job('jars', ['tools/dev/fetch_jars.sh'], 'downloads', ['packages'])
+BUILD_AND_TEST = [Job('build', make('build'), 'release', ['packages']), Job('test', make('test'), 'release', ['build'])]
+CI_JOBS = [
     # All packages first: a later one could upgrade the system's headers, and everything would be compiled again.
     Job('packages', make('lint-packages', 'interop-packages'), 'release'),
-    Job('build', make('build'), 'release', ['packages']),
-    Job('test', make('test'), 'release', ['build']),
-    Job(
-        'collect',
-        ['tests/run', '--collect-only', '-qq', '-m', MARKERS, f'--list-tiers={TIER_LIST}', 'tests'],
-        'downloads',
-        ['packages'],
-    ),
-    Job('jars', ['tools/dev/fetch_jars.sh'], 'downloads', ['packages']),
-    Job(
-        'build/tsan-node',
-        ['tools/dev/build.py', '--preset', 'tsan-node', 'dohle_node'],
-        'background',
-        ['packages'],
-        is_low_priority=True,
-    ),
+    *BUILD_AND_TEST,
+    collect(CI_MARKERS),
+    JARS,
+    Job('build/tsan-node', build('tsan-node', 'dohle_node'), 'background', ['packages'], is_low_priority=True),
     Job('lint', make('lint'), 'background', ['packages'], is_low_priority=True),
 ]
+SHORT_MARKERS = 'short and not other_shards'
+SHORT_JOBS = [Job('packages', make('test-packages'), 'release'), *BUILD_AND_TEST, collect(SHORT_MARKERS)]
+
+
+def preparation(preset: str = 'release') -> list[Job]:
+    return [
+        Job('packages', make('interop-packages'), 'release'),
+        # CMake runs again, because a package for the tests may have been installed since.
+        Job('build', build(preset, '--configure', 'tier_programs'), 'release', ['packages']),
+        JARS,
+    ]
+
+
+def is_preparation(job: Job) -> bool:
+    """Later jobs depend on the files that it leaves, so a resumed run repeats it."""
+    return job.name.partition('/')[0] in ('packages', 'build', 'collect', 'jars')
+
+
+def marked(markers: str, *paths: str, preset: str = 'release', minutes: int = 0) -> Plan:
+    """The tests with these markers, as one job for each tier."""
+    return Plan([*preparation(preset), collect(markers, paths or ['tests'])], markers, preset, minutes=minutes)
+
+
+def long_test(
+    name: str, *arguments: str, variables: Sequence[str] = (), keyword: str = '', slots: int = LANES['tiers']
+) -> Job:
+    """One pytest process without a time limit, with four shards. By default, no other test runs beside it."""
+    selection = f'{keyword} and not shards1' if keyword else 'not shards1'
+    options = ['--verbose', '--capture=no', '--timeout=0', junit(name), '-k', selection]
+    return Job(name, ['env', *variables, 'tests/run', *options, *arguments], 'tiers', ['build', 'jars'], slots)
+
+
+def listed(*tests: Job, minutes: int = 0) -> Plan:
+    return Plan([*preparation(), *tests], minutes=minutes)
+
+
+def other_platform(name: str) -> Plan:
+    """A tier that does its own build."""
+    test = dataclasses.replace(long_test(name, '--no-build', f'tests/{name}'), needs=['packages'])
+    return Plan([Job('packages', make('test-packages'), 'release'), test])
+
+
+def folders(*names: str, variables: Sequence[str] = (), slots: int = 2) -> list[Job]:
+    return [long_test(name, f'tests/{name}', variables=variables, slots=slots) for name in names]
+
+
+def sanitized(preset: str, *paths: str, minutes: int = 0) -> Plan:
+    return marked(f'{preset} and not long and not other_shards', *paths, preset=preset, minutes=minutes)
+
+
+NODE_TIERS = [
+    'tests/node',
+    'tests/crash',
+    'tests/cluster',
+    *(f'tests/compat/{name}' for name in ('kcat', 'compaction', 'consumer_protocol', 'transactions')),
+]
+CRASH_TIERS = ['crash/kill', 'crash/power', 'cluster/kill']
+TAKEOVER_TIERS = [
+    'cluster/takeover',
+    'cluster/takeover_secured',
+    'cluster/tiered_takeover',
+    'cluster/old_releases',
+    'compat/takeover',
+    'compat/takeover_transactions',
+    'compat/takeover_shares',
+]
+ALL_CASES = '--script-argument=all'
+KAFKA_JOBS = 4
+# The builds whose stored data must open. A cluster upgrades node by node only from the last one.
+RELEASES = {
+    '4775288': '4775288',
+    '9bcd7c80': '9bcd7c80',
+    '1.0': 'cdfe87b4',
+    '1.1': 'd5c2adf8',
+    '1.2': 'bf68623c',
+    '1.3': 'e7adb116',
+}
+*OLDER_RELEASES, LAST_RELEASE = RELEASES
+
+
+def from_release(release: str, path: str) -> Job:
+    return long_test(f'from/{release}', path, keyword=RELEASES[release])
+
+
+# The parts of the release gate, in their order. docs/development/RELEASING.md has the basis of the estimates.
+GATE = {
+    'gate/ci': Plan(CI_JOBS, CI_MARKERS, minutes=100),
+    'gate/packages': listed(*folders('node/package', 'node/tarball', 'node/wheel', 'node/image', slots=3), minutes=20),
+    'gate/crash': listed(
+        *folders(*CRASH_TIERS, variables=['DOHLE_CRASH_SECONDS=300']),
+        long_test('crash/long', '-m', 'long', 'tests/crash', slots=1),
+        minutes=20,
+    ),
+    'gate/asan': sanitized('asan', *NODE_TIERS, minutes=55),
+    'gate/tsan': sanitized('tsan', *NODE_TIERS, minutes=50),
+    'gate/upgrade': listed(from_release(LAST_RELEASE, 'tests/upgrade'), minutes=45),
+    'gate/stored-data': listed(
+        *(from_release(release, 'tests/upgrade/test_upgrade.py') for release in OLDER_RELEASES), minutes=75
+    ),
+    'gate/takeover': listed(
+        long_test('compat/takeover_releases', ALL_CASES, 'tests/compat/takeover_releases', slots=2),
+        *folders(*TAKEOVER_TIERS),
+        minutes=35,
+    ),
+    'gate/librdkafka': listed(long_test('compat/librdkafka', ALL_CASES, 'tests/compat/librdkafka'), minutes=25),
+    'gate/kafka': listed(
+        *(
+            long_test(f'kafka/{n}', ALL_CASES, f'--script-argument=--part={n}/{KAFKA_JOBS}', 'tests/compat/kafka_tests')
+            for n in range(1, KAFKA_JOBS + 1)
+        ),
+        minutes=100,
+    ),
+    'gate/soak': listed(
+        long_test('soak/node', 'tests/soak/run', slots=1),
+        long_test('soak/production', 'tests/soak/test_production.py', slots=1),
+        minutes=70,
+    ),
+}
+# .github/workflows/long.yml runs these every week, beside the fuzzer and long runs of the simulator.
+SCHEDULED = {
+    'extra': marked('(long or other_shards)'),
+    'asan': sanitized('asan'),
+    'tsan': sanitized('tsan'),
+    'crash': listed(*folders(*CRASH_TIERS, variables=['DOHLE_CRASH_SECONDS=3600'])),
+    'arm64': other_platform('arm64'),
+    'distributions': other_platform('distributions'),
+}
+PLANS = {
+    'short': Plan(SHORT_JOBS, SHORT_MARKERS),
+    'ci': Plan(CI_JOBS, CI_MARKERS, has_time_limit=True),
+    **SCHEDULED,
+    'pods': listed(long_test('pods', 'tests/pods')),
+    **GATE,
+}
 
 
 def matches(name: str, patterns: Sequence[str]) -> bool:
     return any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)
 
 
-def is_required(tier: Tier) -> bool:
+def is_required_in_ci(tier: Tier) -> bool:
     return tier.is_short or matches(tier.name, REQUIRED)
 
 
 def priority(tier: Tier) -> tuple[bool, bool, int]:
-    order = [*REQUIRED, '*'] if is_required(tier) else OPTIONAL
+    order = [*REQUIRED, '*'] if is_required_in_ci(tier) else OPTIONAL
     rank = next(at for at, pattern in enumerate(order) if matches(tier.name, [pattern]))
-    return not is_required(tier), tier.is_alone, rank
+    return not is_required_in_ci(tier), tier.is_alone, rank
 
 
-def tier_job(tier: Tier) -> Job:
+def tier_job(plan: Plan, tier: Tier) -> Job:
     name = f'{tier.name}-alone' if tier.is_alone else tier.name
-    markers = f'{MARKERS} and {"alone" if tier.is_alone else "not alone"}'
-    junit = f'--junitxml={REPORTS}/ci/{name.replace("/", "-")}.xml'
-    builds = [*tier.targets, *(['tsan-node'] if tier.name == 'cluster/sanitized' else [])]
+    markers = f'{plan.markers} and {"alone" if tier.is_alone else "not alone"}'
+    is_sanitized = plan.preset != 'release'
+    options = [f'--preset={plan.preset}', '--timeout=7200'] if is_sanitized else []
+    builds = [*tier.targets, *(['tsan-node'] if tier.name == 'cluster/sanitized' and plan.jobs is CI_JOBS else [])]
+    slots = CPU_BOUND_SLOTS if is_sanitized or matches(tier.name, CPU_BOUND) else 1
     return Job(
         name,
-        ['tests/run', '--verbose', '--no-build', junit, '-m', markers, f'tests/{tier.name}'],
+        ['tests/run', '--verbose', '--no-build', *options, junit(name), '-m', markers, f'tests/{tier.name}'],
         'tiers',
-        ['jars', *(f'build/{target}' for target in builds)],
-        LANES['tiers'] if tier.is_alone else CPU_BOUND_SLOTS if matches(tier.name, CPU_BOUND) else 1,
-        is_required(tier),
+        [*(['jars'] if JARS in plan.jobs else []), *(f'build/{target}' for target in builds)],
+        LANES['tiers'] if tier.is_alone else slots,
+        is_required_in_ci(tier) or not plan.has_time_limit,
     )
 
 
-def later_jobs(tiers: Sequence[Tier]) -> list[Job]:
+def later_jobs(plan: Plan, tiers: Sequence[Tier]) -> list[Job]:
     """The tiers by priority, each after the builds that it needs."""
     jobs: dict[str, Job] = {}
     for tier in sorted(tiers, key=priority):
+        job = tier_job(plan, tier)
         for target in tier.targets:
-            name, command = f'build/{target}', ['tools/dev/build.py', target]
-            build = Job(name, command, 'release', ['build'], is_required=is_required(tier), is_low_priority=True)
-            jobs.setdefault(name, build)
-        job = tier_job(tier)
+            name, command = f'build/{target}', build(plan.preset, target)
+            jobs.setdefault(
+                name, Job(name, command, 'release', ['build'], is_required=job.is_required, is_low_priority=True)
+            )
         jobs[job.name] = job
     # pytest fails for a required tier that was renamed, or whose markers keep it out of CI.
-    missing = [pattern for pattern in REQUIRED if not any(matches(tier.name, [pattern]) for tier in tiers)]
-    return [*(tier_job(Tier(name, False, False, [])) for name in missing), *jobs.values()]
+    required = REQUIRED if plan.jobs is CI_JOBS else []
+    missing = [pattern for pattern in required if not any(matches(tier.name, [pattern]) for tier in tiers)]
+    return [*(tier_job(plan, Tier(name, False, False, [])) for name in missing), *jobs.values()]
 
 
 def waiting_jobs(jobs: Sequence[Job], states: Mapping[str, State]) -> list[Job]:

@@ -1,11 +1,13 @@
-"""Generated runs of CI, in which the jobs end in a random order."""
+"""Generated runs of each list, in which the jobs end in a random order."""
 
+import pathlib
 import random
 import unittest
 
-from ci_plan import FIRST_JOBS, LANES, REQUIRED, State, Tier, later_jobs, next_job
+from ci_plan import CI_JOBS, GATE, LANES, PLANS, REQUIRED, State, Tier, later_jobs, next_job
 from ci_summary import Result, summary
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 LISTED = [pattern.replace('*', 'any') for pattern in REQUIRED]
 
 
@@ -46,7 +48,7 @@ class PlanTest(unittest.TestCase):
             with self.subTest(seed=seed):
                 draw = random.Random(seed)
                 tiers = random_tiers(draw)
-                jobs = [*FIRST_JOBS, *later_jobs(tiers)]
+                jobs = [*CI_JOBS, *later_jobs(PLANS['ci'], tiers)]
                 steps = draw.choice([0, draw.randrange(20, 45), 1000])
                 failing = draw.choice([None, draw.choice(jobs).name])
                 states = self.simulate(draw, jobs, steps, failing)
@@ -60,6 +62,22 @@ class PlanTest(unittest.TestCase):
                     for name in ['lint', 'test', *(tier.name + '-alone' * tier.is_alone for tier in due)]:
                         self.assertIs(states[name], State.FAILED if name == failing else State.PASSED)
 
+    def test_other_lists_run_every_job_without_a_time_limit(self):
+        for name in PLANS.keys() - {'ci'}:
+            with self.subTest(name):
+                draw, plan = random.Random(name), PLANS[name]
+                jobs = [*plan.jobs, *(later_jobs(plan, random_tiers(draw)) if plan.markers else [])]
+                states = self.simulate(draw, jobs, 0, None)
+                self.assertEqual(list(states.values()), [State.PASSED] * len(jobs))
+
+    def test_named_tests_exist(self):
+        words = {word for plan in PLANS.values() for job in plan.jobs for word in job.command}
+        self.assertEqual([word for word in words if word.startswith('tests/') and not (ROOT / word).exists()], [])
+
+    def test_gate_takes_ten_hours_in_parts_of_under_two(self):
+        minutes = [plan.minutes for plan in GATE.values()]
+        self.assertTrue(all(0 < each < 120 for each in minutes) and sum(minutes) <= 600, minutes)
+
     def test_required_job_must_pass(self):
         for state in State:
-            self.assertEqual(summary([Result(FIRST_JOBS[0], state)], 0)[1], state is State.PASSED)
+            self.assertEqual(summary([Result(CI_JOBS[0], state)], 0)[1], state is State.PASSED)

@@ -1,4 +1,4 @@
-"""The verdict of .ci/run, the end of its output, and its table of times. There is no I/O here."""
+"""The verdict of a run of ci.py, the end of its output, and its table of times. There is no I/O here."""
 
 import dataclasses
 import re
@@ -8,6 +8,8 @@ from ci_plan import Job, State
 
 COUNTS = re.compile(r'^(\d+) passed, (\d+) failed, (\d+) skipped$', re.MULTILINE)
 SKIPS = re.compile(r'^SKIPPED\b.*', re.MULTILINE)
+# Single unit tests skip a parameter or a build to which they do not apply, or have been left to another tier.
+UNIT_TEST_SKIP = 'SKIPPED in tests/unit/modules/'
 PYTEST_FAILURES = re.compile(r'^=+ (?:ERRORS|FAILURES) =+$.*?^=+ [^\n]* in [\d.]+s', re.MULTILINE | re.DOTALL)
 LAST_LINES = 60
 COSTLIEST_JOBS = 25
@@ -33,6 +35,13 @@ class Result:
         return passed, max(failed, int(self.fails_the_run)), skipped
 
 
+def has_skipped_tests(output: str) -> bool:
+    """Whether a job has skipped a process test, or a case of a script."""
+    reasons = SKIPS.findall(output)
+    counted = sum(int(skipped) for _, _, skipped in COUNTS.findall(output)[-1:])
+    return counted > len(reasons) or not all(reason.startswith(UNIT_TEST_SKIP) for reason in reasons)
+
+
 def explanation(result: Result) -> list[str]:
     """pytest's reports of its failures, or else the end of the output."""
     lines = '\n'.join(PYTEST_FAILURES.findall(result.output)).splitlines() or result.output.splitlines()[-LAST_LINES:]
@@ -49,6 +58,7 @@ def summary(results: Sequence[Result], total_s: float) -> tuple[list[str], bool]
         ('NOT RUN, optional', State.WAITING, False),
         ('STOPPED, optional', State.STOPPED, False),
         ('NOT POSSIBLE on this machine, optional', State.SKIPPED, False),
+        ('SKIPPED in whole or in part, but required', State.SKIPPED, True),
         ('NOT RUN, but required', State.WAITING, True),
         ('STOPPED, but required', State.STOPPED, True),
     ]:

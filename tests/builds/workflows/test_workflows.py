@@ -1,5 +1,6 @@
 """The GitHub workflows cannot run here, so they are checked statically."""
 
+import importlib
 import re
 import subprocess
 
@@ -16,7 +17,7 @@ def test_workflows_pass_actionlint():
     subprocess.run([actionlint, '-pyflakes=', *WORKFLOWS.glob('*.yml')], check=True)
 
 
-def test_every_long_tier_is_scheduled():
-    tiers = set(re.findall(r'^long_(\w+) *=', (ROOT / 'Makefile').read_text(), re.MULTILINE))
-    scheduled = re.search(r'tier: \[(.*)\]', (WORKFLOWS / 'long.yml').read_text())[1].split(', ')
-    assert set(scheduled) == tiers - {'connectors', 'pods'}
+def test_every_scheduled_list_is_in_the_weekly_workflow(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / 'tools/dev')
+    jobs = re.search(r'job: \[(.*)\]', (WORKFLOWS / 'long.yml').read_text())[1].split(', ')
+    assert set(jobs) == {*importlib.import_module('ci_plan').SCHEDULED, 'fuzz', 'seeds'}

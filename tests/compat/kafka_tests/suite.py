@@ -168,6 +168,11 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument(
         '--output', type=Path, help='the directory for results and logs; a run continues from the results that it has'
     )
+    parser.add_argument(
+        '--part',
+        choices=[f'{number}/4' for number in range(1, 5)],
+        help='only every fourth name, so that a long run can be divided',
+    )
     parser.add_argument('--exceptions', action='store_true', help='also run the tests that exceptions.txt lists')
     parser.add_argument('--apache-kafka', action='store_true', help="run against Kafka's own servers, for comparison")
     parser.add_argument('--jvms', type=int, default=3, help='how many run at once')
@@ -194,6 +199,9 @@ def main() -> int:
     exceptions = set() if options.exceptions else read_exceptions()
     names = read_names('classes.txt') if options.names == ['all'] else options.names or read_names('selection.txt')
     names = [name for name in names if not names_of(name) & exceptions]
+    if options.part:
+        number, count = map(int, options.part.split('/'))
+        names = names[number - 1 :: count]
     results = Results(options.output / 'results')
     run = Run(options, results, names)
     completed = results.completed()

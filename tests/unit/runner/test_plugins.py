@@ -198,7 +198,7 @@ def suite_of(tier):
 def test_manual_has_a_line_for_each_tier():
     manual = (ROOT / 'docs/development/TESTING.md').read_text()
     found = {tiers.tier_of(path) for file in ('run', 'test_*.py') for path in ROOT.glob(f'tests/*/*/{file}')}
-    column = {'smoke': ' test ', 'short': ' test-all ', 'interop': ' ', 'long': ' extra '}
+    column = {'smoke': ' test ', 'short': ' check ', 'interop': ' ', 'long': ' extra '}
     assert [
         tier
         for tier in found

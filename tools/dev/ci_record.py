@@ -1,0 +1,94 @@
+"""The jobs of the release gate that have passed. A record belongs to one state of the code, which excludes the documentation."""
+
+import hashlib
+import json
+import os
+import pathlib
+import re
+import stat
+import subprocess
+import sys
+from collections.abc import Mapping
+
+# Outside build/, so that it survives `make clean`.
+FOLDER = pathlib.Path('.cache/gate')
+DOCUMENTATION = re.compile(r'docs/.*|.*\.md')
+# Variables that can shorten a tier, select some of its cases or replace a program. An unknown DOHLE_* counts as one.
+SETTINGS = re.compile(
+    r'DOHLE|(DOHLE|GTEST)_\w+|PYTEST_(ADDOPTS|PLUGINS)|(\w+_)?SEEDS?|RELEASES|MODULE|CASES|ROUNDS|STREAMS_RECORD'
+)
+# These only say where a cache or another project's server is.
+LOCATIONS = {'DOHLE_CCACHE', 'DOHLE_MINIO', 'DOHLE_MYSQL'}
+
+
+def overriding_variables(environment: Mapping[str, str]) -> list[str]:
+    return sorted(
+        name for name, value in environment.items() if value and SETTINGS.fullmatch(name) and name not in LOCATIONS
+    )
+
+
+def modification_time(file: str) -> int | None:
+    return os.lstat(file).st_mtime_ns if os.path.lexists(file) else None
+
+
+class Code:
+    """The files that Git does not ignore, as they are now, whether they are committed or not."""
+
+    def __init__(self) -> None:
+        if not os.path.exists('.git'):
+            sys.exit('The release gate needs a Git checkout.')
+        listing = subprocess.check_output(['git', 'ls-files', '-z', '--cached', '--others', '--exclude-standard'])
+        files = [file for file in sorted(set(os.fsdecode(listing).split('\0'))) if os.path.lexists(file)]
+        self.times = {file: modification_time(file) for file in files if not DOCUMENTATION.fullmatch(file)}
+        digest = hashlib.sha256()
+        for file in self.times:
+            content = os.fsencode(os.readlink(file)) if os.path.islink(file) else pathlib.Path(file).read_bytes()
+            digest.update(repr((file, os.lstat(file).st_mode & stat.S_IXUSR, len(content))).encode() + content)
+        self.id = digest.hexdigest()[:16]
+
+    def changed_file(self) -> str | None:
+        """Also finds an edit that was undone, which a build may have seen."""
+        return next((file for file, time in self.times.items() if modification_time(file) != time), None)
+
+
+class Record:
+    """What one part has passed on `code`. Each change is written at once, so that a killed run can be resumed."""
+
+    def __init__(self, code: Code, part: str) -> None:
+        self.code = code
+        self.folder = FOLDER / code.id / part.removeprefix('gate/')
+        self.path = self.folder / 'record.json'
+        try:
+            stored = json.loads(self.path.read_text()) if self.path.exists() else {}
+        except ValueError as error:
+            sys.exit(f'{self.path} is damaged ({error}): remove it to run {part} again.')
+        self.passed: list[str] = stored.get('passed', [])
+        self.is_complete: bool = stored.get('is_complete', False)
+        self.seconds: float = stored.get('seconds', 0)
+
+    def add(self, job: str) -> None:
+        self.passed = sorted({*self.passed, job})
+        self.write()
+
+    def end_run(self, has_passed: bool, seconds: float) -> None:
+        self.is_complete, self.seconds = has_passed, self.seconds + seconds
+        self.write()
+
+    def write(self) -> None:
+        self.folder.mkdir(parents=True, exist_ok=True)
+        new = self.path.with_suffix('.new')
+        new.write_text(json.dumps({'passed': self.passed, 'is_complete': self.is_complete, 'seconds': self.seconds}))
+        new.replace(self.path)
+
+
+def table(records: Mapping[str, Record]) -> list[str]:
+    lines = [f'{"Part":<18} {"Result":<12} Minutes'] + [
+        f'{part:<18} {"passed" if record.is_complete else "not passed":<12} {record.seconds / 60:.0f}'
+        for part, record in records.items()
+    ]
+    folder = next(iter(records.values())).folder.parent
+    has_passed = all(record.is_complete for record in records.values())
+    return [
+        *lines,
+        f'The gate has {"" if has_passed else "NOT "}passed on this code. Its record and logs are in {folder}.',
+    ]
