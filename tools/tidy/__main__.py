@@ -26,6 +26,7 @@ CHECKS = {
     'module READMEs': dead.check_readmes,
     'folders in docs': dead.check_folders,
     'links in docs': docs.check_links,
+    'safe defaults': docs.check_safe_defaults,
     'configuration reference': docs.check_reference,
     'version': version.check,
     'settings that work': settings.check,

@@ -277,6 +277,16 @@ class Docs(Sample):
         page = '# A `b`: c\n[1](b.md) [2](#a-b-c) [3](https://example.org/x) `[4](x)`\n[5](c.md)\n[6](b.md#other)\n```\n[7](x)\n```\n'
         self.assertEqual([finding.line for finding in docs.check_links(self.of({'docs/a.md': page, 'docs/b.md': '# Title'}))], [3, 4])
 
+    def test_safe_defaults(self):
+        def lines(english, korean, test='def test_a():'):
+            files = {page: f'{heading}\n| a | b |\n|---|---|\n{row}' for (page, heading), row in zip(docs.SAFE_DEFAULTS.items(), (english, korean))}
+            return [finding.line for finding in docs.check_safe_defaults(self.of(files | {'tests/t.py': test}))]
+        english, korean = '| x | [t](tests/t.py)<!-- test_a --> |', '| x | [t](../../tests/t.py)<!-- test_a --> |'
+        self.assertEqual(lines(english, korean), [])
+        self.assertEqual(lines(english, korean, 'def test_ab(): test_a()'), [4, 4])
+        self.assertEqual(lines(english, ''), [1])
+        self.assertEqual(lines(english + '\n| y | no test |', korean), [5, 1])
+
 
 class Version(Sample):
     FILES = {version.HEADER: '#define DOHLE_VERSION_MAJOR 1\n#define DOHLE_VERSION_MINOR 2\n#define DOHLE_VERSION_PATCH 3\n',

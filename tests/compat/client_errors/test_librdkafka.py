@@ -103,8 +103,6 @@ def test_each_setting_works_or_has_advice(broker, defaults):
     rejected = re.findall(r'(\S+): this security option is not supported', output)
     assert rejected
     assert set(rejected) <= set(advice)
-    page = (ROOT / 'docs/LIBRDKAFKA.md').read_text()
-    assert [name for name in advice if f'`{name}`' not in page] == []
 
 
 def test_page_has_librdkafkas_defaults(defaults):

@@ -18,7 +18,8 @@ ROOT = HERE.parents[2]
 PAGE = ROOT / 'docs' / 'COMPATIBILITY.md'
 KAFKA_FLAGS = HERE / 'kafka_flags.txt'
 SCOPES = {'server': 'node', 'topic': 'topic', 'group': 'group', 'client-metrics': 'client metrics'}
-EFFECTS = ['works', 'later', 'moot']
+# docs/CONFIGURATION.md has the settings that work.
+EFFECTS = ['later', 'moot']
 # A line of a --help that begins with an option, and one that names a command of the tool: Kafka's are indented by four, ours by two.
 OPTION = re.compile(r'^(?:\* |  )?(?:-\w(?: [^\s,]+)?, )?(--[a-z].*?)(?:  |$)', re.MULTILINE)
 COMMAND = re.compile(r'^  (?:  )?([a-z][A-Za-z-]+)(?:  |$)', re.MULTILINE)
@@ -38,22 +39,14 @@ def row(*cells):
     return '|' + '|'.join(f' {cell} ' if cell else ' ' for cell in cells) + '|'
 
 
-def area_of(scope, name):
-    """The settings of a node are too many for one row: those with the same first word share one."""
-    return f'{SCOPES[scope]}: {name.split(".")[0]}' if scope == 'server' else SCOPES[scope]
-
-
 def settings_table():
     lines = (ROOT / 'src/broker/config/settings/notes.txt').read_text().splitlines()
     notes = [[cell.strip() for cell in line.split('|')[:3]] for line in lines if line and not line.startswith('#')]
-    sizes = collections.Counter(area_of(scope, name) for scope, name, _ in notes)
-    areas = collections.defaultdict(lambda: collections.defaultdict(list))
+    names = collections.defaultdict(list)
     for scope, name, effect in notes:
-        area = area_of(scope, name)
-        areas[area if sizes[area] >= 6 or scope != 'server' else 'node: others'][effect].append(name)
-    in_order = sorted(areas, key=lambda area: (not area.startswith('node'), area == 'node: others', area))
-    return ['| area | supported | no effect yet | not applicable to Dohle |', '|---|---|---|---|'] + \
-        [row(area, *(listed(areas[area][effect]) for effect in EFFECTS)) for area in in_order]
+        names[scope, effect].append(name)
+    return ['| settings of | no effect yet | not applicable to Dohle |', '|---|---|---|'] + \
+        [row(title, *(listed(names[scope, effect]) for effect in EFFECTS)) for scope, title in SCOPES.items() if any(names[scope, effect] for effect in EFFECTS)]
 
 
 def flags_of(tool, ask):
@@ -80,11 +73,12 @@ def flags_table():
     ours = {}
     for tool in [name for name in kafka if ' ' not in name]:
         ours |= flags_of(tool, lambda words: help_of([os.environ['DOHLE'], *words]))
-    rows = ['| tool | supported Kafka flags | missing flags | Dohle-only flags |', '|---|---|---|---|']
+    rows = ['| tool | missing flags | Dohle-only flags |', '|---|---|---|']
     for name in sorted(kafka.keys() | ours.keys()):
         theirs, mine = kafka.get(name, set()), ours.get(name, set())
         lacks = listed(theirs - mine) if name in ours else 'the whole command'
-        rows.append(row(f'`{name}`', listed(theirs & mine), lacks, listed(mine - theirs)))
+        if lacks or mine - theirs:
+            rows.append(row(f'`{name}`', lacks, listed(mine - theirs)))
     return rows
 
 
