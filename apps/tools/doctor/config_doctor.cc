@@ -20,6 +20,7 @@
 #include <security/rest_security.h>
 
 #include "cli/config_providers.h"
+#include "doctor/changed_defaults.h"
 #include "doctor/expiry_report.h"
 #include "tools.h"
 
@@ -39,6 +40,7 @@ struct ConfigReport {
   std::vector<std::string> works;
   std::vector<std::string> no_effect;
   std::vector<std::string> warnings;
+  std::vector<std::string> changed_defaults;
   std::vector<std::string> stops;
   std::vector<std::string> certificates;
   std::vector<Expiry> expiries;
@@ -113,6 +115,7 @@ ConfigReport review_node_config(const ConfigDoctorArguments& given) {
     runtime::LiveShards shards;
     shards.run([&] { return add_security_review(shards, *config, report); });
     std::ranges::copy(config->warnings(), std::back_inserter(report.warnings));
+    report.changed_defaults = changed_defaults_in_effect(*config);
   } else {
     report.stops.push_back(config.error().message);
     report.not_checked.emplace_back("everything else in the file and the environment; correct the file, and repeat");
@@ -153,6 +156,9 @@ int run_config_doctor(const Arguments& arguments) {
   print_report_section("Security options that work", report.works);
   print_report_section("Options that have no effect", report.no_effect);
   if (!report.warnings.empty()) print_report_section("Warnings of the start, about all settings", report.warnings);
+  if (!report.changed_defaults.empty()) {
+    print_report_section("New defaults of release 2.0 that apply to this node", report.changed_defaults);
+  }
   print_report_section("Problems that stop the start", report.stops);
   print_report_section("Certificates that OpenSSL rejects, although Java may accept them", report.certificates);
   const bool has_expired = print_expiries(report.expiries, runtime::make_system_clock()->wall_ms());

@@ -28,7 +28,7 @@ constexpr std::string_view kUsage =
     "It reads everything, and writes nothing. Stop the node first.\n\n"
     "With --config it reads a Kafka node's file and this process's environment, and lists the security options that\n"
     "work, have no effect or stop the start, the certificates that OpenSSL rejects, and expiry dates. --certificate\n"
-    "adds a client's PEM file.\n\n"
+    "adds a client's PEM file. It also names the new defaults of this release that apply to the node.\n\n"
     "With --bootstrap-server it reports why a client with those settings cannot connect, or lacks an ACL.\n"
     "It also names the topics that have fewer replicas than the cluster could give them.\n"
     "The current profile, or that of --profile NAME, supplies the address and the settings.\n"

@@ -1,11 +1,13 @@
 """Requests and settings that would lose a node's state are rejected."""
 
 import json
+import re
 from pathlib import Path
 
 import dohle
 import pytest
 from fixtures import eventually
+from fixtures.manual import page_text
 from fixtures.probes import failure_of, outcome_of, retried
 
 pytestmark = pytest.mark.shards(1)
@@ -73,3 +75,16 @@ def test_formatting_needs_a_chosen_directory(broker):
     command = ['storage', 'format', '--standalone', '-t', broker.cluster_id, '-c', broker.properties_file(settings)]
     output = failure_of(broker.sandbox.run, [dohle.binary(), *command])
     assert 'log.dirs is not set' in output or Path('/tmp/kafka-logs/meta.properties').exists()
+
+
+def test_doctor_names_the_new_defaults_until_the_file_sets_them(broker):
+    def advice(settings):
+        output = broker.sandbox.run([dohle.binary(), 'doctor', '--config', broker.properties_file(settings)])
+        return dict(re.findall(r'To keep the previous behaviour: (\S+)=(\S+)', output))
+
+    required = re.compile(r'node\.id|process\.roles|log\.dirs|.*listener.*|controller\.quorum\.(voters|bootstrap.*)')
+    settings = {name: value for name, value in broker.nodes[0].settings.items() if required.fullmatch(name)}
+    previous = advice(settings)
+    assert {'default.replication.factor', 'offsets.retention.minutes', 'log.erase.delay.ms'} <= set(previous)
+    assert [pair for pair in previous.items() if '`{}={}`'.format(*pair) not in page_text('UPGRADING.md')] == []
+    assert advice(settings | previous) == {}
