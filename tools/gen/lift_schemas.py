@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Lifts the facts of Kafka's message definitions into this repository's schema text (docs/FILE-FORMATS.md).
+"""Lifts the facts of Kafka's message definitions into this repository's schema text (docs/development/PROTOCOL.md).
 
     lift_schemas.py FROM... --out src/protocol/schemas
 

@@ -1,4 +1,4 @@
-"""Reads the schema text of src/protocol/schemas (described in docs/FILE-FORMATS.md) into messages."""
+"""Reads the schema text of src/protocol/schemas (described in docs/development/PROTOCOL.md) into messages."""
 import dataclasses
 import pathlib
 import re
