@@ -139,6 +139,9 @@ start_node() {
   start_server "$WORK/server.properties" && wait_for localhost "${BOOTSTRAP#*:}"
 }
 
+# A node listens before it has opened its directories, and reports the condition `starting` until then.
+start_fully() { start_node && eventually grep -q 'Kafka Server started' "$WORK/node.log"; }
+
 kill_node() {
   kill -KILL "$NODE"
   wait "$NODE" 2>/dev/null
