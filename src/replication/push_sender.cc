@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/log.h>
 #include <runtime/shard.h>
 #include <runtime/start_all.h>
 
@@ -50,8 +51,18 @@ runtime::Task<void> PushSender::run_stream(BrokerId follower, PushLimits limits)
   const auto pass = gate_.enter();
   const auto stream = std::make_shared<PushStream>(here_, std::move(*target), limits);
   streams_.emplace(follower, stream);
-  co_await stream->run([&](StreamId id) { return announce(follower, {.stream = id, .limits = limits}); });
+  bool has_connected = false;
+  co_await stream->run([&](StreamId id) {
+    has_connected = true;
+    return announce(follower, {.stream = id, .limits = limits});
+  });
   streams_.erase(follower);
+  if (has_connected) {
+    unreachable_.erase(follower);
+  } else if (stream->connect_error() && unreachable_.insert(follower).second) {
+    log::warn("replication", "Cannot connect to broker {} to push records, so it fetches them, which is slower: {}",
+              follower.value(), stream->connect_error()->message);
+  }
 }
 
 runtime::Task<void> PushSender::announce(BrokerId follower, PushOffer stream) {

@@ -7,7 +7,6 @@
 
 #include <fmt/format.h>
 
-#include <base/log.h>
 #include <runtime/turn.h>
 
 namespace dohle::replication {
@@ -31,7 +30,7 @@ runtime::Task<void> PushStream::run(Announce announce) {
   for (bool has_worked = true; has_worked;) {
     auto made = co_await transport::ClientConnection::connect(here_.shard(), target_.endpoint, options, &stop_);
     if (!made) {
-      log::debug("replication", "No stream to broker {}: {}", target_.follower.value(), made.error().message);
+      if (!stop_.stopped()) connect_error_ = made.error();
       break;
     }
     connection_ = std::move(*made);

@@ -49,6 +49,8 @@ class PushStream final : public std::enable_shared_from_this<PushStream> {
   // Rows are sent in the order of the calls. Nothing if stream `id` has ended before the follower responded.
   [[nodiscard]] runtime::Task<std::optional<PushResults>> send(StreamId id, PushRows rows);
   void stop() { stop_.stop(); }
+  // Why run() has ended, if it could not connect.
+  [[nodiscard]] const std::optional<Error>& connect_error() const { return connect_error_; }
 
  private:
   using Connection = std::shared_ptr<transport::ClientConnection>;
@@ -79,6 +81,7 @@ class PushStream final : public std::enable_shared_from_this<PushStream> {
   bool is_collecting_ = false;
   runtime::Mutex closing_;  // only one task at a time may wait for a connection to close
   runtime::StopSource stop_;
+  std::optional<Error> connect_error_;
 };
 
 }  // namespace dohle::replication

@@ -1,4 +1,5 @@
-// Shard: one thread's world, and the group of all of them. Crossing from one to another is a message.
+// Shard: the state that one thread at a time works on, and the group of all shards.
+// Crossing from one to another is a message.
 #pragma once
 
 #include <cstddef>
@@ -32,7 +33,7 @@ class Shard {
   [[nodiscard]] virtual BufferHome& buffers() = 0;
 };
 
-// All shards of a node. Live: one thread each. In memory: all in the thread of the test.
+// All shards of a node. Live: they share threads. In memory: all in the thread of the test.
 class Shards {
  public:
   virtual ~Shards() = default;
