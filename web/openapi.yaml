@@ -270,6 +270,17 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: '#/components/schemas/Topology' } } }
         default: { $ref: '#/components/responses/Failed' }
+  /groups/{group}/mark:
+    parameters:
+      - $ref: '#/components/parameters/group'
+    put:
+      summary: Mark a group as batch or retired for the overview, or remove its mark.
+      requestBody:
+        required: true
+        content: { application/json: { schema: { $ref: '#/components/schemas/GroupMark' } } }
+      responses:
+        '200': { $ref: '#/components/responses/Done' }
+        default: { $ref: '#/components/responses/Failed' }
   /brokers/{broker}/configs:
     parameters:
       - $ref: '#/components/parameters/broker'
@@ -810,7 +821,7 @@ components:
       description: A part of the response that could not be read.
       type: object
       properties:
-        part: { type: string, enum: [cluster, broker, topics, offsets, log_dirs, groups, quorum, health, metrics, transactions, connect, connector_progress, group_progress, upload_progress, servers, clients, client_traffic, client_overflow, awaited_topics] }
+        part: { type: string, enum: [cluster, broker, topics, offsets, log_dirs, groups, quorum, health, metrics, transactions, connect, connector_progress, connector_wait, group_progress, group_lag, group_marks, upload_progress, servers, clients, client_traffic, client_overflow, awaited_topics] }
         denied: { type: boolean, description: The user lacks a right; nothing is known to be wrong. }
         broker: { type: [integer, 'null'] }
         message: { type: string }
@@ -885,7 +896,7 @@ components:
       description: There is one for each kind and cause.
       type: object
       properties:
-        kind: { type: string, enum: [cluster_unreachable, broker_down, broker_unresponsive, log_dir_offline, node_unhealthy, node_degraded, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_min_isr_partitions, under_replicated_partitions, hanging_transactions, records_truncated, stuck_partitions, groups_behind, stopped_groups, offsets_beyond_end, failed_connectors, blocked_connectors, connectors_behind, connector_warnings, connect_unreachable, uploads_blocked, deletions_blocked, remote_reads_failing, registry_down, worker_down, mirror_unhealthy, backup_unhealthy, failing_clients, failing_logins, unread_records_deleted, late_records_dropped] }
+        kind: { type: string, enum: [cluster_unreachable, broker_down, broker_unresponsive, log_dir_offline, node_unhealthy, node_degraded, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_min_isr_partitions, under_replicated_partitions, hanging_transactions, records_truncated, groups_behind, stopped_groups, offsets_beyond_end, failed_connectors, blocked_connectors, restarted_connectors, paused_connectors, dead_letters, connectors_behind, connector_warnings, connect_unreachable, uploads_blocked, deletions_blocked, remote_reads_failing, registry_down, worker_down, mirror_unhealthy, backup_unhealthy, failing_clients, failing_logins, unread_records_deleted, late_records_dropped] }
         cause: { type: [string, 'null'], description: 'Of a symptom, the kind of the problem that explains it. That problem has no cause.' }
         details: { type: array, items: { type: string } }
         critical: { type: boolean }
@@ -1331,7 +1342,15 @@ components:
         coverage: { type: [integer, 'null'] }
         lag: { oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }] }
         lagMs: { type: [integer, 'null'] }
+        mark: { oneOf: [{ type: string, enum: [batch, retired] }, { type: 'null' }] }
+        maxLagMs: { type: [integer, 'null'] }
         lagTrend: { type: number }
+    GroupMark:
+      type: object
+      required: [mark]
+      properties:
+        mark: { type: string, enum: [batch, retired, none] }
+        maxLagMs: { type: integer, description: How far a batch group may be behind; two days by default. }
     GroupList:
       type: object
       properties:

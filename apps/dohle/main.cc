@@ -29,7 +29,7 @@ constexpr std::array kPlatformCommands{
     Command{kEveryday, "dev", "", "start a broker or the whole platform for development and tests", run_dev},
     Command{kOperations, "init", "", "write the certificates, passwords and settings of a secured cluster", run_init},
     Command{kResources, "topics", "kafka-topics", "list, show, create, set, delete", manage_topics},
-    Command{kResources, "groups", "kafka-groups", "list, show, reset, delete; for consumer, share and streams groups", manage_groups},
+    Command{kResources, "groups", "kafka-groups", "list, show, reset, mark, delete; for all types of groups", manage_groups},
     Command{kResources, "brokers", "", "list, show, set", manage_brokers},
     Command{kResources, "users", "", "list, show, create, set, delete", manage_users},
     Command{kResources, "acls", "kafka-acls", "list, create, delete", manage_acls},

@@ -14,6 +14,7 @@
 #include "api/sessions.h"
 #include "core/oidc_rules.h"
 #include "monitor/connector_status.h"
+#include "monitor/mark_topic.h"
 #include "monitor/metrics_page.h"
 #include "monitor/servers.h"
 #include "records/cursor.h"
@@ -61,6 +62,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check_settings(dohle::as_text(bytes));
   if (const auto cursor = parse_cursor(dohle::as_text(bytes))) DOHLE_CHECK(parse_cursor(to_text(*cursor)) == cursor);
   for (const auto& [topic, counters] : parse_metrics_page(dohle::as_text(bytes))) DOHLE_CHECK(!topic.empty());
+  if (const auto mark = parse_group_mark(dohle::as_text(bytes))) DOHLE_CHECK(mark->offsets.size() <= bytes.size());
   ServerState server;
   read_mirror_metrics(dohle::as_text(bytes), 1, server);
   read_backup_metrics(dohle::as_text(bytes), 1, server);

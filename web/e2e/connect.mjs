@@ -119,4 +119,7 @@ await test('connect: a failure leads from the overview to its cause, then to dea
   await open('/connect');
   await row(/archive.*RUNNING/).waitFor();
   await screenshot('connect');
+  await open('/');
+  await see('Connectors that have recently skipped records: 1');
+  await api('DELETE', '/connect/connectors/archive');
 });

@@ -61,6 +61,20 @@ await test('groups: reset with a preview, and delete, under a hostile name', asy
   await row(name).waitFor({ state: 'detached' });
 });
 
+await test('groups: a batch mark is shown and removed', async () => {
+  await open('/groups/billing');
+  await click('Mark group');
+  await choose('Kind of group', 'Batch');
+  await fill({ 'Maximum lag in hours': '3' });
+  await screenshot('mark-group');
+  await click('Save');
+  await see(/Batch, up to 3/);
+  await click('Mark group');
+  await choose('Kind of group', 'Continuous');
+  await click('Save');
+  await page.getByText(/Batch, up to/).waitFor({ state: 'detached' });
+});
+
 await test('groups: tasks and topology of a Streams group', async () => {
   const application = await startStreamsApplication();
   try {

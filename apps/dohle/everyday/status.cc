@@ -54,7 +54,10 @@ void print_gap(const Json& gap) {
       {"awaited_topics", "whether applications fail; they ask for topics that do not exist"},
       {"client_traffic", "the errors of applications, which Apache Kafka does not report"},
       {"group_progress", "the progress of groups that have committed no offsets"},
-      {"recent_progress", "whether these are stuck; they have not advanced yet, and --wait 70s decides"}};
+      {"group_lag", "how far groups are behind; their next records cannot be read, or have timestamps in the future"},
+      {"group_marks", "which groups are marked as batch or retired; __dohle_group_marks cannot be read"},
+      {"connector_progress", "whether connectors make progress; they are paused, or do not report it"},
+      {"connector_wait", "whether connectors are blocked; they are waiting, and --wait 35s decides"}};
   std::string text = find_or(subjects, gap.text_of("part"), as_words(gap.text_of("part")));
   if (gap.member("broker").is_integer()) text += fmt::format(" (node {})", gap.integer_of("broker", 0));
   if (const std::string message = gap.text_of("message"); !message.empty()) text += ": " + message;
@@ -70,6 +73,15 @@ void print_status(const Json& status, const std::string& servers) {
   std::ranges::for_each(status.member("gaps").items(), print_gap);
   if (const auto& missing = status.member("missing_topics").items(); !missing.empty())
     print_status_line("NOTE", "clients look up topics that do not exist: " + join(missing, ", ", &Json::as_string));
+  const auto with_mark = [](const Json& row) {
+    return fmt::format("{} ({})", row.text_of("group"), row.text_of("mark"));
+  };
+  if (const auto& marked = status.member("marked_groups").items(); !marked.empty())
+    print_status_line("NOTE", "marked groups: " + join(marked, ", ", with_mark));
+  if (find_by(
+          status.member("problems").items(), [](const Json& one) { return one.text_of("kind"); }, "stopped_groups") !=
+      nullptr)
+    print_status_line("NOTE", "if a group is stopped on purpose: dohle groups mark GROUP --as batch|retired");
   if (status.text_of("verdict") == "healthy") fmt::print("All is well.\n");
   if (status.text_of("verdict") == "unknown") fmt::print("No problem was found, but some things are unknown.\n");
 }

@@ -1,8 +1,9 @@
-// dohle groups: lists, shows, resets and deletes consumer, share and streams groups.
+// dohle groups: lists, shows, resets, marks and deletes consumer, share and streams groups.
 #include <string>
 #include <utility>
 
 #include <base/ascii.h>
+#include <console/group_marks.h>
 #include <fmt/core.h>
 
 #include "dohle/command.h"
@@ -46,6 +47,20 @@ Task<Checked<>> reset_group(const VerbCall& call) {
   co_return co_await change(call, std::move(declared));
 }
 
+Task<Checked<>> set_group_mark(const VerbCall& call) {
+  console::MarkRequest request{.group = call.operand(), .mark = call.options.text("as", "")};
+  if (request.mark.empty()) co_return complain("Pass --as with batch, retired or none.");
+  if (call.options.has("max-lag")) {
+    request.max_lag_ms = parse_short_duration_ms(call.options.text("max-lag", ""));
+    if (request.max_lag_ms.value_or(0) <= 0) co_return complain("--max-lag takes a duration such as 90m or 8d.");
+  }
+  DOHLE_CO_TRY(co_await console::mark_group(*call.admin, request));
+  call.print(Json::object({{"group", request.group}, {"mark", request.mark}}),
+             request.mark == "none" ? fmt::format("The group {} has no mark.", request.group)
+                                    : fmt::format("The group {} is marked as {}.", request.group, request.mark));
+  co_return Checked<>{};
+}
+
 Task<Checked<>> delete_groups(const VerbCall& call) {
   return change(call, edit_of(call.options.operands(), apply::group_owner, Intent::kDelete));
 }
@@ -58,10 +73,14 @@ int manage_groups(const Arguments& arguments) {
        .options = {{"to", Takes::kText, "earliest|latest|2h",
                     "Where to continue: an end of the log, an age or a time."},
                    {"topic", Takes::kText, "TOPIC", "Reset it for this topic, instead of its own. May be repeated.",
-                    true}},
+                    true},
+                   {"as", Takes::kText, "batch|retired|none", "It runs on a schedule, or is not meant to run again."},
+                   {"max-lag", Takes::kText, "DURATION", "How far a batch group may be behind; 2d by default."}},
        .verbs = {{{"list", "", "List the groups."}, list_all_groups},
                  {{"show", "GROUP", "Show its members, offsets and lag."}, show_group},
                  {{"reset", "GROUP", "Move its offsets, as --to says.", {"to", "topic"}}, reset_group, kPlanned},
+                 {{"mark", "GROUP", "Tell `dohle status` and the console how to judge its lag.", {"as", "max-lag"}},
+                  set_group_mark},
                  {{"delete", "GROUP...", "Delete groups with their offsets."}, delete_groups, kPlanned}},
        .kafka_tool = run_groups},
       arguments);

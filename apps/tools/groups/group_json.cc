@@ -1,8 +1,11 @@
 #include "groups/group_json.h"
 
+#include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/json.h>
 #include <client/share_admin.h>
 
@@ -59,6 +62,31 @@ Task<Answer<DescribedGroup>> describe_group_of_type(Admin& admin, const std::str
   co_return out;
 }
 
+// For the partitions of the group's topics that have a leader and no committed offset; -1 if it cannot be read. A group
+// without any offset may keep them outside Kafka, so its lag is unknown.
+Task<PartitionOffsets> uncommitted_log_starts(Admin& admin,
+                                              const std::map<TopicPartition, client::SharePartitionOffset>& offsets) {
+  std::set<std::string> topics;
+  for (const auto& [partition, offset] : offsets) topics.insert(partition.topic);
+  const auto is_committed = [](const auto& entry) { return entry.second.start_offset >= 0; };
+  PartitionOffsets starts;
+  if (std::ranges::none_of(offsets, is_committed) || !co_await admin.refresh_metadata(to_vector(topics)))
+    co_return starts;
+  const client::ClusterMetadata& metadata = admin.cluster().metadata();
+  for (const std::string& name : topics) {
+    const client::TopicInfo* topic = metadata.topic(name);
+    for (std::int32_t index = 0; topic != nullptr && index < std::ssize(topic->partitions); ++index) {
+      const bool has_leader = metadata.leader_of(*metadata.partition(name, index)) != client::kNoNode;
+      if (has_leader && find_or(offsets, TopicPartition{name, index}).start_offset < 0)
+        starts[{name, index}] = client::kEarliestTimestamp;
+    }
+  }
+  if (starts.empty()) co_return starts;
+  for (const auto& [partition, start] : co_await admin.list_offsets(starts))
+    starts[partition] = start ? start->offset : -1;
+  co_return starts;
+}
+
 Task<Answer<Json>> group_offsets_json(Admin& admin, bool is_share, const std::string& id, const DescribedGroup& group) {
   std::map<TopicPartition, client::SharePartitionOffset> offsets;
   for (const DescribedMember& member : group.members) {
@@ -71,14 +99,18 @@ Task<Answer<Json>> group_offsets_json(Admin& admin, bool is_share, const std::st
     DOHLE_CO_ASSIGN(const auto committed, co_await committed_offsets(admin, id));
     for (const auto& [partition, offset] : committed) offsets[partition].start_offset = offset.offset;
   }
+  std::map<TopicPartition, std::int64_t> starts;
+  if (!is_share) starts = co_await uncommitted_log_starts(admin, offsets);
+  for (const auto& [partition, start] : starts) offsets[partition];
   const PartitionOffsets ends = co_await available_log_ends(admin, map_keys(offsets));
   Json rows = Json::array();
   for (const auto& [partition, offset] : offsets) {
     const std::int64_t end = find_or(ends, partition, -1);
-    const bool has_distance = !is_share && end >= 0 && offset.start_offset >= 0;
+    const std::int64_t position = find_or(starts, partition, offset.start_offset);
+    const bool has_distance = !is_share && end >= 0 && position >= 0;
     Json row = topic_partition_json(partition);
     row.add("offset", null_if_negative(offset.start_offset)).add("end_offset", null_if_negative(end));
-    row.add("lag", has_distance ? Json(end - offset.start_offset) : null_if_negative(offset.lag));
+    row.add("lag", has_distance ? Json(end - position) : null_if_negative(offset.lag));
     rows.add(std::move(row));
   }
   co_return rows;

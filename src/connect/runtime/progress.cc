@@ -30,6 +30,8 @@ Value progress_json(const Progress& progress, runtime::MonotonicTime now, std::i
                  {"records_per_minute", progress.recent_records.at(now)},
                  {"errors_per_minute", progress.recent_errors.at(now)}};
   if (progress.last_record_ms >= 0) out.push_back({"last_record_ms", progress.last_record_ms});
+  if (progress.last_error) out.push_back({"last_error_ms", wall_ms - (now - *progress.last_error).ms()});
+  if (progress.last_failure) out.push_back({"last_failure_ms", wall_ms - (now - *progress.last_failure).ms()});
   if (verdict.lag) out.push_back({"lag", *verdict.lag});
   if (verdict.lag_ms) out.push_back({"lag_ms", *verdict.lag_ms});
   if (verdict.lag_bytes) out.push_back({"lag_bytes", *verdict.lag_bytes});

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include <connect/value.h>
@@ -38,9 +39,12 @@ struct Progress {
   std::string trouble = {};              // what it waits for to get better
   std::int64_t polls = 0;                // of a source, that have succeeded
   bool has_opaque_offsets = false;       // the worker cannot compare them with the source
+  std::optional<runtime::MonotonicTime> last_error = {};    // when a record was last skipped
+  std::optional<runtime::MonotonicTime> last_failure = {};  // when the task last failed
 
   void note_skipped(std::uint64_t count, runtime::MonotonicTime now) {
     errors += count;
+    if (count > 0) last_error = now;
     recent_errors.add(count, now);
     health.note_skipped(count);
   }

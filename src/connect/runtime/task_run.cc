@@ -171,6 +171,7 @@ void TaskRun::set_failed(std::string trace) {
     status_.state = "FAILED";
     status_.trace = std::move(trace);
     progress_.health.note_failure();
+    progress_.last_failure = services_.clock.now();
   }
   changed_();
 }

@@ -139,7 +139,7 @@ Json server_json(const ServerState& server) {
 Reply get_overview(Call& call) {
   DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   const History& history = call.monitor.history();
-  Json problems = Json::array_of(find_problems(*snapshot, history, call.monitor.config().lag_warning_ms), problem_json);
+  Json problems = Json::array_of(find_problems(*snapshot, call.monitor.config().lag_warning_ms), problem_json);
   std::int64_t partitions = 0;
   for (const auto& [name, topic] : snapshot->topics) partitions += std::ssize(topic.partitions);
   Json graphs = graphs_json(history, history.cluster());

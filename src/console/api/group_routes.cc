@@ -14,6 +14,7 @@
 #include "api/api.h"
 #include "api/json_fields.h"
 #include "core/requests.h"
+#include "monitor/mark_topic.h"
 
 namespace dohle::console {
 namespace {
@@ -21,15 +22,6 @@ namespace {
 using client::Answer;
 using client::CoordinatorType;
 using protocol::ErrorCode;
-
-std::set<std::string> topics_of(const GroupState& group) {
-  std::set<std::string> topics;
-  for (const auto& [partition, offset] : group.offsets) topics.insert(partition.topic);
-  for (const GroupMemberState& member : group.members) {
-    for (const TopicPartition& partition : member.partitions) topics.insert(partition.topic);
-  }
-  return topics;
-}
 
 // The percentage of the partitions of its topics that have an owner.
 std::int64_t coverage(const Snapshot& snapshot, const GroupState& group, const std::set<std::string>& topics) {
@@ -43,7 +35,7 @@ std::int64_t coverage(const Snapshot& snapshot, const GroupState& group, const s
 }
 
 Json group_json(const Snapshot& snapshot, const History& history, const std::string& id, const GroupState& group) {
-  const auto topics = topics_of(group);
+  const auto topics = group.topics();
   return object({{"id", id},
                  {"type", group.type},
                  {"protocolType", group.protocol_type},
@@ -55,6 +47,8 @@ Json group_json(const Snapshot& snapshot, const History& history, const std::str
                  {"coverage", group.is_hidden ? Json() : Json(coverage(snapshot, group, topics))},
                  {"lag", exact(group.lag())},
                  {"lagMs", known(group.lag_ms())},
+                 {"mark", group.mark ? Json(group.mark->name()) : Json()},
+                 {"maxLagMs", group.mark && !group.mark->is_retired ? Json(group.mark->max_lag_ms) : Json()},
                  {"lagTrend", decimal(history.lag_trend(id))}});
 }
 
@@ -62,17 +56,7 @@ Reply list_groups(Call& call) {
   DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
   Rows rows;
   for (const auto& [id, group] : snapshot->groups) rows.add(group_json(*snapshot, call.monitor.history(), id, group));
-  co_return Body(rows.finish("groups", object({{"gaps", gaps_json(*snapshot, {"groups", "offsets"})}})));
-}
-
-Answer<GroupState> find_group(const Snapshot& snapshot, const std::string& id) {
-  if (const auto found = snapshot.groups.find(id); found != snapshot.groups.end()) return found->second;
-  const auto is_outage = [](const Gap& gap) { return gap.part == "groups" && !gap.is_denied(); };
-  if (const auto gap = std::ranges::find_if(snapshot.gaps, is_outage); gap != snapshot.gaps.end()) {
-    return client::failure(ErrorCode::kCoordinatorNotAvailable,
-                           fmt::format("Broker {} did not list its groups: {}", gap->broker, gap->message));
-  }
-  return client::failure(ErrorCode::kGroupIdNotFound, "There is no such group, or you may not describe it.");
+  co_return Body(rows.finish("groups", object({{"gaps", gaps_json(*snapshot, {"groups", "offsets", "group_marks"})}})));
 }
 
 Json member_json(const GroupMemberState& member) {
@@ -136,7 +120,7 @@ Answer<std::vector<TopicPartition>> partitions_to_reset(const Json& body, const 
   DOHLE_ASSIGN(const auto named, read_names(body, "topics"));
   DOHLE_ASSIGN(const auto indexes, read_ids(body, "partitions"));
   std::vector<TopicPartition> partitions;
-  for (const std::string& name : named.empty() ? topics_of(group) : std::set(named.begin(), named.end())) {
+  for (const std::string& name : named.empty() ? group.topics() : std::set(named.begin(), named.end())) {
     const auto topic = snapshot.topics.find(name);
     if (topic == snapshot.topics.end()) return bad_request(fmt::format("There is no topic {}.", name));
     for (std::int32_t index = 0; index < std::ssize(topic->second.partitions); ++index) {
@@ -224,7 +208,7 @@ Reply delete_offsets(Call& call) {
   DOHLE_CO_ASSIGN(const GroupState group, find_group(*snapshot, id));
   protocol::OffsetDeleteRequest request{.group_id = id, .topics = {{.name = topic}}};
   for (const auto& [partition, offset] : group.offsets) {
-    if (partition.topic != topic) continue;
+    if (partition.topic != topic || offset.committed < 0) continue;
     request.topics.back().partitions.push_back({partition.partition});
     call.details += fmt::format(" was[{}]={}", partition.partition, offset.committed);
   }
@@ -247,6 +231,18 @@ Reply delete_offsets(Call& call) {
       results[{topic, partition.partition_index}] = outcome_of(partition.error_code);
   }
   co_return partitions_response(call, results);
+}
+
+Reply set_mark(Call& call) {
+  MarkRequest request{.group = call.parameter("group"), .mark = call.body.text_of("mark")};
+  if (has(call.body, "maxLagMs")) {
+    DOHLE_CO_ASSIGN(request.max_lag_ms, read_integer(call.body, "maxLagMs", 1, INT64_MAX));
+  }
+  call.details = call.body.dump();
+  call.monitor.invalidate();
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_TRY(co_await write_group_mark(call.admin(), *snapshot, std::move(request)));
+  co_return Json::object();
 }
 
 Json names_json(const std::vector<Text>& names) { return Json::array_of(names, &Text::get); }
@@ -313,6 +309,7 @@ void add_group_routes(Api& api) {
           R"({"offsets":[{"topic":"","partition":0,"offset":0}]})");
   api.add("POST", "/groups/{group}/offsets/delete", Effect::kChanges, delete_offsets, R"({"topic":""})");
   api.add("GET", "/groups/{group}/topology", Effect::kReads, get_topology);
+  api.add("PUT", "/groups/{group}/mark", Effect::kChanges, set_mark, R"({"mark":"","maxLagMs":0})");
 }
 
 }  // namespace dohle::console

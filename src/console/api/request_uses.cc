@@ -49,6 +49,8 @@ constexpr auto kDetailNames = std::to_array<std::pair<std::string_view, std::str
     {"export", "export"},
     {"initial_state", "initial_state"},
     {"iterations", "iterations"},
+    {"mark", "mark"},
+    {"maxLagMs", "max_lag_ms"},
     {"name", "name"},
     {"references", "references"},
     {"replicationFactor", "replication_factor"},

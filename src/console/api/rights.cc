@@ -21,6 +21,7 @@ constexpr auto kOperatorRoutes = std::to_array<std::string_view>({
     "PUT /groups/{group}/offsets",
     "POST /groups/{group}/offsets/delete",
     "PATCH /groups/{group}/configs",
+    "PUT /groups/{group}/mark",
     "POST /reassignments",
     "POST /reassignments/cancel",
     "POST /leader-elections",

@@ -8,7 +8,7 @@
 namespace dohle::console {
 
 // Adds the connectors of a response to GET /connectors?expand=status, and a gap for those whose progress is unknown.
-// A sink whose worker reports no progress is judged by its consumer group, so the groups must be collected.
+// A sink is judged by its consumer group, so the groups, their lag and the clients must be collected.
 void add_connectors(const Json& response, Snapshot& snapshot);
 
 }  // namespace dohle::console

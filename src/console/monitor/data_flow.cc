@@ -143,7 +143,7 @@ class FlowBuilder {
   void add_group(const std::string& id, const GroupState& group) {
     std::map<std::string, std::int64_t> lags;
     for (const auto& [partition, offset] : group.offsets) {
-      if (offset.committed < 0) continue;
+      if (offset.committed < 0 && offset.lag < 0) continue;
       std::int64_t& lag = lags[partition.topic];
       lag = lag < 0 || offset.lag < 0 ? kUnknown : saturating_sum(lag, offset.lag);
     }

@@ -7,7 +7,6 @@
 #include <gtest/gtest.h>
 
 #include "monitor/metrics_page.h"
-#include "monitor/problems.h"
 
 namespace dohle::console {
 namespace {
@@ -35,9 +34,6 @@ TEST(HistoryTest, KeepsHoursInBoundedPointsWithValuesAtTheirTimes) {
   EXPECT_FLOAT_EQ(history.topic("t").rates[kRecordsIn]->averages[2], 10);
   EXPECT_FALSE(history.topic("t").rates[kBytesIn]);
   EXPECT_DOUBLE_EQ(history.lag_trend("g"), 2);
-  const auto problems = find_problems(*snapshot_at(8 * 3600), history, 300'000);
-  ASSERT_EQ(problems.size(), 1);
-  EXPECT_EQ(problems.front().kind, "groups_behind");
 }
 
 TEST(HistoryTest, ABurstCountsOnlyOnceInTheAverages) {

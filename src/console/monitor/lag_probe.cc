@@ -16,28 +16,43 @@ constexpr std::int32_t kProbeBytes = 32 << 10;
 constexpr int kMaxFetches = 8;
 constexpr std::size_t kMaxPartitionsPerFetch = 256;
 constexpr std::size_t kMaxProbedBytes = std::size_t{16} << 20U;
+// A timestamp that is further in the future says nothing about the age of its record.
+constexpr std::int64_t kMaxClockSkewMs = 60'000;
+
+// A group without any offset may keep them outside Kafka, unless it is a sink's. A share group has an offset for each
+// partition that it has been assigned, and starts at the end by default.
+void add_uncommitted_partitions(const Snapshot& snapshot, std::string_view id, GroupState& group) {
+  if (group.type == "share" || (group.offsets.empty() && !id.starts_with(kSinkGroupPrefix))) return;
+  for (const std::string& name : group.topics()) {
+    const TopicState* topic = find_or_null(snapshot.topics, name);
+    for (std::int32_t index = 0; topic != nullptr && index < std::ssize(topic->partitions); ++index)
+      group.offsets.try_emplace({name, index});
+  }
+}
 
 }  // namespace
 
 std::optional<LagProbe::Position> LagProbe::position_of(const Snapshot& snapshot, const TopicPartition& partition,
                                                         const GroupOffset& offset) {
   const PartitionState* state = snapshot.partition(partition);
-  if (state == nullptr || state->end_offset < 0 || offset.committed < 0) return std::nullopt;
+  if (state == nullptr || state->end_offset < 0 || std::max(offset.committed, state->start_offset) < 0)
+    return std::nullopt;
   return Position{snapshot.topics.find(partition.topic)->second.id, partition,
                   std::max(offset.committed, state->start_offset)};
 }
 
 void LagProbe::set_lag(const Snapshot& snapshot, GroupState& group) const {
-  if (group.type == "share") return;  // the broker knows which records are acknowledged
   for (auto& [partition, offset] : group.offsets) {
     const auto position = position_of(snapshot, partition, offset);
     if (!position) continue;
     const NextRecord next = next_record(*position);
     const std::int64_t end = snapshot.partition(partition)->end_offset;
-    offset.lag = std::max(end, next.offset) - next.offset;
+    const std::int64_t unread = std::max(end, next.offset) - next.offset;
+    // The broker knows which records a share group has acknowledged.
+    if (group.type != "share" || offset.lag < 0 || unread == 0) offset.lag = unread;
     if (offset.lag == 0) {
       offset.lag_ms = 0;
-    } else if (next.timestamp_ms >= 0) {
+    } else if (next.timestamp_ms >= 0 && next.timestamp_ms <= snapshot.time_ms + kMaxClockSkewMs) {
       offset.lag_ms = std::max<std::int64_t>(snapshot.time_ms - next.timestamp_ms, 1);
     }
   }
@@ -116,7 +131,7 @@ runtime::Task<void> LagProbe::measure_all(Snapshot& snapshot) {
   Positions moved;
   std::map<Position, NextRecord> still_used;
   for (auto& [id, group] : snapshot.groups) {
-    if (group.type == "share") continue;
+    add_uncommitted_partitions(snapshot, id, group);
     for (const auto& [partition, offset] : group.offsets) {
       auto position = position_of(snapshot, partition, offset);
       if (!position || position->offset >= snapshot.partition(partition)->end_offset) continue;
@@ -132,7 +147,6 @@ runtime::Task<void> LagProbe::measure_all(Snapshot& snapshot) {
 }
 
 runtime::Task<void> LagProbe::measure(const Snapshot& snapshot, GroupState& group) {
-  if (group.type == "share") co_return;
   Positions wanted;
   for (const auto& [partition, offset] : group.offsets) {
     if (auto position = position_of(snapshot, partition, offset)) wanted.push_back(std::move(*position));

@@ -18,7 +18,8 @@ class LagProbe {
  public:
   explicit LagProbe(client::Cluster& cluster) : cluster_(&cluster) {}
 
-  // Sets the lag of all groups. Reads in each partition in which a group has unread records.
+  // Sets the lag of all groups, also in the partitions of their topics without a committed offset. Reads in each
+  // partition in which a group has unread records.
   [[nodiscard]] runtime::Task<void> measure_all(Snapshot& snapshot);
   // Sets the lag of `group`, a copy of one of `snapshot`. Reads in all its partitions.
   [[nodiscard]] runtime::Task<void> measure(const Snapshot& snapshot, GroupState& group);

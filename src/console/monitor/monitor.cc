@@ -12,6 +12,7 @@
 #include "monitor/collector.h"
 #include "monitor/connector_status.h"
 #include "monitor/connector_topics.h"
+#include "monitor/mark_topic.h"
 #include "monitor/metrics_page.h"
 #include "monitor/problems.h"
 #include "monitor/servers.h"
@@ -171,13 +172,14 @@ Task<void> Monitor::collect_details(const client::SilentBrokers& silent, Snapsho
   }
   co_await runtime::start_all(std::move(second));
 
+  co_await collect_group_marks(cluster_, previous.get(), snapshot);
   co_await lag_probe_.measure_all(snapshot);
   co_await collect_retention(cluster_, previous.get(), snapshot);
   if (previous) co_await collect_hanging_transactions(cluster_, *previous, config_->hanging_transaction_ms, snapshot);
   add_connectors(connectors, snapshot);
   co_await collect_connector_topics(connect_api_, collect_timeout_ms(cluster_), previous.get(), snapshot);
   note_hidden_parts(previous.get(), snapshot);
-  track_progress(previous.get(), snapshot);
+  track_progress(previous.get(), config_->lag_warning_ms, snapshot);
 }
 
 Task<Unit> Monitor::collect_metrics(std::int32_t broker, Snapshot& snapshot) {

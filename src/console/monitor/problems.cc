@@ -3,13 +3,16 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <optional>
 #include <set>
 #include <tuple>
 #include <utility>
 
+#include <absl/time/time.h>
 #include <base/collections.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "monitor/data_flow.h"
 
@@ -20,8 +23,9 @@ constexpr std::size_t kMaxNames = 5;
 constexpr std::string_view kRemoteMetadataTopic = "__remote_log_metadata";
 constexpr double kMinFreeDiskShare = 0.1;
 constexpr std::int64_t kVoterSilenceMs = 10'000;
-// Longer than the usual interval between commits, and than a restart of a task.
-constexpr std::int64_t kCommitPatienceMs = 60'000;
+// How long a connector's failure or dead letter is reported, unless the lag warning is shorter.
+constexpr std::int64_t kRecentErrorMs = 300'000;
+// Longer than a restart of a task.
 constexpr std::int64_t kConnectorPatienceMs = 30'000;
 // Causes come before their effects, and unavailable data before delays.
 constexpr auto kFirstKinds =
@@ -33,10 +37,68 @@ constexpr std::array<std::string_view, 4> kUnlistedConditions{"starting", "stopp
 // These follow from another problem of the node or the quorum, if there is one.
 constexpr std::array<std::string_view, 3> kSecondaryConditions{"fenced", "out_of_sync", "no_quorum"};
 
+// The connector whose tasks are the members of `group`, if there is one.
+const ConnectorState* sink_of(const Snapshot& snapshot, std::string_view group) {
+  if (!group.starts_with(kSinkGroupPrefix)) return nullptr;
+  const ConnectorState* connector = find_or_null(snapshot.connectors, group.substr(kSinkGroupPrefix.size()));
+  return connector != nullptr && connector->is_sink ? connector : nullptr;
+}
+
+// False if the group is retired, or if a tool has made up its id: nobody expects it to read on.
+bool is_expected_to_read(std::string_view id, const GroupState& group) {
+  static const re2::RE2 kToolGroups(R"((console|perf)-consumer-\d+|(console|perf)-share-consumer)");
+  return !(group.mark && group.mark->is_retired) && !re2::RE2::FullMatch({id.data(), id.size()}, kToolGroups);
+}
+
+std::int64_t allowed_lag_ms(const GroupState* group, std::int64_t lag_warning_ms) {
+  return std::max(lag_warning_ms, group != nullptr && group->mark ? group->mark->max_lag_ms : 0);
+}
+
+// The records that a group has not processed.
+struct GroupBacklog {
+  std::optional<TopicPartition> overdue;  // the partition with the oldest record, if that is older than allowed
+  std::int64_t age_ms = 0;                // of that record
+  bool has_unknown_age = false;
+};
+
+GroupBacklog backlog_of(const Snapshot& snapshot, std::string_view id, const GroupState& group,
+                        std::int64_t lag_warning_ms) {
+  GroupBacklog backlog;
+  const ConnectorState* sink = sink_of(snapshot, id);
+  if (!is_expected_to_read(id, group) || (sink != nullptr && sink->is_buffering)) return backlog;
+  const std::int64_t limit_ms = allowed_lag_ms(&group, lag_warning_ms);
+  const bool is_running = !group.members.empty() && (sink == nullptr || !sink->is_halted);
+  for (const auto& [partition, offset] : group.offsets) {
+    // A record may have been old when it was written, as in a backfill or with event time.
+    const std::int64_t reached_ms = offset.progress.reached_ms;
+    const bool keeps_up = is_running && reached_ms >= 0 && snapshot.time_ms - reached_ms <= limit_ms;
+    if (offset.lag == 0 || keeps_up || snapshot.partition(partition) == nullptr) continue;
+    backlog.has_unknown_age |= offset.lag_ms < 0;
+    if (offset.lag_ms <= std::max(limit_ms, backlog.age_ms)) continue;
+    backlog.overdue = partition;
+    backlog.age_ms = offset.lag_ms;
+  }
+  return backlog;
+}
+
+// Whether the members should be reading `topic`. During a rebalance they have no assignment.
+bool is_subscribed(const GroupState& group, std::string_view topic) {
+  const auto is_idle = [](const GroupMemberState& member) { return member.partitions.empty(); };
+  const auto reads = [topic](const GroupMemberState& member) {
+    return std::ranges::count(member.partitions, topic, &TopicPartition::topic) > 0;
+  };
+  return std::ranges::all_of(group.members, is_idle) || std::ranges::any_of(group.members, reads);
+}
+
+bool is_blocked(const Snapshot& snapshot, const ConnectorState& connector, std::int64_t lag_warning_ms) {
+  return !connector.blocked_by.empty() &&
+         snapshot.time_ms - connector.blocked_since_ms >= std::min(lag_warning_ms, kConnectorPatienceMs);
+}
+
 class ProblemFinder {
  public:
-  ProblemFinder(const Snapshot& snapshot, const History& history, std::int64_t lag_warning_ms)
-      : snapshot_(&snapshot), history_(&history), lag_warning_ms_(lag_warning_ms) {}
+  ProblemFinder(const Snapshot& snapshot, std::int64_t lag_warning_ms)
+      : snapshot_(&snapshot), lag_warning_ms_(lag_warning_ms) {}
 
   [[nodiscard]] std::vector<Problem> run() && {
     is_unreachable_ = std::ranges::count(snapshot_->gaps, "cluster", &Gap::part) > 0;
@@ -51,8 +113,9 @@ class ProblemFinder {
     for (const TopicPartition& partition : snapshot_->hanging_transactions) {
       add("hanging_transactions", {}, true, partition.topic);
     }
-    for (const auto& [id, group] : snapshot_->groups) check_group(id, group);
     check_connectors();
+    for (const auto& [id, group] : snapshot_->groups) check_backlog(id, group);
+    for (const auto& [id, group] : snapshot_->groups) check_offsets(id, group);
     for (const ServerState& server : snapshot_->servers) check_server(server);
     for (const client::ListedClient& listed : snapshot_->listing.clients) check_client(listed);
     for (const protocol::FailureSeries& logins : snapshot_->listing.failed_logins)
@@ -174,8 +237,8 @@ class ProblemFinder {
   void check_tiering(const std::string& name, const TopicState& topic) {
     for (const auto& [index, status] : topic.remote) {
       if (!status.upload_problem.empty()) {
-        const bool is_blocked = std::ranges::count(snapshot_->hanging_transactions, TopicPartition{name, index}) > 0;
-        add("uploads_blocked", is_blocked ? "hanging_transactions" : remote_metadata_failure_, false, name,
+        const bool is_hanging = std::ranges::count(snapshot_->hanging_transactions, TopicPartition{name, index}) > 0;
+        add("uploads_blocked", is_hanging ? "hanging_transactions" : remote_metadata_failure_, false, name,
             status.upload_problem);
       } else if (!status.delete_problem.empty()) {
         add("deletions_blocked", {}, false, name, status.delete_problem);
@@ -184,43 +247,37 @@ class ProblemFinder {
     }
   }
 
-  [[nodiscard]] bool is_stuck(const GroupState& group, const TopicPartition& partition, const Stall& stall) const {
-    if (stall.since_ms < 0) return false;
-    // A record's timestamp alone proves nothing: it may have been old when it was written.
-    const bool is_old = find_or(group.offsets, partition).lag_ms > lag_warning_ms_;
-    return snapshot_->time_ms - stall.since_ms >= std::min(lag_warning_ms_, is_old ? kCommitPatienceMs : INT64_MAX);
+  void check_backlog(const std::string& id, const GroupState& group) {
+    const GroupBacklog backlog = backlog_of(*snapshot_, id, group, lag_warning_ms_);
+    if (!backlog.overdue) return;
+    const TopicPartition& partition = *backlog.overdue;
+    const GroupOffset& offset = group.offsets.at(partition);
+    std::string_view cause = commit_failure_;
+    if (const ConnectorState* sink = sink_of(*snapshot_, id); sink != nullptr && cause.empty()) {
+      const std::string name = id.substr(kSinkGroupPrefix.size());
+      cause = sink->is_halted ? add("paused_connectors", {}, false, name) : find_or(connector_causes_, name);
+    }
+    if (offset.committed >= snapshot_->partition(partition)->stable_offset &&
+        std::ranges::count(snapshot_->hanging_transactions, partition) > 0) {
+      cause = "hanging_transactions";
+    }
+    const bool is_read = !group.members.empty() && is_subscribed(group, partition.topic);
+    add(is_read ? "groups_behind" : "stopped_groups", cause, false, id,
+        fmt::format("{}: {}-{}: {}{}", id, partition.topic, partition.partition,
+                    absl::FormatDuration(absl::Seconds(backlog.age_ms / 1000)),
+                    offset.committed < 0 ? ", no committed offset" : ""));
   }
 
-  void check_group(const std::string& id, const GroupState& group) {
-    const ConnectorState* sink = sink_of(id);
-    const bool is_vouched_for = sink != nullptr && sink->is_following;  // it may hold records back by design
-    std::string_view cause = commit_failure_;
-    if (cause.empty() && sink != nullptr) cause = sink->has_failed ? "failed_connectors" : "blocked_connectors";
-    std::string_view root;
-    for (const auto& [partition, stall] : group.stalls) {
-      if (is_vouched_for || !is_stuck(group, partition, stall)) continue;
-      const PartitionState* state = snapshot_->partition(partition);
-      const bool is_blocked = state != nullptr && stall.offset >= state->stable_offset &&
-                              std::ranges::count(snapshot_->hanging_transactions, partition) > 0;
-      root = add("stuck_partitions", is_blocked ? "hanging_transactions" : cause, true, id,
-                 fmt::format("{}: {}-{}", id, partition.topic, partition.partition));
-    }
-    if (!root.empty()) stuck_groups_.insert(id);
-    if (!is_vouched_for && !group.members.empty() && group.lag_ms() > lag_warning_ms_ && history_->lag_trend(id) >= 0) {
-      add("groups_behind", root, false, id);
-    }
-    // A consumer that crashes on a record is mostly not a member. A sink has a verdict of its own.
-    if (sink == nullptr && group.had_members && group.members.empty() && group.lag_ms() > lag_warning_ms_) {
-      add("stopped_groups", commit_failure_, false, id);
-    }
+  void check_offsets(const std::string& id, const GroupState& group) {
+    if (!is_expected_to_read(id, group)) return;
     for (const auto& [partition, offset] : group.offsets) {
       constexpr std::int64_t kLateReportMs = 86'400'000;
       if (offset.late.count > 0 && offset.late.last_drop_ms > snapshot_->time_ms - kLateReportMs) {
         add("late_records_dropped", {}, false, id,
             fmt::format("{}: {}-{}: {} records", id, partition.topic, partition.partition, offset.late.count));
       }
-      if (offset.deleted_unread == 0) continue;
-      add("unread_records_deleted", {}, group.had_members, id,
+      if (offset.deleted_unread == 0 || !is_subscribed(group, partition.topic)) continue;
+      add("unread_records_deleted", {}, true, id,
           fmt::format("{}: {}-{}: {} offsets", id, partition.topic, partition.partition, offset.deleted_unread));
     }
     const auto is_beyond_end = [this](const auto& entry) {
@@ -230,32 +287,31 @@ class ProblemFinder {
     if (std::ranges::any_of(group.offsets, is_beyond_end)) add("offsets_beyond_end", {}, false, id);
   }
 
-  // The connector whose tasks are the members of `group`, if there is one.
-  [[nodiscard]] const ConnectorState* sink_of(std::string_view group) const {
-    if (!group.starts_with(kSinkGroupPrefix)) return nullptr;
-    const auto connector = snapshot_->connectors.find(group.substr(kSinkGroupPrefix.size()));
-    return connector != snapshot_->connectors.end() && connector->second.is_sink ? &connector->second : nullptr;
-  }
-
   void check_connectors() {
     if (const Gap* gap = find_by(snapshot_->gaps, &Gap::part, "connect"); gap != nullptr && !gap->is_denied()) {
       add("connect_unreachable", {}, false, "", gap->message);
     }
-    for (const auto& [name, connector] : snapshot_->connectors) {
-      const auto detail = [&name](std::string_view text) { return fmt::format("{}: {}", name, text); };
-      const bool is_blocked = !connector.blocked_by.empty() && snapshot_->time_ms - connector.blocked_since_ms >=
-                                                                   std::min(lag_warning_ms_, kConnectorPatienceMs);
-      if (connector.has_failed) {
-        add("failed_connectors", {}, true, name);
-      } else if (is_blocked) {
-        add("blocked_connectors", {}, true, name, detail(connector.blocked_by));
-      } else if (connector.is_sink && stuck_groups_.contains(std::string(kSinkGroupPrefix) + name)) {
-        add("blocked_connectors", commit_failure_, true, name, detail("its consumer group does not advance"));
-      } else if (!connector.warning.empty()) {
-        add("connector_warnings", {}, false, name, detail(connector.warning));
-      } else if (connector.lag_ms > lag_warning_ms_) {
-        add("connectors_behind", {}, false, name);
-      }
+    for (const auto& [name, connector] : snapshot_->connectors) check_connector(name, connector);
+  }
+
+  void check_connector(const std::string& name, const ConnectorState& connector) {
+    const auto detail = [&name](std::string_view text) { return fmt::format("{}: {}", name, text); };
+    const auto is_recent = [this](std::int64_t time_ms) {
+      return time_ms >= 0 && snapshot_->time_ms - time_ms <= std::min(lag_warning_ms_, kRecentErrorMs);
+    };
+    const GroupState* group = find_or_null(snapshot_->groups, std::string(kSinkGroupPrefix) + name);
+    const bool is_judged_by_group = connector.is_sink && !connector.is_buffering && group != nullptr;
+    if (is_recent(connector.last_skip_ms)) add("dead_letters", {}, false, name);
+    if (connector.has_failed) {
+      connector_causes_[name] = add("failed_connectors", {}, true, name);
+    } else if (is_blocked(*snapshot_, connector, lag_warning_ms_)) {
+      connector_causes_[name] = add("blocked_connectors", {}, true, name, detail(connector.blocked_by));
+    } else if (is_recent(connector.last_failure_ms)) {
+      connector_causes_[name] = add("restarted_connectors", {}, false, name);
+    } else if (!connector.warning.empty()) {
+      add("connector_warnings", {}, false, name, detail(connector.warning));
+    } else if (!is_judged_by_group && connector.lag_ms > allowed_lag_ms(group, lag_warning_ms_)) {
+      add("connectors_behind", {}, false, name);
     }
   }
 
@@ -287,117 +343,59 @@ class ProblemFinder {
   }
 
   const Snapshot* snapshot_;
-  const History* history_;
   std::int64_t lag_warning_ms_;
   bool is_unreachable_ = false;
   std::map<std::int32_t, std::string_view> node_causes_;  // root causes
   std::string_view commit_failure_;                       // why __consumer_offsets rejects writes, if it does
   std::string_view remote_metadata_failure_;              // the same for kRemoteMetadataTopic
-  std::set<std::string> stuck_groups_;
+  std::map<std::string, std::string_view> connector_causes_;
   std::vector<Problem> problems_;
 };
 
-// The partitions that the members should be reading. Offsets of a topic that they no longer subscribe to never move.
-std::set<TopicPartition> subscribed_partitions(const GroupState& group) {
-  std::set<TopicPartition> partitions;
-  std::set<std::string_view> topics;
-  for (const GroupMemberState& member : group.members) {
-    partitions.insert(member.partitions.begin(), member.partitions.end());
-    for (const TopicPartition& partition : member.partitions) topics.insert(partition.topic);
-  }
-  for (const auto& [partition, offset] : group.offsets) {
-    if (topics.empty() || topics.contains(partition.topic)) partitions.insert(partition);  // none during a rebalance
-  }
-  return partitions;
-}
-
-void track_group(const Snapshot& snapshot, const std::map<TopicPartition, Stall>& earlier, GroupState& group) {
-  // A group without any offset may keep them outside Kafka.
-  if (group.members.empty() || group.offsets.empty()) return;
-  for (const TopicPartition& partition : subscribed_partitions(group)) {
-    const PartitionState* state = snapshot.partition(partition);
-    if (state == nullptr) continue;
-    const auto before = earlier.find(partition);
-    const auto offset = group.offsets.find(partition);
-    const bool is_committed = offset != group.offsets.end();
-    Stall stall{is_committed ? offset->second.committed : state->end_offset, is_committed};
-    if (before != earlier.end() && before->second.is_committed == is_committed &&
-        (!is_committed || before->second.offset == stall.offset)) {
-      stall = before->second;
-    }
-    if (is_committed ? offset->second.lag == 0 : stall.offset < 0) continue;
-    const bool has_backlog = is_committed ? offset->second.lag > 0 : state->end_offset > stall.offset;
-    if (has_backlog && stall.since_ms < 0) stall.since_ms = snapshot.time_ms;
-    group.stalls.emplace(partition, stall);
-  }
+// Keeps one end offset until the group has reached it. An idle partition is no evidence that the group reads.
+ReadProgress next_progress(ReadProgress progress, const GroupOffset& offset, std::int64_t end_offset,
+                           std::int64_t time_ms) {
+  if (progress.seen_ms >= 0 && (offset.lag == 0 || offset.committed >= progress.end_offset))
+    progress.reached_ms = std::exchange(progress.seen_ms, kUnknown);
+  if (progress.seen_ms >= 0 || end_offset < 0 || end_offset == progress.end_offset) return progress;
+  if (progress.end_offset >= 0 || offset.lag != 0) progress.seen_ms = time_ms;
+  progress.end_offset = end_offset;
+  return progress;
 }
 
 // Commits are compared with the log starts of the snapshot before, because an application may commit and then delete
 // its records while a snapshot is taken.
 void track_offsets(const Snapshot& before, const Snapshot& snapshot, const std::string& id, GroupState& group) {
   const GroupState* earlier = find_or_null(before.groups, id);
-  for (const TopicPartition& partition : subscribed_partitions(group)) {
-    GroupOffset* offset = find_or_null(group.offsets, partition);
+  for (auto& [partition, offset] : group.offsets) {
     const PartitionState* state = snapshot.partition(partition);
-    if (offset == nullptr || state == nullptr) continue;
+    if (state == nullptr) continue;
     const GroupOffset last = earlier == nullptr ? GroupOffset() : find_or(earlier->offsets, partition);
-    offset->has_advanced = last.has_advanced || (last.committed >= 0 && last.committed != offset->committed);
-    if (last.committed == offset->committed) offset->read_up_to = last.read_up_to;
-    const std::int64_t position = std::max(offset->committed, offset->read_up_to);
-    if (position >= state->start_offset && offset->lag >= 0 && group.type != "share")
-      offset->read_up_to = std::max(position, state->end_offset - offset->lag);
+    const bool is_rewound = offset.committed < last.committed;
+    offset.progress =
+        next_progress(is_rewound ? ReadProgress() : last.progress, offset, state->end_offset, snapshot.time_ms);
+    if (offset.committed < 0) continue;
+    if (last.committed == offset.committed) offset.read_up_to = last.read_up_to;
+    const std::int64_t position = std::max(offset.committed, offset.read_up_to);
+    if (position >= state->start_offset && offset.lag >= 0 && group.type != "share")
+      offset.read_up_to = std::max(position, state->end_offset - offset.lag);
     const PartitionState* old_state = before.partition(partition);
     if (old_state == nullptr) continue;
     const std::int64_t start = std::max<std::int64_t>(std::min(old_state->start_offset, state->start_offset), 0);
     // A single offset that was never sampled is most likely the marker of the last transaction.
-    if (start - position > (offset->read_up_to < 0 ? 1 : 0)) offset->deleted_unread = start - position;
+    if (start - position > (offset.read_up_to < 0 ? 1 : 0)) offset.deleted_unread = start - position;
   }
-}
-
-// The groups whose consumers the brokers have seen during the last day, which includes the time before the first
-// snapshot. A tool that only resets offsets reads nothing, and a person who reads with a tool is not an application.
-std::set<std::string_view> groups_with_recent_consumers(const Snapshot& snapshot) {
-  std::set<std::string_view> ids;
-  for (const client::ListedClient& listed : snapshot.listing.clients) {
-    const auto& uses = listed.usage.resources;
-    if (listed.usage.identity.client_id.starts_with("console-") ||
-        find_by(uses, &protocol::ResourceUsage::kind, protocol::UsageKind::kRead) == nullptr)
-      continue;
-    for (const protocol::ResourceUsage& use : uses) {
-      if (use.kind == protocol::UsageKind::kGroup) ids.insert(use.name);
-    }
-  }
-  return ids;
-}
-
-// A group is not listed while its coordinator is down or moving, which must not erase the fact that it had members.
-void remember_missing_groups(const Snapshot& before, Snapshot& snapshot) {
-  constexpr std::int64_t kCoordinatorMoveMs = 60'000;
-  constexpr std::int64_t kMaxOutageMs = 86'400'000;
-  const auto lists_all = [](const Snapshot& one) {
-    return one.is_complete("groups") && one.live_brokers().size() == one.brokers.size();
-  };
-  const std::int64_t memory_ms = lists_all(before) && lists_all(snapshot) ? kCoordinatorMoveMs : kMaxOutageMs;
-  for (const auto& [id, listed_ms] : before.missing_groups) {
-    if (!snapshot.groups.contains(id) && snapshot.time_ms - listed_ms <= memory_ms)
-      snapshot.missing_groups[id] = listed_ms;
-  }
-  for (const auto& [id, group] : before.groups) {
-    if (group.had_members && !snapshot.groups.contains(id)) snapshot.missing_groups[id] = before.time_ms;
-  }
-}
-
-// A sink has a verdict of its own.
-bool is_sink_group(const Snapshot& snapshot, std::string_view id) {
-  return id.starts_with(kSinkGroupPrefix) && snapshot.connectors.contains(id.substr(kSinkGroupPrefix.size()));
 }
 
 // Whether the members own records and have never committed: they are stuck, or keep their offsets outside Kafka.
 bool has_unknown_progress(const Snapshot& snapshot, std::string_view id, const GroupState& group) {
-  if (is_sink_group(snapshot, id) || group.is_hidden || !group.offsets.empty()) return false;
-  return std::ranges::any_of(subscribed_partitions(group), [&snapshot](const TopicPartition& partition) {
+  if (group.is_hidden || !group.offsets.empty() || !is_expected_to_read(id, group)) return false;
+  const auto has_records = [&snapshot](const TopicPartition& partition) {
     const PartitionState* state = snapshot.partition(partition);
     return state != nullptr && state->end_offset > state->start_offset;
+  };
+  return std::ranges::any_of(group.members, [&](const GroupMemberState& member) {
+    return std::ranges::any_of(member.partitions, has_records);
   });
 }
 
@@ -441,29 +439,8 @@ std::vector<std::string> find_awaited_topics(const Snapshot& snapshot) {
 
 }  // namespace
 
-std::vector<Problem> find_problems(const Snapshot& snapshot, const History& history, std::int64_t lag_warning_ms) {
-  return ProblemFinder(snapshot, history, lag_warning_ms).run();
-}
-
-std::vector<std::string> find_suspects(const Snapshot& snapshot, std::int64_t lag_warning_ms) {
-  std::vector<std::string> names;
-  for (const auto& [id, group] : snapshot.groups) {
-    for (const auto& [partition, stall] : group.stalls) {
-      const GroupOffset offset = find_or(group.offsets, partition);
-      if (stall.since_ms < 0 || offset.has_advanced || offset.lag_ms <= lag_warning_ms ||
-          snapshot.time_ms - stall.since_ms >= std::min(lag_warning_ms, kCommitPatienceMs) ||
-          is_sink_group(snapshot, id))
-        continue;
-      names.push_back(id);
-      break;
-    }
-  }
-  for (const auto& [name, connector] : snapshot.connectors) {
-    const bool is_reported =
-        snapshot.time_ms - connector.blocked_since_ms >= std::min(lag_warning_ms, kConnectorPatienceMs);
-    if (!connector.blocked_by.empty() && !connector.has_failed && !is_reported) names.push_back(name);
-  }
-  return names;
+std::vector<Problem> find_problems(const Snapshot& snapshot, std::int64_t lag_warning_ms) {
+  return ProblemFinder(snapshot, lag_warning_ms).run();
 }
 
 std::vector<std::string> find_missing_topics(const Snapshot& snapshot) {
@@ -480,31 +457,35 @@ std::vector<std::string> find_missing_topics(const Snapshot& snapshot) {
   return names;
 }
 
-void track_progress(const Snapshot* previous, Snapshot& snapshot) {
+void track_progress(const Snapshot* previous, std::int64_t lag_warning_ms, Snapshot& snapshot) {
   const Snapshot empty;
   const Snapshot& before = previous == nullptr ? empty : *previous;
-  const std::map<TopicPartition, Stall> no_stalls;
-  const std::set<std::string_view> recently_used = groups_with_recent_consumers(snapshot);
-  std::vector<std::string> unknown;
+  std::vector<std::string> without_offsets;
+  std::vector<std::string> without_age;
+  bool may_need_mark = false;
   for (auto& [id, group] : snapshot.groups) {
-    if (has_unknown_progress(snapshot, id, group)) unknown.push_back(id);
-    const auto earlier = before.groups.find(id);
-    group.had_members = !group.members.empty() || before.missing_groups.contains(id) || recently_used.contains(id) ||
-                        (earlier != before.groups.end() && earlier->second.had_members);
-    track_group(snapshot, earlier == before.groups.end() ? no_stalls : earlier->second.stalls, group);
     track_offsets(before, snapshot, id, group);
+    const GroupBacklog backlog = backlog_of(snapshot, id, group, lag_warning_ms);
+    if (has_unknown_progress(snapshot, id, group)) without_offsets.push_back(id);
+    if (backlog.has_unknown_age && !backlog.overdue) without_age.push_back(id);
+    may_need_mark |= backlog.has_unknown_age || backlog.overdue;
   }
-  remember_missing_groups(before, snapshot);
-  snapshot.add_named_gap("group_progress", std::move(unknown));
-  snapshot.add_named_gap("upload_progress", topics_with_unknown_uploads(snapshot));
-  snapshot.add_named_gap("awaited_topics", find_awaited_topics(snapshot));
+  // Marks only relax the verdict, so a good one does not depend on them.
+  if (!may_need_mark) std::erase_if(snapshot.gaps, [](const Gap& gap) { return gap.part == "group_marks"; });
+  std::vector<std::string> waiting;
   for (auto& [name, connector] : snapshot.connectors) {
     if (connector.blocked_by.empty()) continue;
     connector.blocked_since_ms = connector.is_stall_proven ? 0 : snapshot.time_ms;
-    const auto earlier = before.connectors.find(name);
-    if (earlier == before.connectors.end() || earlier->second.blocked_by.empty()) continue;
-    connector.blocked_since_ms = std::min(connector.blocked_since_ms, earlier->second.blocked_since_ms);
+    if (const ConnectorState* last = find_or_null(before.connectors, name);
+        last != nullptr && !last->blocked_by.empty())
+      connector.blocked_since_ms = std::min(connector.blocked_since_ms, last->blocked_since_ms);
+    if (!connector.has_failed && !is_blocked(snapshot, connector, lag_warning_ms)) waiting.push_back(name);
   }
+  snapshot.add_named_gap("group_progress", std::move(without_offsets));
+  snapshot.add_named_gap("group_lag", std::move(without_age));
+  snapshot.add_named_gap("connector_wait", std::move(waiting));
+  snapshot.add_named_gap("upload_progress", topics_with_unknown_uploads(snapshot));
+  snapshot.add_named_gap("awaited_topics", find_awaited_topics(snapshot));
 }
 
 }  // namespace dohle::console

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include "monitor/history.h"
 #include "monitor/snapshot.h"
 
 namespace dohle::console {
@@ -21,20 +20,16 @@ struct Problem {
   std::vector<std::string> details;  // the first few partitions or messages
 };
 
-// One entry for each kind and cause; the critical ones first. A group is behind when it has members, and its lag is
-// older than `lag_warning_ms` and is not shrinking.
-[[nodiscard]] std::vector<Problem> find_problems(const Snapshot& snapshot, const History& history,
-                                                 std::int64_t lag_warning_ms);
-
-// The groups and connectors that will be reported as stuck or blocked unless they advance soon.
-[[nodiscard]] std::vector<std::string> find_suspects(const Snapshot& snapshot, std::int64_t lag_warning_ms);
+// One entry for each kind and cause; the critical ones first. A group or sink is behind when the oldest record that it
+// has not processed is older than `lag_warning_ms`, or than its mark allows.
+[[nodiscard]] std::vector<Problem> find_problems(const Snapshot& snapshot, std::int64_t lag_warning_ms);
 
 // The topics that do not exist but that clients keep looking up, the most recent first. They are not problems, because
 // many libraries do that for a deleted topic until the application restarts.
 [[nodiscard]] std::vector<std::string> find_missing_topics(const Snapshot& snapshot);
 
-// Sets since when each group and connector of `snapshot` has made no progress, and adds gaps for the groups and
-// uploads whose progress is unknown, and for the missing topics that clients seem to wait for. `previous` may be null.
-void track_progress(const Snapshot* previous, Snapshot& snapshot);
+// Compares the groups and connectors of `snapshot` with `previous`, which may be null. Adds gaps for the groups,
+// connectors and uploads whose progress is unknown, and for the missing topics that clients seem to wait for.
+void track_progress(const Snapshot* previous, std::int64_t lag_warning_ms, Snapshot& snapshot);
 
 }  // namespace dohle::console

@@ -1,11 +1,13 @@
 #include "monitor/problems.h"
 
+#include <functional>
 #include <random>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "monitor/connector_status.h"
+#include "monitor/mark_topic.h"
 
 namespace dohle::console {
 namespace {
@@ -40,7 +42,7 @@ void drop_from_isrs(Snapshot& snapshot, int node) {
 // "kind<cause:names"
 std::vector<std::string> reported(const Snapshot& snapshot) {
   std::vector<std::string> out;
-  for (const Problem& problem : find_problems(snapshot, History(), kWarningMs)) {
+  for (const Problem& problem : find_problems(snapshot, kWarningMs)) {
     std::string text = std::string(problem.kind) + (problem.cause.empty() ? "" : "<") + std::string(problem.cause);
     for (const std::string& name : problem.names) text += ":" + name;
     out.push_back(text);
@@ -58,7 +60,7 @@ TEST(DeletedRecords, AreReportedOnlyIfTheGroupHasNotReadThem) {
       Snapshot snapshot = three_nodes();
       snapshot.partition("strict", 0)->start_offset = start;
       snapshot.groups["g"] = {.members = {{.id = "m"}}, .offsets = {{{"strict", 0}, {committed, lag}}}};
-      track_progress(&previous, snapshot);
+      track_progress(&previous, kWarningMs, snapshot);
       previous = snapshot;
     }
     return reported(previous) == std::vector<std::string>{"unread_records_deleted:g"};
@@ -77,7 +79,7 @@ TEST(TieringProblems, BlockedUploadsAreOneProblemWithItsCause) {
   snapshot.topics["loose"].remote = {{0, blocked}, {1, blocked}};
   snapshot.topics["strict"].remote = {{0, blocked}};
   EXPECT_THAT(reported(snapshot), ElementsAre("uploads_blocked:loose:strict"));
-  EXPECT_THAT(find_problems(snapshot, History(), kWarningMs).front().details, ElementsAre("access denied"));
+  EXPECT_THAT(find_problems(snapshot, kWarningMs).front().details, ElementsAre("access denied"));
   EXPECT_EQ(summarize_tiering(snapshot).upload_lag_bytes, 150);
 
   snapshot.topics["strict"].remote = {{0, {100, 0, "", "an object is missing"}}};
@@ -100,7 +102,7 @@ TEST(TieringProblems, SizesAndUploadsAreUnknownWithoutReports) {
   snapshot.topics["single"].retention = Retention{.is_tiered = true};
   snapshot.topics["loose"].remote = {{0, {100, 0}}};
   snapshot.topics["strict"].remote = {{0, {100, 0}}};
-  track_progress(nullptr, snapshot);
+  track_progress(nullptr, kWarningMs, snapshot);
   ASSERT_EQ(snapshot.gaps.size(), 1U);
   EXPECT_EQ(snapshot.gaps.front().message, "loose, single");
   EXPECT_EQ(summarize(snapshot.topics["strict"]).remote_bytes, 100);
@@ -115,7 +117,7 @@ Snapshot observed(int samples, const std::function<void(Snapshot&, int)>& change
     Snapshot snapshot = three_nodes();
     snapshot.time_ms += std::int64_t{sample} * 15'000;
     change(snapshot, sample);
-    track_progress(&last, snapshot);
+    track_progress(&last, kWarningMs, snapshot);
     last = std::move(snapshot);
   }
   return last;
@@ -183,34 +185,50 @@ TEST(ProblemsTest, FullDiskAndSilenceAreReportedWithoutHealthReports) {
                                               "disk_almost_full<node_unhealthy:1"));
 }
 
-TEST(ProblemsTest, OneStuckPartitionIsReportedWhileTheGroupCatchesUp) {
-  const auto with_second = [](std::optional<GroupOffset> second) {
-    return [second](Snapshot& snapshot, int sample) {
-      GroupState& group = reader_of_loose(snapshot);
-      group.offsets[{"loose", 0}] = {sample, 100'000 - (sample * 1000), 1000};
-      group.offsets[{"strict", 0}] = {0, 100};  // no longer subscribed
-      if (second) group.offsets[{"loose", 1}] = *second;
-      snapshot.partition("loose", 1)->end_offset += sample;
-    };
-  };
-  EXPECT_THAT(reported(observed(20, with_second(GroupOffset{7, 93}))), IsEmpty());
-  EXPECT_THAT(reported(observed(21, with_second(GroupOffset{7, 93}))), ElementsAre("stuck_partitions:g"));
-  EXPECT_THAT(reported(observed(5, with_second(GroupOffset{7, 93, 400'000}))),
-              ElementsAre("stuck_partitions:g", "groups_behind<stuck_partitions:g"));
-  EXPECT_THAT(reported(observed(22, with_second(std::nullopt))), ElementsAre("stuck_partitions:g"));
-  EXPECT_THAT(reported(observed(40, with_second(GroupOffset{100, 0, 0}))), IsEmpty());
-}
-
-TEST(ProblemsTest, GroupThatLostItsMembersIsReportedOnceRecordsWait) {
-  const auto with = [](bool had_members, std::int64_t lag_ms) {
-    return reported(observed(3, [=](Snapshot& snapshot, int sample) {
-      if (had_members && sample == 0) reader_of_loose(snapshot);
-      snapshot.groups["g"].offsets[{"loose", 0}] = {7, 93, lag_ms};
+TEST(ProblemsTest, OneSampleShowsAGroupThatIsBehind) {
+  const auto with = [](const std::string& id, const std::function<void(GroupState&)>& change) {
+    return reported(observed(1, [&](Snapshot& snapshot, int) {
+      GroupState& group = reader_of_loose(snapshot, id);
+      group.offsets = {{{"loose", 0}, {99, 1, 1000}}, {{"loose", 1}, {7, 93, kWarningMs + 1}}};
+      change(group);
     }));
   };
-  EXPECT_THAT(with(true, kWarningMs + 1), ElementsAre("stopped_groups:g"));
-  EXPECT_THAT(with(true, kWarningMs), IsEmpty());
-  EXPECT_THAT(with(false, kWarningMs + 1), IsEmpty());
+  const auto stop = [](GroupState& group) { group.members.clear(); };
+  EXPECT_THAT(with("g", [](GroupState&) {}), ElementsAre("groups_behind:g"));
+  EXPECT_THAT(with("g", stop), ElementsAre("stopped_groups:g"));
+  EXPECT_THAT(with("g", [](GroupState& group) { group.members[0].partitions = {{"strict", 0}}; }),
+              ElementsAre("stopped_groups:g"));
+  EXPECT_THAT(with("g", [](GroupState& group) { group.offsets[{"loose", 1}].lag_ms = kWarningMs; }), IsEmpty());
+  EXPECT_THAT(with("console-consumer-17", stop), IsEmpty());
+  EXPECT_THAT(with("g", [](GroupState& group) { group.mark = {.max_lag_ms = kWarningMs + 1}; }), IsEmpty());
+  EXPECT_THAT(with("g", [](GroupState& group) { group.mark = {.max_lag_ms = kWarningMs}; }),
+              ElementsAre("groups_behind:g"));
+}
+
+// 100 records arrive with each sample.
+TEST(ProblemsTest, TimestampsDoNotMatterWhileAGroupKeepsUp) {
+  const auto after = [](int samples, std::int64_t lag_ms, const std::function<int(int)>& committed) {
+    const Snapshot last = observed(samples, [&](Snapshot& snapshot, int sample) {
+      const std::int64_t end = snapshot.partition("loose", 0)->end_offset = std::int64_t{100} * (sample + 1);
+      reader_of_loose(snapshot).offsets[{"loose", 0}] = {committed(sample), end - committed(sample), lag_ms};
+    });
+    if (!reported(last).empty()) return std::string("behind");
+    return std::string(last.is_complete("group_lag") ? "well" : "unknown");
+  };
+  for (const auto& [lag_ms, in_doubt] : {std::pair{10 * kWarningMs, "behind"}, std::pair{kUnknown, "unknown"}}) {
+    EXPECT_EQ(after(1, lag_ms, [](int sample) { return 100 * sample; }), in_doubt);
+    EXPECT_EQ(after(2, lag_ms, [](int sample) { return 100 * sample; }), "well");
+    EXPECT_EQ(after(50, lag_ms, [](int sample) { return 100 * sample; }), "well");
+    EXPECT_EQ(after(50, lag_ms, [](int sample) { return 100 * std::min(sample, 20); }), in_doubt) << "it is stuck";
+    EXPECT_EQ(after(50, lag_ms, [](int sample) { return 50 * sample; }), in_doubt) << "it is too slow";
+    EXPECT_EQ(after(50, lag_ms, [](int sample) { return 100 * (sample % 49); }), in_doubt) << "it was reset";
+  }
+}
+
+TEST(GroupMarks, AreIgnoredUnlessTheirVersionIsKnown) {
+  EXPECT_EQ(parse_group_mark(R"({"version": 1, "mark": "batch", "max_lag_ms": 7})").value().max_lag_ms, 7);
+  for (const char* value : {"", "[", R"({"version": 2, "mark": "retired"})", R"({"version": 1, "mark": "other"})"})
+    EXPECT_FALSE(parse_group_mark(value)) << value;
 }
 
 TEST(ProblemsTest, LateRecordsOfStreamsAreReportedForADay) {
@@ -224,22 +242,6 @@ TEST(ProblemsTest, LateRecordsOfStreamsAreReportedForADay) {
   EXPECT_THAT(dropped_ago(90'000'000), IsEmpty());
 }
 
-TEST(ProblemsTest, StoppedGroupIsStillReportedAfterItsCoordinatorWasAway) {
-  const auto after_absence = [](int samples, bool is_broker_down) {
-    return reported(observed(samples + 2, [=](Snapshot& snapshot, int sample) {
-      if (sample == 0) reader_of_loose(snapshot);
-      if (sample == 0 || sample > samples) {
-        snapshot.groups["g"].offsets[{"loose", 0}] = {7, 93, kWarningMs + 1};
-      } else {
-        snapshot.brokers[3].is_alive = !is_broker_down;
-      }
-    }));
-  };
-  EXPECT_THAT(after_absence(100, true), ElementsAre("stopped_groups:g"));
-  EXPECT_THAT(after_absence(2, false), ElementsAre("stopped_groups:g"));
-  EXPECT_THAT(after_absence(100, false), IsEmpty());  // it was deleted
-}
-
 TEST(ProblemsTest, ConnectorIsBlockedWhenAnObstacleLasts) {
   const auto after = [](int samples, const std::string& task) {
     return observed(samples, [&](Snapshot& snapshot, int) { set_task(snapshot, task); });
@@ -247,6 +249,7 @@ TEST(ProblemsTest, ConnectorIsBlockedWhenAnObstacleLasts) {
   for (const char* task : {R"({"state": "RUNNING", "progress": {"waits_for": "registry"}})",
                            R"({"state": "UNASSIGNED"})", R"({"state": "RESTARTING"})"}) {
     EXPECT_THAT(reported(after(2, task)), IsEmpty()) << task;
+    EXPECT_FALSE(after(2, task).is_complete("connector_wait")) << task;
     EXPECT_THAT(reported(after(3, task)), ElementsAre("blocked_connectors:c")) << task;
   }
   EXPECT_THAT(reported(after(1, R"({"state": "RUNNING", "progress": {"health": "STALLED"}})")),
@@ -257,16 +260,31 @@ TEST(ProblemsTest, ConnectorIsBlockedWhenAnObstacleLasts) {
   }
 }
 
-TEST(ProblemsTest, SinkIsJudgedByItsGroupUnlessItsWorkerVouchesForIt) {
-  const auto with = [](const std::string& task) {
-    return reported(observed(21, [&](Snapshot& snapshot, int) {
-      reader_of_loose(snapshot, "connect-c").offsets[{"loose", 0}] = {7, 93};
-      set_task(snapshot, task, "sink");
+TEST(ProblemsTest, SinkIsJudgedByItsGroupUnlessItBuffers) {
+  const auto with = [](const std::string& progress) {
+    return reported(observed(1, [&](Snapshot& snapshot, int) {
+      reader_of_loose(snapshot, "connect-c").offsets[{"loose", 0}] = {7, 93, kWarningMs + 1};
+      set_task(snapshot, R"({"state": "RUNNING", "progress": {)" + progress + "}}", "sink");
     }));
   };
-  EXPECT_THAT(with(R"({"state": "RUNNING"})"),
-              ElementsAre("blocked_connectors:c", "stuck_partitions<blocked_connectors:connect-c"));
-  EXPECT_THAT(with(R"({"state": "RUNNING", "progress": {"health": "HEALTHY", "buffered": 93}})"), IsEmpty());
+  EXPECT_THAT(with(""), ElementsAre("groups_behind:connect-c"));
+  EXPECT_THAT(with(R"("health": "HEALTHY")"), ElementsAre("groups_behind:connect-c"));
+  EXPECT_THAT(with(R"("health": "STALLED", "buffered": 93)"),
+              ElementsAre("blocked_connectors:c", "groups_behind<blocked_connectors:connect-c"));
+  EXPECT_THAT(with(R"("health": "HEALTHY", "buffered": 93)"), IsEmpty());
+  EXPECT_THAT(with(R"("health": "HEALTHY", "buffered": 9, "lag_ms": 400000)"), ElementsAre("connectors_behind:c"));
+}
+
+TEST(ProblemsTest, FailuresAndSkippedRecordsAreReportedForFiveMinutes) {
+  const auto after = [](int samples, const std::string& task) {
+    return reported(observed(samples, [&](Snapshot& snapshot, int) { set_task(snapshot, task); }));
+  };
+  const std::string recovered =
+      R"({"state": "RUNNING", "progress": {"health": "HEALTHY", "last_failure_ms": 1000000, "last_error_ms": 1000000}})";
+  EXPECT_THAT(after(21, recovered), ElementsAre("dead_letters:c", "restarted_connectors:c"));
+  EXPECT_THAT(after(22, recovered), IsEmpty());
+  EXPECT_THAT(after(1, R"({"state": "RESTARTING", "progress": {"health": "FAILING"}})"),
+              ElementsAre("failed_connectors:c"));
 }
 
 // The page shows a symptom only under its cause.
@@ -288,7 +306,7 @@ TEST(ProblemsTest, EveryCauseIsListedAndHasNoCause) {
       reader_of_loose(snapshot, "connect-c").offsets[{"loose", 0}] = {100, 5, 400'000};
       set_task(snapshot, happens() ? R"({"state": "FAILED"})" : R"({"state": "RUNNING"})", "sink");
     });
-    const auto problems = find_problems(last, History(), kWarningMs);
+    const auto problems = find_problems(last, kWarningMs);
     for (const Problem& symptom : problems) {
       const auto is_root = [&](const Problem& one) { return one.kind == symptom.cause && one.cause.empty(); };
       ASSERT_TRUE(symptom.cause.empty() || std::ranges::any_of(problems, is_root))

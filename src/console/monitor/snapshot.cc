@@ -38,6 +38,15 @@ std::int64_t PartitionState::bytes_on(std::int32_t broker) const {
   return at < replica_bytes.size() ? replica_bytes[at] : kUnknown;
 }
 
+std::set<std::string> GroupState::topics() const {
+  std::set<std::string> names;
+  for (const auto& [partition, offset] : offsets) names.insert(partition.topic);
+  for (const GroupMemberState& member : members) {
+    for (const TopicPartition& partition : member.partitions) names.insert(partition.topic);
+  }
+  return names;
+}
+
 std::int64_t GroupState::lag() const {
   if (has_hidden_offsets) return kUnknown;
   std::int64_t sum = kUnknown;
@@ -64,6 +73,16 @@ const PartitionState* Snapshot::partition(const TopicPartition& id) const { retu
 
 PartitionState* Snapshot::partition(std::string_view topic, std::int32_t index) {
   return const_cast<PartitionState*>(std::as_const(*this).partition(topic, index));
+}
+
+client::Answer<GroupState> find_group(const Snapshot& snapshot, const std::string& id) {
+  if (const auto found = snapshot.groups.find(id); found != snapshot.groups.end()) return found->second;
+  const auto is_outage = [](const Gap& gap) { return gap.part == "groups" && !gap.is_denied(); };
+  if (const auto gap = std::ranges::find_if(snapshot.gaps, is_outage); gap != snapshot.gaps.end()) {
+    return client::failure(protocol::ErrorCode::kCoordinatorNotAvailable,
+                           fmt::format("Broker {} did not list its groups: {}", gap->broker, gap->message));
+  }
+  return client::failure(protocol::ErrorCode::kGroupIdNotFound, "There is no such group, or you may not describe it.");
 }
 
 bool includes(std::int32_t operations, AclOperation operation) {
@@ -190,7 +209,6 @@ Snapshot visible_snapshot(Snapshot snapshot, const security::Rights& rights) {
   for (auto& [id, group] : snapshot.groups) {
     group.has_hidden_offsets =
         std::erase_if(group.offsets, [&](const auto& entry) { return is_hidden(entry.first); }) > 0;
-    std::erase_if(group.stalls, [&](const auto& entry) { return is_hidden(entry.first); });
     for (GroupMemberState& member : group.members) std::erase_if(member.partitions, is_hidden);
   }
   for (Gap& gap : std::exchange(snapshot.gaps, {})) {
@@ -198,9 +216,9 @@ Snapshot visible_snapshot(Snapshot snapshot, const security::Rights& rights) {
       snapshot.gaps.push_back(std::move(gap));
       continue;
     }
-    const std::string_view type = gap.part == "group_progress"       ? security::kGroupType
-                                  : gap.part == "connector_progress" ? security::kConnectorType
-                                                                     : security::kTopicType;
+    const std::string_view type = gap.part.starts_with("group_")       ? security::kGroupType
+                                  : gap.part.starts_with("connector_") ? security::kConnectorType
+                                                                       : security::kTopicType;
     std::erase_if(gap.names, [&](const std::string& name) { return !rights.may_see(type, name); });
     snapshot.add_named_gap(gap.part, std::move(gap.names));
   }

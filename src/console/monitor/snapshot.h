@@ -130,22 +130,38 @@ struct GroupMemberState {
   std::vector<std::string> standby_tasks;
 };
 
+// Evidence that a group keeps up with a partition, whatever the timestamps of its records are.
+struct ReadProgress {
+  std::int64_t end_offset = kUnknown;  // of an earlier snapshot
+  std::int64_t seen_ms = kUnknown;     // the time of that snapshot, until the group reaches `end_offset`
+  std::int64_t reached_ms = kUnknown;  // the group has processed every record that was written before this time
+};
+
 struct GroupOffset {
-  std::int64_t committed = kUnknown;
+  std::int64_t committed = kUnknown;  // without one, the lag counts from the start of the log
   std::int64_t lag = kUnknown;
-  std::int64_t lag_ms = kUnknown;  // the age of the first unread record
+  std::int64_t lag_ms = kUnknown;  // the age of the first unread record, by its timestamp
   // The group is known to have read all records below this offset, which may be above `committed` after a marker.
   std::int64_t read_up_to = kUnknown;
   std::int64_t deleted_unread = 0;  // the offsets from there to the start of the log
-  bool has_advanced = false;        // in this snapshot or an earlier one
-  StreamsLateRecords late = {};     // of the Streams task that reads the partition
+  ReadProgress progress = {};
+  StreamsLateRecords late = {};  // of the Streams task that reads the partition
 };
 
-// A position of a group in a partition that has not moved.
-struct Stall {
-  std::int64_t offset = kUnknown;  // the committed one, or else the end offset when the partition was first seen
-  bool is_committed = false;
-  std::int64_t since_ms = kUnknown;  // since when records have been waiting; kUnknown if none are
+// See console/group_marks.h.
+struct GroupMark {
+  bool is_retired = false;                              // otherwise it is a batch group
+  std::int64_t max_lag_ms = 0;                          // of a batch group
+  std::map<TopicPartition, std::int64_t> offsets = {};  // of a retired group, when it was marked
+
+  [[nodiscard]] std::string_view name() const { return is_retired ? "retired" : "batch"; }
+};
+
+// The contents of the topic with the marks.
+struct GroupMarks {
+  Uuid topic_id;
+  std::int64_t next_offset = 0;
+  std::map<std::string, GroupMark, std::less<>> by_group;
 };
 
 struct GroupState {
@@ -156,14 +172,15 @@ struct GroupState {
   std::string assignor;
   std::vector<GroupMemberState> members;
   std::map<TopicPartition, GroupOffset> offsets;
-  std::map<TopicPartition, Stall> stalls;
   bool is_hidden = false;           // it is listed, but its members or offsets cannot be read
-  bool had_members = false;         // in this snapshot or an earlier one, or according to the brokers
   bool has_hidden_offsets = false;  // those of topics that the user may not see have been removed
   // If the group was denied: a hash of the ACLs for groups at that time, or 0 if they are unknown.
   std::optional<std::size_t> denied_by_acls = {};
+  std::optional<GroupMark> mark = {};  // if it still applies
 
-  // The sum over the partitions that have a committed offset; kUnknown if that of one of them is, or is hidden.
+  // Those for which it has offsets or assignments.
+  [[nodiscard]] std::set<std::string> topics() const;
+  // The sum over the partitions; kUnknown if that of one with a committed offset is, or is hidden.
   [[nodiscard]] std::int64_t lag() const;
   // The maximum of the ages that are known.
   [[nodiscard]] std::int64_t lag_ms() const;
@@ -175,13 +192,16 @@ inline constexpr std::string_view kSinkGroupPrefix = "connect-";
 struct ConnectorState {
   bool is_sink = false;
   bool has_failed = false;
-  bool is_following = false;     // its worker vouches for its progress, or it is paused or stopped
+  bool is_halted = false;        // paused or stopped
+  bool is_buffering = false;     // a healthy sink that holds records by design, or commits no offsets
   bool is_stall_proven = false;  // its worker has already seen it make no progress for long
   std::string blocked_by;        // empty if nothing is known to block it
   std::int64_t blocked_since_ms = 0;
   std::string warning;
-  std::int64_t lag_ms = kUnknown;
-  std::vector<std::string> topics = {};  // that it has used, according to its worker
+  std::int64_t lag_ms = kUnknown;           // of the records that its tasks have not taken yet
+  std::int64_t last_failure_ms = kUnknown;  // of a task
+  std::int64_t last_skip_ms = kUnknown;     // of a record, with or without a dead letter
+  std::vector<std::string> topics = {};     // that it has used, according to its worker
   std::int64_t topics_read_ms = 0;
 };
 
@@ -221,8 +241,7 @@ struct Snapshot {
   std::optional<QuorumState> quorum;
   std::map<std::string, TopicState, std::less<>> topics;
   std::map<std::string, GroupState, std::less<>> groups;
-  // The groups that had members and are missing from `groups`, with the time when they were last listed.
-  std::map<std::string, std::int64_t, std::less<>> missing_groups;
+  GroupMarks marks;
   std::vector<TopicPartition> hanging_transactions;
   std::map<std::string, ConnectorState, std::less<>> connectors;
   std::set<std::string, std::less<>> unlisted_topics;  // in log directories but not in the metadata; never shown
@@ -246,6 +265,9 @@ struct Snapshot {
   void add_named_gap(std::string part, std::vector<std::string> names);
   [[nodiscard]] bool is_complete(std::string_view part) const;
 };
+
+// Fails with the reason why the group is not listed.
+[[nodiscard]] client::Answer<GroupState> find_group(const Snapshot& snapshot, const std::string& id);
 
 // What a broker holds of a topic, or of the cluster.
 struct BrokerShare {

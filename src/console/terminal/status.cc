@@ -19,6 +19,10 @@ using runtime::Task;
 Json status_json(const Snapshot& snapshot, const std::vector<Problem>& problems) {
   Json gaps = verdict_gaps_json(snapshot);
   const char* without_problems = gaps.items().empty() ? "healthy" : "unknown";
+  Json marks = Json::array();
+  for (const auto& [id, group] : snapshot.groups) {
+    if (group.mark) marks.add(Json::object({{"group", id}, {"mark", group.mark->name()}}));
+  }
   return Json::object({{"verdict", problems.empty() ? without_problems : "problems"},
                        {"cluster_id", snapshot.cluster_id},
                        {"brokers", std::ssize(snapshot.brokers)},
@@ -26,6 +30,7 @@ Json status_json(const Snapshot& snapshot, const std::vector<Problem>& problems)
                        {"groups", std::ssize(snapshot.groups)},
                        {"problems", Json::array_of(problems, problem_json)},
                        {"missing_topics", Json::array_of(find_missing_topics(snapshot))},
+                       {"marked_groups", std::move(marks)},
                        {"gaps", std::move(gaps)}});
 }
 
@@ -45,16 +50,12 @@ Task<Answer<Json>> observe_cluster(Monitor& monitor, runtime::Duration max_wait)
   for (const runtime::MonotonicTime deadline = monitor.cluster().now() + max_wait;;) {
     monitor.invalidate();
     DOHLE_CO_ASSIGN(const auto latest, co_await monitor.snapshot());
-    const std::vector<Problem> problems = find_problems(*latest, monitor.history(), lag_warning_ms);
-    std::vector<std::string> suspects = find_suspects(*latest, lag_warning_ms);
-    // Until its next commit, a group that is catching up looks like one that falls behind.
-    const bool is_decided = suspects.empty() && std::ranges::count(problems, "groups_behind", &Problem::kind) == 0;
-    if (is_decided || monitor.cluster().now() >= deadline) {
-      Snapshot snapshot = *latest;
-      snapshot.add_named_gap("recent_progress", std::move(suspects));
-      co_return status_json(snapshot, problems);
-    }
-    co_await runtime::sleep_for(std::chrono::milliseconds(History::kMinIntervalMs));
+    const std::vector<Problem> problems = find_problems(*latest, lag_warning_ms);
+    // Later samples may read more timestamps, or show that a group keeps up with records that have old ones.
+    const bool is_decided = latest->is_complete("group_lag") && latest->is_complete("connector_wait") &&
+                            std::ranges::count(problems, "groups_behind", &Problem::kind) == 0;
+    if (is_decided || monitor.cluster().now() >= deadline) co_return status_json(*latest, problems);
+    co_await runtime::sleep_for(std::chrono::seconds(1));
   }
 }
 

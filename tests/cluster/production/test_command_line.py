@@ -26,8 +26,9 @@ def test_one_profile_reaches_all_servers(production, tmp_path):
     record = terminal.json(f'dohle consume {topic}')
     assert (record['value'], record['value_format']) == (350, 'schema')
     assert terminal.json('dohle connectors plugins') == production.connect.get('/connector-plugins')
-    status = json.loads(terminal.attempt('dohle status --json').stdout)
+    status = json.loads(terminal.attempt('dohle status --json --wait 0s').stdout)
     assert status['brokers'] == 3
-    assert {gap['part'] for gap in status['gaps']} <= {'awaited_topics'}  # other tests ask for missing topics
+    # Other tests ask for missing topics, and leave groups with lag in topics that this user may not read.
+    assert {gap['part'] for gap in status['gaps']} <= {'awaited_topics', 'group_lag', 'connector_wait'}
     assert not {'registry_down', 'connect_unreachable'} & {problem['kind'] for problem in status['problems']}
     production.delete_topic(topic)

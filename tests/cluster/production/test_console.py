@@ -18,8 +18,10 @@ def viewer(production):
 
 def test_a_viewer_sees_the_whole_deployment_and_changes_nothing(production, viewer):
     console = production.log_in(viewer)
-    # The machine's disk may really be almost full, and other tests provoke denials and ask for missing topics.
+    # The machine's disk may really be almost full, and other tests provoke denials and ask for missing topics. They also
+    # leave groups with unread records behind, in topics that the viewer may not read, and make connectors fail.
     expected = ('disk_almost_full', 'failing_clients', 'failing_logins', 'awaited_topics')
+    expected += ('group_lag', 'stopped_groups', 'restarted_connectors', 'dead_letters')
     eventually(
         lambda: console.get('/overview'),
         lambda page: all(each.get('kind', each.get('part')) in expected for each in page['gaps'] + page['problems']),

@@ -147,6 +147,7 @@ CASES = {
             'GROUP:pay-batch',
             {'configs': {'consumer.session.timeout.ms': '50000'}},
         ),
+        Case('PUT /groups/{group}/mark', 'operator', 'GROUP:pay-batch', {'mark': 'batch'}),
         Case('DELETE /groups/{group}', 'operator', 'GROUP:pay-batch'),
         Case(
             'POST /topics/{topic}/delete-records', 'administrator', 'TOPIC:pay-ledger', {'partitions': [0], 'before': 1}

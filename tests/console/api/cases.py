@@ -552,12 +552,8 @@ def a_stuck_partition_is_reported(api):
         stderr=subprocess.DEVNULL,
     ) as consumer:
         try:
-            eventually(
-                lambda: (
-                    [p['details'] for p in api.get('/overview')['problems'] if p['kind'] == 'stuck_partitions']
-                    == [['sick: poisoned-1']]
-                )
-            )
+            eventually(lambda: 'sick' in problems(api).get('groups_behind', []))
+            assert 'sick: poisoned-1: ' in str(api.get('/overview')['problems'])
             assert api.status_of('POST', '/groups/sick/offsets/delete', topic='poisoned') == 409
             assert api.status_of('POST', '/groups/sick/offsets/delete', topic='bytes') == 404
         finally:

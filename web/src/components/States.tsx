@@ -97,11 +97,16 @@ const MISSING: Record<Gap['part'], Text> = {
   upload_progress: 'Whether these tiered topics are being uploaded is unknown:',
   connector_progress: 'Whether these connectors make progress is unknown:',
   group_progress: 'These groups have committed no offsets, so their progress is unknown:',
+  group_lag:
+    'How far these groups are behind is unknown. Their next records cannot be read, or have timestamps in the future:',
+  group_marks: 'The marks of batch and retired groups cannot be read.',
+  connector_wait: 'These connectors are waiting, and may be blocked:',
 };
 
 const HIDDEN: Partial<Record<Gap['part'], Text>> = {
   topics: 'other topics',
   groups: 'other groups',
+  group_marks: 'the marks of groups',
   log_dirs: 'sizes and disks',
   quorum: 'the health of the nodes',
   transactions: 'open transactions',

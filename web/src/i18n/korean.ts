@@ -139,6 +139,15 @@ export const korean = {
   connectors: '커넥터',
   Connectors: '커넥터',
   'Connectors that are behind: {count}': '뒤처진 커넥터: {count}',
+  'Connectors that have recently failed and restarted: {count}': '최근에 실패 후 재시작한 커넥터: {count}',
+  'The log of the worker has the error.': '오류는 워커의 로그에 있습니다.',
+  'Paused or stopped sinks whose records are waiting: {count}':
+    '레코드가 대기 중인 일시 중지 또는 중지된 싱크: {count}',
+  'Resume the connector. If it is no longer needed, stop it and mark its group as retired.':
+    '커넥터를 재개하세요. 더 이상 필요 없다면 중지한 뒤 그룹을 사용 종료로 표시하세요.',
+  'Connectors that have recently skipped records: {count}': '최근에 레코드를 건너뛴 커넥터: {count}',
+  'Read the dead letter topic or the log of the worker, correct the cause, and resend the records.':
+    '데드 레터 토픽이나 워커의 로그를 확인하여 원인을 고친 뒤 레코드를 다시 보내세요.',
   Consumer: '컨슈머',
   'Consumer lag': '컨슈머 랙',
   Contains: '검색어',
@@ -238,7 +247,6 @@ export const korean = {
   'other servers': '기타 서버',
   'other topics': '다른 토픽',
   'Output topics': '출력 토픽',
-  'Partitions on which a group is stuck: {count}': '그룹이 멈춰 있는 파티션: {count}',
   'Partitions that reject writes: {count}': '쓰기를 거부하는 파티션: {count}',
   Paused: '일시 중지됨',
   Planned: '계획됨',
@@ -253,8 +261,6 @@ export const korean = {
   Reason: '이유',
   'Recent records may not be restorable. Check the log of the backup.':
     '최근 레코드를 복원하지 못할 수 있습니다. 백업의 로그를 확인하세요.',
-  'Records are waiting, but the offset does not move. Check the log of the member that owns the partition.':
-    '레코드가 대기 중이지만 오프셋이 움직이지 않습니다. 파티션을 소유한 멤버의 로그를 확인하세요.',
   'Records behind an open transaction are not shown until it ends: {places}.':
     '열린 트랜잭션 뒤의 레코드는 트랜잭션이 끝날 때까지 표시되지 않습니다: {places}.',
   Reject: '거부',
@@ -352,8 +358,8 @@ export const korean = {
   'End offset': '끝 오프셋',
   'Epoch {epoch}, high watermark {offset}': '에포크 {epoch}, 하이 워터마크 {offset}',
   Errors: '오류',
-  'Every broker is up, every partition is in sync, and no active group falls behind.':
-    '모든 브로커가 실행 중이고, 모든 파티션이 동기화되어 있으며, 뒤처지는 활성 그룹이 없습니다.',
+  'Every broker is up, every partition is in sync, and every group and sink is up to date.':
+    '모든 브로커가 실행 중이고, 모든 파티션이 동기화되어 있으며, 뒤처진 그룹이나 싱크가 없습니다.',
   'Every partition already has its preferred leader': '모든 파티션에 이미 선호 리더가 지정되어 있습니다',
   Everything: '전체',
   'Existing records can still be decoded.': '기존 레코드는 계속 디코딩할 수 있습니다.',
@@ -372,8 +378,21 @@ export const korean = {
   Groups: '그룹',
   'Groups from broker {broker} are missing.': '브로커 {broker}번의 그룹을 가져오지 못했습니다.',
   'Groups with an offset beyond the end of the log: {count}': '오프셋이 로그 끝을 초과한 그룹: {count}',
-  'Groups that fall behind: {count}': '뒤처지는 그룹: {count}',
-  'Groups whose consumers have stopped: {count}': '컨슈머가 중지된 그룹: {count}',
+  'Groups that are behind: {count}': '뒤처진 그룹: {count}',
+  'Mark group': '그룹 표시',
+  'Kind of group': '그룹 종류',
+  Continuous: '상시 실행',
+  Batch: '배치',
+  Retired: '사용 종료',
+  'Maximum lag in hours': '최대 지연(시간)',
+  'Batch, up to {duration}': '배치, 최대 {duration}',
+  'The overview reports the group as soon as its records wait too long.':
+    '레코드가 너무 오래 대기하면 개요에 그룹이 바로 보고됩니다.',
+  'The group runs on a schedule. It is reported only when its records wait longer than this.':
+    '일정에 따라 실행되는 그룹입니다. 레코드가 이보다 오래 대기할 때만 보고됩니다.',
+  'The group keeps its offsets, and is not reported until it runs again.':
+    '그룹의 오프셋은 유지되며, 다시 실행될 때까지 보고되지 않습니다.',
+  'Groups with records that no consumer reads: {count}': '읽는 컨슈머가 없는 레코드가 있는 그룹: {count}',
   'Hanging transaction': '멈춘 트랜잭션',
   'Hanging transactions: {count}': '멈춘 트랜잭션: {count}',
   'Header key': '헤더 키',
@@ -422,7 +441,8 @@ export const korean = {
   'Log in with your Kafka credentials. The ACLs of the cluster decide what you can do.':
     'Kafka 자격 증명으로 로그인하세요. 가능한 작업은 클러스터의 ACL에 따라 정해집니다.',
   'Log out': '로그아웃',
-  'Look for a stuck member, or add consumers.': '멈춘 멤버가 있는지 확인하거나 컨슈머를 추가하세요.',
+  'Check the member that owns the partition, or add consumers. If the delay is intended, mark the group as batch.':
+    '파티션을 맡은 멤버를 확인하거나 컨슈머를 추가하세요. 의도한 지연이라면 그룹을 배치로 표시하세요.',
   'Makes the first replica of each partition its leader again, if it is in sync. No data is copied.':
     '각 파티션의 첫 번째 레플리카가 동기화되어 있으면 다시 리더로 지정합니다. 데이터는 복사되지 않습니다.',
   'Match case': '대소문자 구분',
@@ -528,8 +548,8 @@ export const korean = {
   'Records of these partitions are missing: {partitions}.': '다음 파티션의 레코드가 누락되었습니다: {partitions}.',
   'Records read: {count}': '읽은 레코드: {count}',
   'Records that were read earlier are no longer shown.': '먼저 읽은 레코드는 더 이상 표시되지 않습니다.',
-  'Records are waiting. Start the consumers, or delete the group if it is no longer needed.':
-    '레코드가 대기 중입니다. 컨슈머를 시작하거나, 더 이상 필요 없으면 그룹을 삭제하세요.',
+  'Start the consumers, or mark the group as batch or retired. If it no longer needs the topic, delete those offsets.':
+    '컨슈머를 시작하거나 그룹을 배치 또는 사용 종료로 표시하세요. 더 이상 필요 없는 토픽이라면 해당 오프셋을 삭제하세요.',
   'Records that cannot be decoded were skipped by the filter.': '디코딩할 수 없는 레코드는 필터에서 제외되었습니다.',
   'Records with a schema are not decoded.': '스키마가 있는 레코드를 디코딩하지 못했습니다.',
   'Records/min': '분당 레코드',
@@ -631,8 +651,8 @@ export const korean = {
   'Start a majority of the controllers.': '과반수의 컨트롤러를 시작하세요.',
   'Start from': '시작 위치',
   'Start offset': '시작 오프셋',
-  'Start the broker again. If it is gone for good, drain it under Reassignment.':
-    '브로커를 다시 시작하세요. 복구할 수 없다면 재할당에서 브로커를 비우세요.',
+  'Start the broker again. If it is gone for good, drain it under Reassignment, and then unregister it on its page.':
+    '브로커를 다시 시작하세요. 복구할 수 없다면 재할당에서 비운 다음, 브로커 페이지에서 등록을 해제하세요.',
   'Start them before the quorum loses its majority.': '쿼럼이 과반수를 잃기 전에 시작하세요.',
   State: '상태',
   'What you do not edit is sent unchanged.': '편집하지 않은 부분은 그대로 전송됩니다.',
@@ -727,6 +747,11 @@ export const korean = {
     '애플리케이션이 존재하지 않는 다음 토픽을 요청하고 있어 실패 중일 수 있습니다:',
   'These groups have committed no offsets, so their progress is unknown:':
     '다음 그룹은 커밋한 오프셋이 없어 진행 여부를 알 수 없습니다:',
+  'How far these groups are behind is unknown. Their next records cannot be read, or have timestamps in the future:':
+    '다음 그룹이 얼마나 뒤처졌는지 알 수 없습니다. 다음 레코드를 읽을 수 없거나 타임스탬프가 미래입니다:',
+  'The marks of batch and retired groups cannot be read.': '배치 및 사용 종료 그룹의 표시를 읽을 수 없습니다.',
+  'These connectors are waiting, and may be blocked:': '다음 커넥터는 대기 중이며 막혀 있을 수 있습니다:',
+  'the marks of groups': '그룹의 표시',
   'Whether this topic has a schema is unknown.': '이 토픽에 스키마가 있는지 알 수 없습니다.',
   'Whether they need them is unknown. Check for a mistyped name. Some libraries look up a deleted topic until the application restarts.':
     '실제로 필요한 토픽인지는 알 수 없습니다. 이름에 오타가 없는지 확인하세요. 일부 라이브러리는 애플리케이션을 재시작할 때까지 삭제된 토픽을 계속 조회합니다.',

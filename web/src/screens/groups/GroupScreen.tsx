@@ -16,6 +16,7 @@ import { formatDuration } from '../../lib/time';
 import { DeleteOffsetsDialog } from './DeleteOffsetsDialog';
 import { typeOf } from './GroupsScreen';
 import { lagColumns, Trend } from './lag';
+import { MarkBadge, MarkDialog } from './marks';
 import { ResetDialog } from './ResetDialog';
 import { Topology } from './Topology';
 
@@ -138,6 +139,9 @@ function GroupActions({ detail: { group, offsets } }: { detail: GroupDetail }) {
   };
   return (
     <>
+      <Action right="configureGroups" label={t('Mark group')}>
+        <MarkDialog group={group} />
+      </Action>
       {group.type !== 'share' && (
         <Action right="resetOffsets" label={t('Reset offsets')}>
           <ResetDialog group={group} />
@@ -168,6 +172,7 @@ export function GroupScreen({ id, tab }: { id: string; tab: string }) {
           <>
             <StateBadge state={group.state} />
             <Badge>{typeOf(group)}</Badge>
+            <MarkBadge group={group} />
           </>
         )
       }

@@ -9,12 +9,13 @@ import { Empty, Gaps, Loaded } from '../../components/States';
 import { numberColumn, Table, textColumn } from '../../components/Table';
 import { t } from '../../i18n';
 import { lagColumns, Trend } from './lag';
+import { MarkBadge } from './marks';
 
 /** Connect's workers and the Schema Registry use classic groups with a protocol of their own. */
 export const typeOf = ({ type, protocolType }: Group) =>
   type === 'classic' && protocolType && protocolType !== 'consumer' ? protocolType : type;
 
-const searchText = (group: Group) => [group.id, typeOf(group), group.state, ...group.topics].join(' ');
+const searchText = (group: Group) => [group.id, typeOf(group), group.state, group.mark, ...group.topics].join(' ');
 
 function GroupTable({ groups }: { groups: Group[] }) {
   const onlyActive = useFlag('active');
@@ -46,7 +47,11 @@ function GroupTable({ groups }: { groups: Group[] }) {
           textColumn(
             t('State'),
             ({ state }) => state,
-            ({ state }) => <StateBadge state={state} />,
+            (group) => (
+              <>
+                <StateBadge state={group.state} /> <MarkBadge group={group} />
+              </>
+            ),
           ),
           textColumn(
             t('Topics'),

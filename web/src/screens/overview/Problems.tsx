@@ -22,7 +22,8 @@ const ADVICE: Record<Problem['kind'], Advice> = {
   },
   broker_down: {
     title: 'Brokers down: {count}',
-    nextStep: 'Start the broker again. If it is gone for good, drain it under Reassignment.',
+    nextStep:
+      'Start the broker again. If it is gone for good, drain it under Reassignment, and then unregister it on its page.',
     section: 'brokers',
   },
   broker_unresponsive: {
@@ -107,21 +108,17 @@ const ADVICE: Record<Problem['kind'], Advice> = {
     nextStep: 'They are saved for a limited time. Write them back with dohle restore-records.',
     section: 'brokers',
   },
-  stuck_partitions: {
-    title: 'Partitions on which a group is stuck: {count}',
-    nextStep: 'Records are waiting, but the offset does not move. Check the log of the member that owns the partition.',
-    section: 'groups',
-    filter: 'lagging',
-  },
   groups_behind: {
-    title: 'Groups that fall behind: {count}',
-    nextStep: 'Look for a stuck member, or add consumers.',
+    title: 'Groups that are behind: {count}',
+    nextStep:
+      'Check the member that owns the partition, or add consumers. If the delay is intended, mark the group as batch.',
     section: 'groups',
     filter: 'lagging',
   },
   stopped_groups: {
-    title: 'Groups whose consumers have stopped: {count}',
-    nextStep: 'Records are waiting. Start the consumers, or delete the group if it is no longer needed.',
+    title: 'Groups with records that no consumer reads: {count}',
+    nextStep:
+      'Start the consumers, or mark the group as batch or retired. If it no longer needs the topic, delete those offsets.',
     section: 'groups',
     filter: 'lagging',
   },
@@ -133,6 +130,21 @@ const ADVICE: Record<Problem['kind'], Advice> = {
   blocked_connectors: {
     title: 'Blocked connectors: {count}',
     nextStep: 'They copy nothing. Repair what they wait for, or restart them.',
+    section: 'connect',
+  },
+  restarted_connectors: {
+    title: 'Connectors that have recently failed and restarted: {count}',
+    nextStep: 'The log of the worker has the error.',
+    section: 'connect',
+  },
+  paused_connectors: {
+    title: 'Paused or stopped sinks whose records are waiting: {count}',
+    nextStep: 'Resume the connector. If it is no longer needed, stop it and mark its group as retired.',
+    section: 'connect',
+  },
+  dead_letters: {
+    title: 'Connectors that have recently skipped records: {count}',
+    nextStep: 'Read the dead letter topic or the log of the worker, correct the cause, and resend the records.',
     section: 'connect',
   },
   connectors_behind: {
@@ -276,7 +288,7 @@ export function Problems({ problems, gaps, isCurrent }: { problems: Problem[]; g
     <Notice tone="good">
       <strong>{t('All is well.')}</strong>{' '}
       <span className="muted">
-        {t('Every broker is up, every partition is in sync, and no active group falls behind.')}
+        {t('Every broker is up, every partition is in sync, and every group and sink is up to date.')}
       </span>
     </Notice>
   );
