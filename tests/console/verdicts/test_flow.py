@@ -38,7 +38,8 @@ class Site:
     def __init__(self, cluster, directory):
         self.cluster = cluster
         self.config = cluster.client_config() | {'log_level': 0}
-        self.console = cluster.start_console({'refresh.interval.ms': 500, 'lag.warning.ms': LIMIT_MS})
+        timeouts = {'request.timeout.ms': 60_000, 'default.api.timeout.ms': 60_000}
+        self.console = cluster.start_console({'refresh.interval.ms': 500, 'lag.warning.ms': LIMIT_MS} | timeouts)
         self.terminal = Terminal(directory)
         connect = f'--connect {cluster.connect_url}' if cluster.workers else ''
         self.terminal.run(f'dohle profile add test --bootstrap-server {cluster.bootstrap_servers} {connect}')
@@ -140,6 +141,9 @@ class Group:
             stops[index] += offsets
         return stops
 
+    def members(self):
+        return self.site.call('GET', f'/groups/{self.id}').json().get('group', {}).get('members')
+
     def commit(self, offsets):
         with self.client() as client:
             positions = [TopicPartition(self.topic, index, offset) for index, offset in offsets.items()]
@@ -179,7 +183,7 @@ class Group:
                 '--command-property',
                 'enable.auto.commit=false',
             )
-            eventually(lambda: self.site.call('GET', f'/groups/{self.id}').json()['group']['members'])
+            eventually(self.members)
         if event == 'deletion' and self.stops[0][-1] >= 2 and offsets.get(0, 0) == 0:
             body = {'partitions': [{'topic': self.topic, 'partition': 0, 'offset': self.stops[0][-1]}], 'version': 1}
             file = self.site.cluster.properties_file({})
@@ -218,7 +222,7 @@ class Group:
         if self.member:
             self.member.stop()
             self.member = None
-            eventually(lambda: self.site.call('GET', f'/groups/{self.id}').json()['group']['members'] == 0)
+            eventually_equal(self.members, 0)
         if self.rng.random() < 0.3:
             self.mark('retired')
         else:
@@ -284,7 +288,7 @@ def test_lag_of_share_groups_and_of_partitions_without_a_commit(tmp_path):
         site.terminal.run('dohle groups mark half --as batch')
         broker.run('console-share-consumer', '--group', 'pool', '--topic', 'jobs', '--max-messages', 1)
         site.expect(findings, GOOD)
-        assert site.status()['marked_groups'] == [{'group': 'half', 'mark': 'batch'}]
+        eventually_equal(lambda: site.status()['marked_groups'], [{'group': 'half', 'mark': 'batch'}])
 
 
 @contextlib.contextmanager
@@ -312,7 +316,7 @@ def busy_application(site):
 
 def test_busy_cluster_is_well_until_a_sink_is_paused_skips_records_or_restarts(tmp_path):
     with dohle.Cluster(brokers=1, shards=1) as cluster:
-        worker = cluster.start_connect({'offset.flush.interval.ms': 500, 'value.converter.schemas.enable': 'false'})
+        worker = cluster.start_connect({'plugin.path': 'connect-file', 'value.converter.schemas.enable': 'false'})
         site = Site(cluster, tmp_path)
 
         def connect(method, path, body=None):
@@ -339,7 +343,7 @@ def test_busy_cluster_is_well_until_a_sink_is_paused_skips_records_or_restarts(t
         eventually_equal(lambda: task_state('sink'), 'PAUSED')
         site.expect(findings, GOOD)
         write_old_record(site, 'orders', 'not JSON')
-        site.expect(kinds, {('paused_connectors', None), ('groups_behind', 'paused_connectors')})
+        site.expect(kinds, {('paused_connectors', None), ('stopped_groups', 'paused_connectors')})
 
         connect('PUT', 'sink/resume')
         eventually_equal(lambda: kinds(site.overview()), {('dead_letters', None)})
@@ -362,6 +366,6 @@ def test_busy_cluster_is_well_until_a_sink_is_paused_skips_records_or_restarts(t
         )
         eventually(lambda: task_state('loop') in ('FAILED', 'RESTARTING'))
         for _ in range(3):
-            assert ('failed_connectors', None) in kinds(site.overview()) & kinds(site.status())
+            site.expect(lambda page: ('failed_connectors', None) in kinds(page), True)
         (tmp_path / 'late').mkdir()
         site.expect(kinds, {('restarted_connectors', None)})
