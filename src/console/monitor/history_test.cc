@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "monitor/metrics_page.h"
+#include "monitor/problems.h"
 
 namespace dohle::console {
 namespace {
@@ -99,7 +100,7 @@ TEST(ProblemsTest, OfflinePartitionsComeBeforeHangingTransactions) {
   auto snapshot = snapshot_at(10);
   snapshot->topics["t"].partitions[0].leader = -1;
   snapshot->hanging_transactions.push_back({"t", 0});
-  EXPECT_EQ(find_problems(*snapshot, History(), 300'000).front().kind, "offline_partitions");
+  EXPECT_EQ(find_problems(*snapshot, 300'000).front().kind, "offline_partitions");
 }
 
 TEST(HistoryTest, ByteRatesComeFromMetricsPagesAndSurviveARestart) {

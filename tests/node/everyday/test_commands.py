@@ -106,7 +106,8 @@ def test_json(terminal, new_topic):
     for kind in ('consumer', 'share'):
         terminal.run(f'dohle {kind}-groups --reset-offsets --group {kind} --topic {topic}:0 --to-offset 2 --execute')
         assert kind in [group['name'] for group in terminal.json(f'dohle {kind}-groups --list')]
-        [offset] = terminal.json(f'dohle {kind}-groups --describe --group {kind}')[0]['offsets']
+        offset, *uncommitted = terminal.json(f'dohle {kind}-groups --describe --group {kind}')[0]['offsets']
+        assert [(row['offset'], row['lag']) for row in uncommitted] == ([(None, 0)] if kind == 'consumer' else [])
         assert (offset['offset'], offset['end_offset'], offset['lag']) == (2, 5, 3)
     for line in (
         'topics --topic',
