@@ -280,7 +280,7 @@ TEST(ProblemsTest, FailuresAndSkippedRecordsAreReportedForFiveMinutes) {
     return reported(observed(samples, [&](Snapshot& snapshot, int) { set_task(snapshot, task); }));
   };
   const std::string recovered =
-      R"({"state": "RUNNING", "progress": {"health": "HEALTHY", "last_failure_ms": 1000000, "last_error_ms": 1000000}})";
+      R"({"state": "RUNNING", "progress": {"last_failure_ms": 1000000, "last_error_ms": 1000000}})";
   EXPECT_THAT(after(21, recovered), ElementsAre("dead_letters:c", "restarted_connectors:c"));
   EXPECT_THAT(after(22, recovered), IsEmpty());
   EXPECT_THAT(after(1, R"({"state": "RESTARTING", "progress": {"health": "FAILING"}})"),

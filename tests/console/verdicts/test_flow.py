@@ -1,4 +1,4 @@
-"""The verdicts of the console and `dohle status`, compared with the records that groups and sinks have not processed."""
+"""The verdicts of the console and `dohle status`, compared with the records that are not processed yet."""
 
 import contextlib
 import json
