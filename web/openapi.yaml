@@ -191,6 +191,17 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: '#/components/schemas/RecordPosition' } } }
         default: { $ref: '#/components/responses/Failed' }
+  /csv:
+    post:
+      summary: Write rows of strings, numbers and nulls as CSV that a spreadsheet opens safely.
+      requestBody:
+        required: true
+        content: { application/json: { schema: { type: object, properties: { rows: { type: array, items: { type: array, items: {} } } } } } }
+      responses:
+        '200':
+          description: Success
+          content: { application/json: { schema: { type: object, properties: { text: { type: string } } } } }
+        default: { $ref: '#/components/responses/Failed' }
   /record-template:
     post:
       summary: Make an example value for a schema.
@@ -1173,7 +1184,8 @@ components:
         columns: { type: array, items: { type: string }, description: The paths of up to 20 fields. }
         plain: { type: boolean, description: 'The form that the page shows: Avro unions without wrappers, JSON escapes as characters, and text with a few invalid bytes as text.' }
         export: { type: boolean, description: Marks the search as an export in the audit log. }
-        csv: { type: boolean, description: Returns the matches as csvRows instead of records. }
+        format: { type: string, enum: [jsonl, csv], description: 'Returns the matches as the lines of `dohle consume --json` or `--csv`. The limit is then at most 20,000. CSV needs columns.' }
+        members: { type: array, items: { type: string }, description: The members of the last step's file. }
         searchIn: { type: array, items: { type: string, enum: [key, value, headers] } }
         uncommitted: { type: boolean }
         keyFormat: { $ref: '#/components/schemas/FieldFormat' }
@@ -1224,13 +1236,18 @@ components:
         partition: { type: integer }
         offset: { $ref: '#/components/schemas/Int64' }
         offsets: { $ref: '#/components/schemas/Int64' }
+    FileLayout:
+      type: object
+      properties:
+        header: { type: string }
+        members: { type: array, items: { type: string }, description: 'The columns of value.* in CSV. If there are more than in the request, the lines so far lack cells: start again with these.' }
     RecordPage:
-      description: The offsets count what was left to read before and after this step; null for a tail. Only the first step, and each step of a tail, has open transactions and isCutAtEndTime.
+      description: The offsets count what was left to read before and after this step; null for a tail. Only the first step, and each step of a tail, has open transactions.
       type: object
       properties:
         records: { type: array, items: { $ref: '#/components/schemas/KafkaRecord' } }
-        csvRows: { type: array, items: { type: string }, description: Each ends with a line break. }
-        csvHeader: { type: [string, 'null'] }
+        lines: { type: array, items: { type: string }, description: Instead of records if there is a format. Each ends with a line break. }
+        file: { oneOf: [{ $ref: '#/components/schemas/FileLayout' }, { type: 'null' }] }
         cursor: { type: [string, 'null'] }
         offsetsBefore: { oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }] }
         offsetsAfter: { oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }] }
@@ -1239,7 +1256,12 @@ components:
         errors: { type: array, items: { $ref: '#/components/schemas/PartitionError' } }
         openTransactions: { type: array, items: { $ref: '#/components/schemas/OpenTransaction' } }
         unorderedPartitions: { type: array, items: { type: integer }, description: They have newer records behind older ones. }
-        isCutAtEndTime: { type: boolean, description: Offsets far past the end time are not read. }
+        hasSkippedDeleted: { type: boolean, description: Records were deleted before they were read. }
+        hasAllMasks: { type: boolean, description: 'Connect did not respond, so the topic may have the dead letters of any masked topic.' }
+        filterFields:
+          type: array
+          description: The fields that the filter has looked for in this step.
+          items: { type: object, properties: { name: { type: string }, found: { type: boolean } } }
         registryError: { type: [string, 'null'] }
         filterError: { type: [string, 'null'], description: Why a record that the filter rejected could not be decoded. }
     NewField:

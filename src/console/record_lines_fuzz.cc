@@ -8,7 +8,7 @@
 #include <base/text_encoding.h>
 #include <console/record_parser.h>
 
-#include "terminal/record_printer.h"
+#include "tables/record_printer.h"
 
 namespace dohle::console {
 namespace {

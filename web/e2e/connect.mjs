@@ -32,9 +32,9 @@ await test('connect: create by form, pause, edit, offsets, delete', async () => 
   await fill({ 'value.converter': 'io.confluent.connect.avro.AvroConverter' });
   await field('value.converter.schema.registry.url *').waitFor();
   await fill({ 'value.converter': '' });
-  await page.locator('summary').click();
   await page.getByLabel(/^file/).fill(`${WORK}/lines.txt`);
   await page.getByLabel(/^topic( \*)?$/).fill('inventory.changes');
+  await page.locator('summary').click();
   await page.getByLabel(/^tasks.max( \*)?$/).fill('many');
   await click('Save');
   await see(/tasks.max: /);
@@ -72,6 +72,25 @@ await test('connect: create by form, pause, edit, offsets, delete', async () => 
   await click('Delete connector');
   await confirm('lines');
   await see('No connectors yet');
+});
+
+await test('connect: a form shows what a first use needs', async () => {
+  const needs = {
+    'io.confluent.connect.jdbc.JdbcSourceConnector': [
+      'connection.user',
+      'connection.password',
+      'table.whitelist',
+      'topic.prefix',
+    ],
+    'io.debezium.connector.postgresql.PostgresConnector': ['database.password', 'table.include.list', 'topic.prefix'],
+    'io.confluent.connect.jdbc.JdbcSinkConnector': ['topics', 'errors.tolerance', 'errors.deadletterqueue.topic.name'],
+  };
+  await open('/connect');
+  await click('Create connector');
+  for (const [plugin, names] of Object.entries(needs)) {
+    await choose('Plug-in', plugin);
+    for (const name of names) await field(name).waitFor();
+  }
 });
 
 await test('connect: pasted from the REST API; an emptied password field keeps the password', async () => {

@@ -20,7 +20,7 @@ async function withClient(command, settings, check) {
 
 await test('flow: the map and its table show the writer and the reader of a topic', async () => {
   await open('/flow');
-  await page.locator('.flow-box', { hasText: 'shipments' }).click();
+  await choose('Selected', 'shipments');
   await follow('Open shipments');
   await page.locator('.flow-box[aria-current=true]', { hasText: 'shipments' }).waitFor();
   await page.locator('.flow-box[data-kind=group]', { hasText: 'shop' }).waitFor();
@@ -75,28 +75,47 @@ function countCrossings(svg) {
   }).length;
 }
 
+function boxesOutOfView(frame) {
+  const { left, right, top, bottom } = frame.getBoundingClientRect();
+  const isInside = (box) => box.left >= left && box.right <= right && box.top >= top && box.bottom <= bottom;
+  return [...frame.querySelectorAll('.flow-box')]
+    .filter((box) => !isInside(box.getBoundingClientRect()))
+    .map((box) => box.querySelector('strong').textContent);
+}
+
 for (const topics of [12, 50]) {
-  await test(`flow: a map of ${topics} topics has clear labels, zooms, and follows a selection`, async () => {
+  await test(`flow: a map of ${topics} topics opens on one, has clear labels, and keeps its selection`, async () => {
     const json = { edges: generatedEdges(topics), coverage: { watchingSince: null, omitted: 0, gaps: [] } };
     await page.route('**/clusters/local/flow', (route) => route.fulfill({ json }));
     await open('/flow');
     const map = page.locator('.flow-map > svg');
-    assert.equal(await map.evaluate(countCrossings), 0);
-    assert.equal(await page.locator('.flow-box[data-kind=topic]').count(), topics);
-    assert.equal(await page.locator('.flow-box[data-guess=true]').count(), Math.ceil(topics / 5));
-    await screenshot(`flow-${topics}`);
-    await click('Fit');
-    const { width } = await map.boundingBox();
-    assert(width <= (await page.locator('.flow-map').boundingBox()).width);
-    await page.locator('.flow-box').getByText('service-6', { exact: true }).click();
     const related = (relation) => page.locator(`.flow-box[data-relation=${relation}] strong`).allInnerTexts();
+    const selected = page.locator('.flow-box[aria-pressed=true]');
+    await selected.getByText('topic-7').waitFor(); // the one with an error
+    assert.deepEqual(await related('unrelated'), []);
+    assert.equal(await page.locator('.flow-box[data-kind=topic]').count(), 1);
+    assert.deepEqual(await page.locator('.flow-map').evaluate(boxesOutOfView), []);
+    await screenshot(`flow-${topics}-opened`);
+
+    await choose('Show', 'Everything');
+    await eventually(async () => assert.equal(await page.locator('.flow-box[data-kind=topic]').count(), topics));
+    assert.equal(await map.evaluate(countCrossings), 0);
+    assert.equal(await page.locator('.flow-box[data-guess=true]').count(), Math.ceil(topics / 5));
+    await page.locator('.flow-box').getByText('service-6', { exact: true }).click();
+    await page.reload();
+    await selected.getByText('service-6').waitFor();
     assert.deepEqual(await related('upstream'), ['service-1', 'topic-1']);
     assert.equal((await related('downstream')).length, topics === 12 ? 1 : 7);
-    await screenshot(`flow-${topics}-selected`);
+    await screenshot(`flow-${topics}`);
+    const { width } = await map.boundingBox();
     await click('Zoom in');
     assert((await map.boundingBox()).width > width);
-    await field('Hide the rest').check();
-    assert.deepEqual(await related('unrelated'), []);
+    await click('Reset zoom');
+    assert((await selected.boundingBox()).height > 40);
+
+    await choose('Show', 'Upstream and downstream');
+    await eventually(async () => assert.deepEqual(await related('unrelated'), []));
+    assert(!(await page.locator('.flow-map').evaluate(boxesOutOfView)).includes('service-6'));
     await screenshot(`flow-${topics}-focused`);
   });
 }

@@ -13,6 +13,7 @@ const ALL_SUITES = [
   'acls',
   'shell',
   'accessibility',
+  'layout',
   'oidc',
   'flow',
   'reassignment',

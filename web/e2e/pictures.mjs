@@ -47,7 +47,7 @@ try {
     deviceScaleFactor: 1.5,
     locale: 'en-US',
   });
-  await map.goto(`${url}/flow`);
+  await map.goto(`${url}/flow?scope=all`);
   for (const kind of ['source', 'sink', 'group']) await map.locator(`.flow-box[data-kind=${kind}]`).first().waitFor();
   await map.locator('.flow-map text.warning').first().waitFor();
   await map.screenshot({ path: inRepository('docs/data-flow.png'), clip: { x: 0, y: 0, width: 1280, height: 478 } });

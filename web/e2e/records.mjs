@@ -19,7 +19,7 @@ import {
   tab,
   test,
 } from './harness.mjs';
-import { ORDER_COUNT } from './seed.mjs';
+import { ORDER_COUNT, produceOrders } from './seed.mjs';
 
 const MARKUP = '<img src=x onerror=alert(1)><script>alert(2)</script>';
 const LATIN_1 = Buffer.from('caf\xe9 au lait, twice', 'latin1').toString('hex');
@@ -40,7 +40,7 @@ await test('records: newest first, more, seek, search and export', async () => {
   await eventually(async () => assert.match(await rows().first().innerText(), /\t2\t\s*17\s/));
 
   await open(`/topics/orders/records?from=time&time=${Date.now()}`);
-  await see('No records');
+  await see('The search starts after the last record');
   await fill({ 'Time (UTC)': '2020-01-01T00:00' });
   await fill({ Contains: '^order-12.$' });
   await field('Regular expression').check();
@@ -100,7 +100,7 @@ await test('records: produced integers are read as chosen, and sent again unchan
   await click('Close');
   await click('Export');
   await choose('Format', 'CSV');
-  assert.equal((await downloadBy('Download')).match(/,-5,integer/g).length, 2);
+  assert.equal((await downloadBy('Download')).match(/,-5\r$/gm).length, 2);
 });
 
 await test('records: filter, columns and end time', async () => {
@@ -114,9 +114,50 @@ await test('records: filter, columns and end time', async () => {
   await fill({ 'Before (UTC)': '2020-01-01T00:00' });
   await click('Search');
   await see('No records');
+  await fill({ Filter: 'value.Status = "paid"', 'Before (UTC)': '' });
+  await click('Search');
+  await see('No scanned record has the field Status');
   await fill({ Filter: 'value.id <' });
   await click('Search');
   await see('The filter is not valid at character 11');
+});
+
+await test('records: an export has the visible filter and columns, and says whether it is complete', async () => {
+  await api('POST', '/topics', { name: 'many', partitions: 3 });
+  produceOrders('many', 33_000);
+  await produce('many', '{"id":-1,"status":"paid","note":"007"}');
+  const exportCsv = async (max = '') => {
+    await click('Export');
+    await choose('Format', 'CSV');
+    await fill({ 'Maximum number of records': max });
+    return (await downloadBy('Download')).trim().split('\r\n');
+  };
+  await open('/topics/many/records');
+  await fill({ Filter: 'value.status = "paid"' });
+  const [header, ...lines] = await exportCsv();
+  await see('All matching records were exported: 11,001');
+  assert.equal(header, 'timestamp,partition,offset,key,id,customer,status,total,items,note');
+  assert.equal(new Set(lines).size, 11_001);
+  assert.equal(lines.filter((line) => line.endsWith(']",')).length, 11_000);
+  assert(lines.some((line) => line.endsWith(",-1,,paid,,,'007")));
+
+  await fill({ Filter: 'value.id = 7 or value.id = 8', Columns: 'value.customer' });
+  assert.match(
+    (await exportCsv('2')).join('\n'),
+    /^timestamp,partition,offset,key,customer(\n\d{4}-.*,customer-\d+){2}$/,
+  );
+  await see('All matching records were exported: 2');
+  assert.equal((await exportCsv('1')).length, 2);
+  await see(/The file is incomplete.*More than 1 records match/);
+  await click('Cancel');
+
+  await page.route('**/records/search', async (route) => {
+    const json = await (await route.fetch()).json();
+    await route.fulfill({ json: { ...json, openTransactions: [{ partition: 1, offset: '3', offsets: '5' }] } });
+  });
+  await exportCsv();
+  await see(/The file is incomplete.*An open transaction holds back partition 1 from offset 3/);
+  await api('DELETE', '/topics/many');
 });
 
 await test('records: an edit changes nothing else, and shown text is found', async () => {
@@ -173,7 +214,7 @@ await test('records: hostile, binary and huge contents stay text', async () => {
   await row('au lait').click();
   await see('not valid UTF-8');
   await checkAccessibility();
-  assert.equal(JSON.parse(await downloadBy('Download')).value, LATIN_1);
+  assert.equal(JSON.parse(await downloadBy('Download')).value, Buffer.from(LATIN_1, 'hex').toString('base64'));
   await click('Close');
   await row('huge').click();
   await see('Cut off');

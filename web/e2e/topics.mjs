@@ -28,7 +28,7 @@ await test('topics: search, sort, balance and CSV', async () => {
   await screenshot('topics');
   await click('Partitions');
   assert.match(await rows().first().innerText(), /orders/);
-  assert.match(await downloadBy('Download CSV'), /"orders","6","[13]","3000"/);
+  assert.match(await downloadBy('Download CSV'), /^orders,6,[13],3000,/m);
   await fill({ 'Search topics': 'pay' });
   await field('Show balance').check();
   await page.reload();

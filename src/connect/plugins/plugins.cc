@@ -84,7 +84,7 @@ ConfigKeys common_keys() {
        .min = -1},
       {.name = "errors.deadletterqueue.context.headers.enable",
        .type = kBoolean,
-       .otherwise = "false",
+       .otherwise = "true",
        .about = "Whether headers say where such a record comes from and what was wrong."},
       {.name = "errors.retry.timeout",
        .type = kLong,

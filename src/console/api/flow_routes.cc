@@ -1,6 +1,7 @@
 // The data flow and the list of clients.
 #include <algorithm>
 #include <array>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -9,8 +10,8 @@
 #include <base/text_encoding.h>
 
 #include "api/api.h"
+#include "api/internal_topics.h"
 #include "api/json_fields.h"
-#include "api/service_topics.h"
 #include "monitor/data_flow.h"
 
 namespace dohle::console {
@@ -44,7 +45,13 @@ Json coverage_json(const Snapshot& snapshot, std::size_t rows) {
                  {"gaps", gaps_json(snapshot, {"clients", "client_traffic", "client_overflow", "groups", "connect"})}});
 }
 
-Json flow_edge_json(const FlowEdge& edge, const ClusterConfig& cluster) {
+// Streams names these topics after the application that uses them.
+bool is_streams_state(const FlowEdge& edge) {
+  return edge.role.kind == "streams" && edge.topic.starts_with(edge.role.name + '-') &&
+         (edge.topic.ends_with("-changelog") || edge.topic.ends_with("-repartition"));
+}
+
+Json flow_edge_json(const FlowEdge& edge, const std::set<std::string>& internal) {
   const FlowRole& application = edge.application;
   return object({{"kind", edge.role.kind},
                  {"name", replace_invalid_utf8(edge.role.name)},
@@ -56,7 +63,7 @@ Json flow_edge_json(const FlowEdge& edge, const ClusterConfig& cluster) {
                                          {"address", application.address}})},
                  {"guess", edge.is_guess},
                  {"topic", replace_invalid_utf8(edge.topic)},
-                 {"internal", has_service_topic_name(edge.topic, cluster)},
+                 {"internal", internal.contains(edge.topic) || is_streams_state(edge)},
                  {"use", wire_name(kUsageNames, static_cast<std::int8_t>(edge.kind))},
                  {"bytes", known(edge.bytes)},
                  {"bytesPerSecond", known(edge.bytes_per_second)},
@@ -97,7 +104,8 @@ Reply get_data_flow(Call& call) {
   Json coverage = coverage_json(*snapshot, edges.size());
   edges.resize(std::min(edges.size(), kMaxFlowRows));
   Rows rows;
-  for (const FlowEdge& edge : edges) rows.add(flow_edge_json(edge, call.monitor.config()));
+  const std::set<std::string> internal = find_internal_topics(*snapshot, call.monitor.config());
+  for (const FlowEdge& edge : edges) rows.add(flow_edge_json(edge, internal));
   co_return Body(rows.finish("edges", object({{"coverage", std::move(coverage)}})));
 }
 

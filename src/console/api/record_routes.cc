@@ -1,7 +1,9 @@
 // Records: browse, search and tail; produce, edit and resend.
 #include <algorithm>
+#include <chrono>
 #include <deque>
 #include <map>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -20,7 +22,8 @@
 #include "records/record_scan.h"
 #include "records/schema_values.h"
 #include "records/topic_sample.h"
-#include "tables/search_csv.h"
+#include "tables/csv_writer.h"
+#include "tables/export_step.h"
 
 namespace dohle::console {
 namespace {
@@ -32,6 +35,7 @@ using ListedOffsets = std::map<std::int32_t, client::ListedOffset>;
 using Errors = std::map<std::int32_t, client::KafkaError>;
 
 constexpr std::int64_t kMaxPageRecords = 1'000;
+constexpr std::int64_t kMaxExportStepRecords = 20'000;
 constexpr std::int64_t kDefaultFieldBytes = 16 << 10;
 constexpr std::int64_t kMaxFieldBytes = 16 << 20;
 
@@ -40,7 +44,6 @@ struct Survey {
   Errors errors;
   Cursor uncommitted;    // the offsets that open transactions hold back
   ListedOffsets newest;  // the record with the highest timestamp
-  bool is_cut_at_end_time = false;
 };
 
 Task<ListedOffsets> offsets_at(Call& call, const std::string& topic, const std::vector<std::int32_t>& partitions,
@@ -58,26 +61,12 @@ Task<ListedOffsets> offsets_at(Call& call, const std::string& topic, const std::
   co_return offsets;
 }
 
-// Narrows the ranges to the end time, and gives the merge the timestamps at which a backward search begins.
-Task<void> apply_timestamps(Call& call, const ScanRequest& scan, Cursor& cursor, Survey& survey) {
-  // Records that arrived late are still found if they are this close to the first record after the end time.
-  const std::int64_t late_offsets = std::max<std::int64_t>(100'000 / (std::ssize(cursor) + 1), 1'000);
-  const std::vector<std::int32_t> partitions = map_keys(cursor);
-  Errors ignored = survey.errors;  // both lookups only save reading
-  if (const auto end_time = read_integer(call.body, "endTime", 0, INT64_MAX)) {
-    for (const auto& [index, cut] :
-         co_await offsets_at(call, scan.topic, partitions, *end_time, scan.isolation, ignored)) {
-      OffsetRange& range = cursor.at(index);
-      const std::int64_t from = std::max(range.from, cut.offset);
-      if (range.to - from <= late_offsets) continue;
-      range.to = from + late_offsets;
-      survey.is_cut_at_end_time = true;
-    }
-  } else if (scan.is_newest_first && !partitions.empty()) {
-    survey.newest = co_await offsets_at(call, scan.topic, partitions, client::kMaxTimestamp,
-                                        IsolationLevel::kReadUncommitted, ignored);
-    for (const auto& [index, newest] : survey.newest) cursor.at(index).next_timestamp_ms = newest.timestamp;
-  }
+// Gives the merge the timestamps at which a backward search begins.
+Task<void> find_newest(Call& call, const ScanRequest& scan, Cursor& cursor, Survey& survey) {
+  Errors ignored = survey.errors;  // the lookup only saves reading
+  survey.newest = co_await offsets_at(call, scan.topic, map_keys(cursor), client::kMaxTimestamp,
+                                      IsolationLevel::kReadUncommitted, ignored);
+  for (const auto& [index, newest] : survey.newest) cursor.at(index).next_timestamp_ms = newest.timestamp;
 }
 
 // The ranges of the requested partitions that are not in `scan.cursor`.
@@ -123,24 +112,50 @@ Task<Answer<Cursor>> first_cursor(Call& call, const ScanRequest& scan, std::int3
     if (from == "tail") range = {end.offset, OffsetRange::kNoEnd};
     if (!range.empty()) cursor[index] = range;
   }
-  if (from != "tail") co_await apply_timestamps(call, scan, cursor, survey);
+  if (scan.is_newest_first && !has(call.body, "endTime")) co_await find_newest(call, scan, cursor, survey);
   co_return cursor;
 }
 
-RecordView view_of_topic(Call& call, const std::string& topic, Search search = {}) {
+// For masks_of_topic(). They are read for each request, because a new connector writes dead letters at once.
+Task<std::optional<Json>> connector_settings(Monitor& monitor) {
+  if (monitor.config().masks.empty() || monitor.config().connect.urls.empty()) co_return Json::object();
+  const std::chrono::milliseconds timeout(scaled_timeout_ms(monitor.cluster().config(), 3'000));
+  const auto response = co_await monitor.connect_api().send({.target = "/connectors?expand=info", .timeout = timeout});
+  if (!response || response->status != 200) co_return std::nullopt;
+  auto connectors = parse_json(response->body);
+  if (!connectors || !connectors->is_object()) co_return std::nullopt;
+  co_return std::move(*connectors);
+}
+
+RecordView view_of_topic(Call& call, const std::string& topic, const std::optional<Json>& connectors,
+                         Search search = {}) {
   const std::vector<MaskConfig>& masks = call.monitor.config().masks;
   // Connect's status topic has the errors of all connectors.
   const auto with_hidden_traces = +[](const Json& value) { return with_hidden_errors(with_hidden_secrets(value)); };
   return {std::move(search),
-          {masks_of_topic(masks, topic, call.monitor.mask_usage()),
+          {masks_of_topic(masks, topic, connectors, call.monitor.mask_usage()),
            masks.empty() ? with_hidden_secrets : with_hidden_traces},
           {call.monitor.registry(), topic}};
 }
 
+Answer<std::vector<NamedPath>> read_columns(const Json& body) {
+  // The page adds the timestamp, partition, offset and key to the columns of an export.
+  const std::size_t max_columns = has(body, "format") ? 24 : 20;
+  DOHLE_ASSIGN(const auto texts, read_array(body, "columns"));
+  if (texts.size() > max_columns) return bad_request("A search has at most 20 columns.");
+  std::vector<NamedPath> columns;
+  for (const Json& text : texts) {
+    auto path = parse_field_path(text.as_string(), PathUse::kRead);
+    if (!path) return bad_request(fmt::format("The column {} is not valid: {}", text.dump(), path.error().message));
+    columns.push_back({text.as_string(), std::move(*path)});
+  }
+  return columns;
+}
+
 Answer<Search> read_search(const Json& body) {
-  constexpr std::size_t kMaxColumns = 20;
   DOHLE_ASSIGN(const auto field_bytes, read_integer(body, "maxFieldBytes", 1, kMaxFieldBytes, kDefaultFieldBytes));
   DOHLE_ASSIGN(const auto end_time, read_integer(body, "endTime", 0, INT64_MAX, -1));
+  DOHLE_ASSIGN(const auto time, read_integer(body, "time", 0, INT64_MAX, 0));
   DOHLE_ASSIGN(const auto parts, read_names(body, "searchIn"));
   for (const std::string& part : parts) {
     if (part != "key" && part != "value" && part != "headers")
@@ -160,18 +175,14 @@ Answer<Search> read_search(const Json& body) {
                 .in_value = is_searched("value"),
                 .in_headers = is_searched("headers"),
                 .filter = *filter,
+                .start_time_ms = body.text_of("from") == "time" ? std::optional(time) : std::nullopt,
                 .end_time_ms = end_time < 0 ? std::nullopt : std::optional(end_time),
                 .key_format = *key_format,
                 .value_format = *value_format,
                 .max_field_bytes = static_cast<std::size_t>(field_bytes),
                 .is_plain = flag(body, "plain")};
-  DOHLE_ASSIGN(const auto columns, read_array(body, "columns"));
-  if (columns.size() > kMaxColumns) return bad_request("A search has at most 20 columns.");
-  for (const Json& column : columns) {
-    auto path = parse_field_path(column.as_string(), PathUse::kRead);
-    if (!path) return bad_request(fmt::format("The column {} is not valid: {}", column.dump(), path.error().message));
-    search.columns.push_back(std::move(*path));
-  }
+  DOHLE_ASSIGN(const auto columns, read_columns(body));
+  search.columns = to_vector(columns, &NamedPath::path);
   return search;
 }
 
@@ -244,10 +255,46 @@ Answer<Cursor> resumed_cursor(const Call& call, const Uuid& topic_id, std::int32
   return std::move(saved->unread);
 }
 
+// Null for a search that returns records.
+Answer<std::unique_ptr<ExportStep>> read_export(const Json& body, const RecordView& view) {
+  if (!has(body, "format")) return nullptr;
+  if (body.text_of("format") == "jsonl") return std::make_unique<ExportStep>(view);
+  if (body.text_of("format") != "csv") return bad_request("format must be jsonl or csv.");
+  DOHLE_ASSIGN(const auto columns, read_columns(body));
+  if (columns.empty()) return bad_request("The format csv needs columns, such as key and value.*");
+  return std::make_unique<ExportStep>(view, columns, body.member("members").items());
+}
+
+// What a step has read, and why records may be missing.
+Answer<Json> step_summary(Survey& survey, ScanResult& result, const std::map<std::string, bool>& filter_fields) {
+  survey.errors.merge(result.errors);
+  survey.uncommitted.merge(result.uncommitted);
+  Json failures = Json::array();
+  for (const auto& [partition, error] : survey.errors) {
+    if (error.code == protocol::ErrorCode::kTopicAuthorizationFailed) return std::unexpected(error);
+    failures.add(object({{"partition", partition}, {"message", error.message}}));
+  }
+  Json fields = Json::array();
+  for (const auto& [name, is_found] : filter_fields) fields.add(object({{"name", name}, {"found", is_found}}));
+  return object({{"offsetsAfter", remaining_offsets(result.cursor)},
+                 {"scannedRecords", result.scanned_records},
+                 {"scannedBytes", result.scanned_bytes},
+                 {"errors", std::move(failures)},
+                 {"openTransactions", open_transactions(survey.uncommitted)},
+                 {"hasSkippedDeleted", result.has_skipped_deleted},
+                 {"filterFields", std::move(fields)},
+                 {"filterError", result.filter_error.empty() ? Json() : Json(valid_utf8(result.filter_error))}});
+}
+
 Reply search_records(Call& call) {
   DOHLE_CO_ASSIGN(Search search, read_search(call.body));
-  RecordView view = view_of_topic(call, call.parameter("topic"), std::move(search));
-  DOHLE_CO_ASSIGN(const auto limit, read_integer(call.body, "limit", 1, kMaxPageRecords, 50));
+  std::map<std::string, bool> filter_fields;
+  search.found_paths = &filter_fields;
+  const std::optional<Json> connectors = co_await connector_settings(call.monitor);
+  RecordView view = view_of_topic(call, call.parameter("topic"), connectors, std::move(search));
+  DOHLE_CO_ASSIGN(const std::unique_ptr<ExportStep> file, read_export(call.body, view));
+  DOHLE_CO_ASSIGN(const auto limit,
+                  read_integer(call.body, "limit", 1, file ? kMaxExportStepRecords : kMaxPageRecords, 50));
   ScanRequest scan{
       .topic = call.parameter("topic"),
       .is_newest_first = call.body.text_of("from", "newest") == "newest",
@@ -266,38 +313,33 @@ Reply search_records(Call& call) {
   }
   const Json before = remaining_offsets(scan.cursor);
   const bool is_newest_first = scan.is_newest_first;
-  const bool is_csv = flag(call.body, "csv");
-  if (is_csv)
-    scan.describe = [&view](const auto& record) { return Json(search_csv_row(view.describe(record))).dump(); };
+  if (file) scan.describe = [&file](const auto& record) { return Json(file->line_of(record)).dump(); };
   ScanResult result = co_await scan_records(call.monitor.cluster(), view, std::move(scan));
-  survey.errors.merge(result.errors);
-  survey.uncommitted.merge(result.uncommitted);
-  const std::string& registry_error = view.schemas().registry_error();
-  Json failures = Json::array();
-  for (const auto& [partition, error] : survey.errors) {
-    if (error.code == protocol::ErrorCode::kTopicAuthorizationFailed) co_return std::unexpected(error);
-    failures.add(object({{"partition", partition}, {"message", error.message}}));
-  }
+  DOHLE_CO_ASSIGN(Json page, step_summary(survey, result, filter_fields));
+  const Result<Json> layout = file ? file->finish() : Json();
+  if (!layout) co_return error_body(400, "NOT_A_TABLE", layout.error().message);
   Json unordered = Json::array();
-  if (is_newest_first) unordered = co_await unordered_partitions(call, survey, result);
+  if (is_newest_first && !file) unordered = co_await unordered_partitions(call, survey, result);
+  const std::string& registry_error = view.schemas().registry_error();
+  page.add("cursor", result.cursor.empty() ? Json() : Json(to_text(SavedCursor{topic_id, count, result.cursor})));
+  page.add("offsetsBefore", before).add("unorderedPartitions", std::move(unordered));
+  page.add("registryError", registry_error.empty() ? Json() : Json(registry_error));
+  page.add("hasAllMasks", !connectors).add("file", *layout).add(file ? "records" : "lines", Json::array());
   call.result = shown_records(result.matches);
-  Rows records;
-  for (const Match& match : result.matches) records.add_text(match.json);
-  co_return Body(records.finish(
-      is_csv ? "csvRows" : "records",
-      object({{is_csv ? "records" : "csvRows", Json::array()},
-              {"csvHeader", is_csv ? Json(search_csv_header()) : Json()},
-              {"cursor", result.cursor.empty() ? Json() : Json(to_text(SavedCursor{topic_id, count, result.cursor}))},
-              {"offsetsBefore", before},
-              {"offsetsAfter", remaining_offsets(result.cursor)},
-              {"scannedRecords", result.scanned_records},
-              {"scannedBytes", result.scanned_bytes},
-              {"errors", std::move(failures)},
-              {"openTransactions", open_transactions(survey.uncommitted)},
-              {"unorderedPartitions", std::move(unordered)},
-              {"isCutAtEndTime", survey.is_cut_at_end_time},
-              {"filterError", result.filter_error.empty() ? Json() : Json(valid_utf8(result.filter_error))},
-              {"registryError", registry_error.empty() ? Json() : Json(registry_error)}})));
+  Rows matches;
+  for (const Match& match : result.matches) matches.add_text(match.json);
+  co_return Body(matches.finish(file ? "lines" : "records", page));
+}
+
+// For the lists of the page, which have no CSV writer of their own.
+Reply write_csv(Call& call) {
+  std::string text;
+  for (const Json& cells : call.body.member("rows").items()) {
+    CsvRowWriter row(text);
+    for (const Json& cell : cells.items()) row.add_json(cell.dump());
+    row.finish();
+  }
+  co_return Body(object({{"text", text}}));
 }
 
 // By "schemaId", or the latest version of "subject".
@@ -422,7 +464,7 @@ class RecordDraft {
 // Without a partition in the request, a record that keeps its topic and key also keeps its partition: its producer may
 // have used another partitioner.
 Reply send_record(Call& call, std::string topic, const client::ConsumerRecord* source) {
-  RecordView view = view_of_topic(call, topic);
+  RecordView view = view_of_topic(call, topic, co_await connector_settings(call.monitor));
   RecordDraft draft(call, view.schemas(), source);
   DOHLE_CO_ASSIGN(const client::ConsumerRecord parts, co_await draft.build());
   // The topic may have been taken for an application's, if it is empty.
@@ -488,7 +530,7 @@ Reply resend_record(Call& call) {
   client::ConsumerRecords records;
   DOHLE_CO_TRY(partition.records->take(1, records));
   if (records.empty() || records[0].offset != offset) co_return missing;
-  RecordView view = view_of_topic(call, source.topic);
+  RecordView view = view_of_topic(call, source.topic, co_await connector_settings(call.monitor));
   if (view.has_masks(records[0])) co_await view.load_schemas(records[0]);
   // Another topic, key or header could take the hidden fields out of the reach of their masks.
   const bool is_edited =
@@ -509,7 +551,8 @@ void add_record_routes(Api& api) {
   api.add("POST", "/topics/{topic}/records/search", Effect::kReads, search_records,
           R"({"from":"","offset":0,"time":0,"partitions":[0],"search":"","regex":true,"matchCase":true,"searchIn":[""],
               "uncommitted":true,"keyFormat":"","valueFormat":"","limit":0,"maxFieldBytes":0,"cursor":"",
-              "filter":"","endTime":0,"columns":[""],"plain":true,"export":true,"csv":true})");
+              "filter":"","endTime":0,"columns":[""],"plain":true,"export":true,"format":"","members":[""]})");
+  api.add("POST", "/csv", Effect::kReads, write_csv, R"({"rows":[[null]]})");
   api.add("POST", "/record-template", Effect::kReads, record_template, R"({"subject":"","schemaId":0,"message":""})");
   api.add("POST", "/topics/{topic}/records", Effect::kChanges, produce_record,
           fmt::format(R"({{"partition":0,"key":{0},"value":{0},"headers":[{{"key":"","value":{0}}}]}})", kField));

@@ -35,7 +35,7 @@ using Scope = ResourceUse::Scope;
 constexpr auto kFilteredRoutes = std::to_array<std::string_view>(
     {"/rights", "/overview", "/brokers", "/brokers/{broker}", "/topics", "/groups", "/record-template",
      "/connect/connectors", "/connect/connector-plugins", "/connect/connector-plugins/{plugin}/config",
-     "/registry/subjects", "/registry/schemas/ids/{id}/versions", "/registry/config", "/flow", "/clients"});
+     "/registry/subjects", "/registry/schemas/ids/{id}/versions", "/registry/config", "/flow", "/clients", "/csv"});
 
 // The members of bodies that hold no secret, with their names in the details.
 constexpr auto kDetailNames = std::to_array<std::pair<std::string_view, std::string_view>>({

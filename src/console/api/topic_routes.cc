@@ -16,6 +16,7 @@
 #include <runtime/start_all.h>
 
 #include "api/api.h"
+#include "api/internal_topics.h"
 #include "api/json_fields.h"
 #include "api/service_topics.h"
 #include "core/requests.h"
@@ -45,7 +46,7 @@ Json partition_tiering_json(const TopicState& topic, std::int32_t index) {
 }
 
 Json summary_json(const std::string& name, const TopicState& topic, const TopicSummary& summary,
-                  std::size_t cluster_brokers, const ClusterConfig& cluster) {
+                  std::size_t cluster_brokers, const std::set<std::string>& internal) {
   const auto percent = [](auto part, auto whole) {
     return whole == 0 ? std::int64_t{0} : static_cast<std::int64_t>(100 * part / static_cast<std::int64_t>(whole));
   };
@@ -53,7 +54,7 @@ Json summary_json(const std::string& name, const TopicState& topic, const TopicS
     return std::ranges::count_if(summary.brokers, [flag](const auto& entry) { return entry.second.*flag; });
   };
   return object({{"name", name},
-                 {"internal", topic.is_internal || has_service_topic_name(name, cluster)},
+                 {"internal", internal.contains(name)},
                  {"partitions", std::ssize(topic.partitions)},
                  {"replicationFactor", summary.replication_factor},
                  {"records", exact(summary.records)},
@@ -81,10 +82,11 @@ Reply list_topics(Call& call) {
   }
   const History& history = call.monitor.history();
   const bool has_all_groups = snapshot->is_complete("groups");
+  const std::set<std::string> internal = find_internal_topics(*snapshot, call.monitor.config());
   Rows rows;
   for (const auto& [name, topic] : snapshot->topics) {
     const TopicSummary summary = summarize(topic);
-    Json row = summary_json(name, topic, summary, snapshot->brokers.size(), call.monitor.config());
+    Json row = summary_json(name, topic, summary, snapshot->brokers.size(), internal);
     const auto& rate = history.topic(name).rates[kRecordsIn];
     const bool has_rate = history.cluster().rates[kRecordsIn] && summary.end_offsets >= 0;
     rows.add(row.add("recordsPerSecond", has_rate ? decimal(rate ? rate->now : 0) : Json())
@@ -143,6 +145,7 @@ Reply get_topic(Call& call) {
                               "There is no such topic, or you may not describe it.");
   }
   const TopicState& topic = found->second;
+  const std::set<std::string> internal = find_internal_topics(*snapshot, call.monitor.config());
   Rows partitions;
   for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
     const PartitionState& partition = topic.partitions.begin()[index];
@@ -166,17 +169,16 @@ Reply get_topic(Call& call) {
   const bool is_kafka =
       !snapshot->is_complete("client_traffic") && snapshot->quorum && snapshot->quorum->health.empty();
   co_return Body(partitions.finish(
-      "partitions",
-      object({{"topic", summary_json(name, topic, summary, snapshot->brokers.size(), call.monitor.config())},
-              {"id", topic.id.to_string()},
-              {"sumOfEndOffsets", exact(summary.end_offsets)},
-              {"schemaViolations", schema_violations_json(*snapshot, name)},
-              {"hasValidation", !is_kafka},
-              {"brokers", shares_json(summary)},
-              {"groups", readers_json(*snapshot, name)},
-              {"rates", rates_json(history.topic(name))},
-              {"graphs", graphs_json(history, history.topic(name))},
-              {"gaps", gaps_json(*snapshot, {"offsets", "log_dirs", "groups", "metrics"})}})));
+      "partitions", object({{"topic", summary_json(name, topic, summary, snapshot->brokers.size(), internal)},
+                            {"id", topic.id.to_string()},
+                            {"sumOfEndOffsets", exact(summary.end_offsets)},
+                            {"schemaViolations", schema_violations_json(*snapshot, name)},
+                            {"hasValidation", !is_kafka},
+                            {"brokers", shares_json(summary)},
+                            {"groups", readers_json(*snapshot, name)},
+                            {"rates", rates_json(history.topic(name))},
+                            {"graphs", graphs_json(history, history.topic(name))},
+                            {"gaps", gaps_json(*snapshot, {"offsets", "log_dirs", "groups", "metrics"})}})));
 }
 
 // The expected state of a topic after a change.

@@ -5,10 +5,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <ranges>
+#include <set>
 #include <string>
+#include <utility>
 
 #include <base/ascii.h>
 #include <base/property_lists.h>
+#include <base/trim.h>
 #include <re2/re2.h>
 
 #include "records/json_text.h"
@@ -114,26 +117,71 @@ Json masked_value(const Json& value, PathPositions positions, const DeclaredName
   return out;
 }
 
-// A source's topics, and those of a pattern, cannot be told from the settings.
+// Empty if the settings do not name them: for a source, a pattern or a config provider.
+std::vector<std::string> input_topics(const Json& config) {
+  const std::string topics = config.text_of("topics");
+  if (!config.text_of("connector.class").contains("Sink") || topics.contains("${")) return {};
+  return list_items(topics);
+}
+
 bool reads_only_unmasked_topics(const Json& config, std::span<const MaskConfig> masks) {
-  const std::vector<std::string> topics = list_items(config.text_of("topics"));
+  const std::vector<std::string> topics = input_topics(config);
   const auto is_masked = [masks](const std::string& topic) {
     return std::ranges::any_of(masks, [&topic](const MaskConfig& mask) { return applies_to(mask, topic); });
   };
-  const bool is_sink = config.text_of("connector.class").contains("Sink");
-  return is_sink && !topics.empty() && std::ranges::none_of(topics, is_masked);
+  return !topics.empty() && std::ranges::none_of(topics, is_masked);
+}
+
+// `topic`, and those whose records reach it as dead letters, also through other dead letter topics. Nothing if they
+// can be any topics.
+std::optional<std::set<std::string>> origins_of(std::string_view topic, const Json& connectors) {
+  std::set<std::string> origins{std::string(topic)};
+  for (std::size_t known = 0; std::exchange(known, origins.size()) < origins.size();) {
+    for (const auto& [name, entry] : connectors.members()) {
+      const Json& config = entry.member("info").member("config");
+      if (!origins.contains(std::string(trimmed(config.text_of("errors.deadletterqueue.topic.name"))))) continue;
+      const std::vector<std::string> inputs = input_topics(config);
+      if (inputs.empty()) return std::nullopt;
+      origins.insert(inputs.begin(), inputs.end());
+    }
+  }
+  return origins;
 }
 
 }  // namespace
 
-std::vector<FieldMask> masks_of_topic(std::span<const MaskConfig> masks, std::string_view topic, MaskUsage& usage) {
+bool FieldMask::covers(std::span<const records::Header> headers) const {
+  // Of Connect, share groups, Kafka Streams and Spring.
+  static constexpr auto kOriginHeaders = std::to_array<std::string_view>(
+      {"__connect.errors.topic", "__dlq.errors.topic", "__streams.errors.topic", "kafka_dlt-original-topic"});
+  return origins == nullptr || std::ranges::any_of(headers, [this](const records::Header& header) {
+           if (!header.value || std::ranges::count(kOriginHeaders, header.key) == 0) return false;
+           const std::string_view topic = as_text(*header.value);
+           return re2::RE2::FullMatch({topic.data(), topic.size()}, *origins);
+         });
+}
+
+std::vector<FieldMask> masks_of_topic(std::span<const MaskConfig> masks, std::string_view topic,
+                                      const std::optional<Json>& connectors, MaskUsage& usage) {
+  const auto origins = connectors ? origins_of(topic, *connectors) : std::nullopt;
   std::vector<FieldMask> fields;
   for (const MaskConfig& mask : masks) {
-    if (!applies_to(mask, topic)) continue;
-    for (const std::string& field : mask.fields)
-      fields.push_back({parse_field_path(field, PathUse::kMask).value(), &usage[{mask.name, field}]});
+    const auto pattern = std::make_shared<const re2::RE2>(mask.topics);
+    const auto is_masked = [&pattern](const std::string& name) { return re2::RE2::FullMatch(name, *pattern); };
+    const bool covers_topic = !origins || std::ranges::any_of(*origins, is_masked);
+    for (const std::string& field : mask.fields) {
+      fields.push_back({.path = parse_field_path(field, PathUse::kMask).value(),
+                        .usage = is_masked(std::string(topic)) ? &usage[{mask.name, field}] : nullptr,
+                        .origins = covers_topic ? nullptr : pattern});
+    }
   }
   return fields;
+}
+
+bool is_error_header(std::string_view name) {
+  const bool is_context =
+      name.starts_with("__connect.errors.") || name.starts_with("__streams.errors.") || name.starts_with("kafka_dlt-");
+  return is_context && (name.ends_with("message") || name.ends_with("stacktrace"));
 }
 
 std::vector<PathSteps> steps_below(PathSteps steps, std::string_view name) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -12,8 +13,13 @@
 #include <base/bytes.h>
 #include <base/json.h>
 #include <console/config.h>
+#include <records/record.h>
 
 #include "core/field_path.h"
+
+namespace re2 {
+class RE2;
+}
 
 namespace dohle::console {
 
@@ -26,11 +32,20 @@ using MaskUsage = std::map<std::pair<std::string, std::string>, MaskedTopics>;  
 struct FieldMask {
   FieldPath path;
   MaskedTopics* usage = nullptr;  // may be null
+  // If not null, the mask applies only to the dead letters whose headers name one of these topics.
+  std::shared_ptr<const re2::RE2> origins = {};
+
+  [[nodiscard]] bool covers(std::span<const records::Header> headers) const;
 };
 
-// The fields of the masks that apply to `topic`. They refer to `usage`.
+// The fields of all masks, for the records of `topic`. They refer to `usage`. A mask covers the whole topic if it names
+// the topic, or one whose dead letters a connector may write there. `connectors` is Connect's list with expand=info;
+// nothing if it could not be read, and then every mask covers the topic.
 [[nodiscard]] std::vector<FieldMask> masks_of_topic(std::span<const MaskConfig> masks, std::string_view topic,
-                                                    MaskUsage& usage);
+                                                    const std::optional<Json>& connectors, MaskUsage& usage);
+
+// Whether a dead letter has the text of an error in this header, which may quote the record.
+[[nodiscard]] bool is_error_header(std::string_view name);
 
 // What remains of a path below the member or header `name`; empty if the path does not lead there. Case, '_' and '-'
 // are ignored, because Protobuf's JSON renames card_number to cardNumber. A name with dots also counts as nested names.

@@ -57,9 +57,12 @@ class Scan {
   }
 
  private:
-  // How many matches the next read of a partition looks for: twice its share of the page, and more each time.
+  // How many matches the next read of a partition looks for: a little more than its share of the page, and more
+  // each time. What the page does not take is read again by the next step.
   [[nodiscard]] std::size_t wanted_matches(const PartitionScan& scan) const {
-    const std::size_t share = (2 * request_.limit / request_.cursor.size()) + 4;
+    constexpr std::size_t kMaxSurplus = 200;
+    const std::size_t even_share = request_.limit / request_.cursor.size();
+    const std::size_t share = even_share + std::min(even_share, kMaxSurplus) + 4;
     return std::min(share << std::min<std::size_t>(2 * scan.reads, 16), request_.limit - result_.matches.size());
   }
 
@@ -133,6 +136,7 @@ class Scan {
     DOHLE_CO_ASSIGN(const client::ListedOffset start, starts.at(partition));
     if (start.offset <= range.from) co_return client::failure(ErrorCode::kOffsetOutOfRange);
     range.from = std::min(start.offset, range.to);
+    result_.has_skipped_deleted = true;
     co_return true;
   }
 

@@ -35,7 +35,8 @@ struct ScanResult {
   std::map<std::int32_t, client::KafkaError> errors;
   // Of tailed partitions: the offsets that an open transaction holds back.
   Cursor uncommitted;
-  std::string filter_error;  // see RecordView::matches()
+  bool has_skipped_deleted = false;  // records were deleted before they were read
+  std::string filter_error;          // see RecordView::matches()
 };
 
 [[nodiscard]] runtime::Task<ScanResult> scan_records(client::Cluster& cluster, RecordView& view, ScanRequest request);

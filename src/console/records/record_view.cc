@@ -57,8 +57,10 @@ struct RecordView::Content {
     const auto note_match = [topic](const PartMask& one) {
       if (one.usage != nullptr) (*one.usage)[std::string(topic)] = true;
     };
-    if (const auto whole = std::ranges::find_if(masks, &PartMask::is_whole); whole != masks.end()) {
-      note_match(*whole);
+    if (std::ranges::any_of(masks, &PartMask::is_whole)) {
+      for (const PartMask& one : masks) {
+        if (one.is_whole()) note_match(one);
+      }
       return hide();
     }
     if (text().empty()) return;
@@ -183,7 +185,7 @@ class RecordView::Fields final : public FieldSource {
     const PathStep& name = path.steps.front();
     return std::ranges::any_of(record_.headers, [&](const records::Header& header) {
       return (name.kind == PathStep::Kind::kAnyMember || header.key == name.name) &&
-             visit_in(is_masked_ || !header.value ? view_.read(header, record_.topic) : Content{*header.value},
+             visit_in(is_masked_ || !header.value ? view_.read(header, record_) : Content{*header.value},
                       PathSteps(path.steps).subspan(1));
     });
   }
@@ -219,10 +221,13 @@ class RecordView::Fields final : public FieldSource {
 RecordView::RecordView(Search search, Masking masking, SchemaSource schemas)
     : search_(std::move(search)), masking_(std::move(masking)), schemas_(std::move(schemas)) {}
 
-std::vector<RecordView::PartMask> RecordView::masks_of(FieldPath::Root root, std::string_view header) const {
+std::vector<RecordView::PartMask> RecordView::masks_of(const client::ConsumerRecord& record, FieldPath::Root root,
+                                                       std::string_view header) const {
   std::vector<PartMask> found;
-  for (const auto& [path, usage] : masking_.fields) {
-    if (path.root != root) continue;
+  if (is_error_header(header) && has_field_masks(record)) found.push_back({{}, nullptr});
+  for (const FieldMask& field : masking_.fields) {
+    const auto& [path, usage, origins] = field;
+    if (path.root != root || !field.covers(record.headers)) continue;
     if (root != FieldPath::Root::kHeaders) {
       found.push_back({path.steps, usage});
       continue;
@@ -230,6 +235,10 @@ std::vector<RecordView::PartMask> RecordView::masks_of(FieldPath::Root root, std
     for (const PathSteps rest : steps_below(path.steps, header)) found.push_back({rest, usage});
   }
   return found;
+}
+
+bool RecordView::has_field_masks(const client::ConsumerRecord& record) const {
+  return std::ranges::any_of(masking_.fields, [&](const FieldMask& field) { return field.covers(record.headers); });
 }
 
 bool RecordView::has_secrets(const client::ConsumerRecord& record, RecordPart part) const {
@@ -240,7 +249,7 @@ bool RecordView::has_secrets(const client::ConsumerRecord& record, RecordPart pa
 FieldFormat RecordView::format_of(const client::ConsumerRecord& record, RecordPart part) const {
   const FieldFormat chosen = part == RecordPart::kKey ? search_.key_format : search_.value_format;
   if (chosen == FieldFormat::kAuto || has_secrets(record, part)) return FieldFormat::kAuto;
-  return masks_of(root_of(part)).empty() ? chosen : FieldFormat::kAuto;
+  return masks_of(record, root_of(part)).empty() ? chosen : FieldFormat::kAuto;
 }
 
 std::optional<SchemaTag> RecordView::tag_of(const client::ConsumerRecord& record, RecordPart part) const {
@@ -248,7 +257,7 @@ std::optional<SchemaTag> RecordView::tag_of(const client::ConsumerRecord& record
   const auto tag = bytes ? serde::find_schema_tag(part, *bytes, record.headers) : std::nullopt;
   if (!tag || format_of(record, part) != FieldFormat::kAuto || is_internal_topic(record.topic)) return std::nullopt;
   // What looks like an id may be a part of the secret, and would show in the registry's errors.
-  if (std::ranges::any_of(masks_of(root_of(part)), &PartMask::is_whole)) return std::nullopt;
+  if (std::ranges::any_of(masks_of(record, root_of(part)), &PartMask::is_whole)) return std::nullopt;
   return tag;
 }
 
@@ -293,8 +302,9 @@ DecodedPart RecordView::decode_part(const client::ConsumerRecord& record, Record
   return {content.format, std::move(content.decoded), content.schema, content.tag, content.has_masks};
 }
 
-std::optional<std::string> RecordView::masked_header(const records::Header& header, std::string_view topic) const {
-  const auto content = read(header, topic);
+std::optional<std::string> RecordView::masked_header(const records::Header& header,
+                                                     const client::ConsumerRecord& record) const {
+  const auto content = read(header, record);
   return content && content->is_masked ? std::optional(content->decoded.text) : std::nullopt;
 }
 
@@ -347,15 +357,16 @@ const DeclaredNames& RecordView::declared_names(const Content& content) const {
 std::optional<RecordView::Content> RecordView::read(const client::ConsumerRecord& record, RecordPart part) const {
   if (!bytes_of(record, part)) return std::nullopt;
   Content content = decode(record, part);
-  content.mask(masks_of(root_of(part)), record.topic, has_secrets(record, part) ? masking_.hide_secrets : nullptr,
-               declared_names(content));
+  content.mask(masks_of(record, root_of(part)), record.topic,
+               has_secrets(record, part) ? masking_.hide_secrets : nullptr, declared_names(content));
   return content;
 }
 
-std::optional<RecordView::Content> RecordView::read(const records::Header& header, std::string_view topic) const {
+std::optional<RecordView::Content> RecordView::read(const records::Header& header,
+                                                    const client::ConsumerRecord& record) const {
   if (!header.value) return std::nullopt;
   Content content{*header.value};
-  content.mask(masks_of(FieldPath::Root::kHeaders, header.key), topic, nullptr);
+  content.mask(masks_of(record, FieldPath::Root::kHeaders, header.key), record.topic, nullptr);
   return content;
 }
 
@@ -386,12 +397,12 @@ bool RecordView::matches(const client::ConsumerRecord& record, std::string* filt
   if (search_.in_value && contains_text(fields.get(RecordPart::kValue))) return true;
   if (search_.in_key && contains_text(fields.get(RecordPart::kKey))) return true;
   return search_.in_headers && std::ranges::any_of(record.headers, [&](const records::Header& header) {
-           return contains_text(Content{as_bytes(header.key)}) || contains_text(read(header, record.topic));
+           return contains_text(Content{as_bytes(header.key)}) || contains_text(read(header, record));
          });
 }
 
 bool RecordView::has_masks(const client::ConsumerRecord& record) const {
-  return !masking_.fields.empty() || has_secrets(record, RecordPart::kValue);
+  return has_field_masks(record) || has_secrets(record, RecordPart::kValue);
 }
 
 bool RecordView::is_masked(const client::ConsumerRecord& record) const {
@@ -399,16 +410,17 @@ bool RecordView::is_masked(const client::ConsumerRecord& record) const {
   return has_masks(record) &&
          (is_hidden(read(record, RecordPart::kKey)) || is_hidden(read(record, RecordPart::kValue)) ||
           std::ranges::any_of(record.headers,
-                              [&](const records::Header& header) { return is_hidden(read(header, record.topic)); }));
+                              [&](const records::Header& header) { return is_hidden(read(header, record)); }));
 }
 
-Json RecordView::describe_headers(std::span<const records::Header> headers, std::string_view topic) const {
+Json RecordView::describe_headers(const client::ConsumerRecord& record) const {
+  const std::span<const records::Header> headers = record.headers;
   constexpr std::size_t kMaxShownHeaders = 1'000;
   Json out = Json::array();
   std::size_t room = search_.max_field_bytes;  // for all headers together
   const auto take = [&room](std::size_t size) { return std::exchange(room, room - std::min(room, size)); };
   for (const records::Header& header : headers.first(std::min(headers.size(), kMaxShownHeaders))) {
-    const auto value = read(header, topic);
+    const auto value = read(header, record);
     Json one = Json::object();
     one.add("key", describe_bytes(as_bytes(header.key), take(header.key.size())));
     one.add("value", value ? value->describe(take(value->text().size()), search_.is_plain) : Json());
@@ -431,7 +443,7 @@ Json RecordView::describe(const client::ConsumerRecord& record) const {
     out.add(std::string(part_name(part)),
             content ? content->describe(search_.max_field_bytes, search_.is_plain) : Json());
   }
-  out.add("headers", describe_headers(record.headers, record.topic));
+  out.add("headers", describe_headers(record));
   out.add("headerCount", static_cast<std::int64_t>(record.headers.size()));
   out.add("columns", Json::array_of(search_.columns, [&fields](const FieldPath& path) { return fields.column(path); }));
   return out;

@@ -78,7 +78,8 @@ class RecordView {
   // The part must not be null.
   [[nodiscard]] DecodedPart decode_part(const client::ConsumerRecord& record, RecordPart part) const;
   // The header's value after its masks; nothing if they leave it unchanged.
-  [[nodiscard]] std::optional<std::string> masked_header(const records::Header& header, std::string_view topic) const;
+  [[nodiscard]] std::optional<std::string> masked_header(const records::Header& header,
+                                                         const client::ConsumerRecord& record) const;
   // Visits the values at each path. value.* also stands for a whole value that is not an object. Fails if a part that a
   // path leads to cannot be decoded.
   [[nodiscard]] Result<> visit_columns(const client::ConsumerRecord& record, std::span<const FieldPath> paths,
@@ -106,15 +107,17 @@ class RecordView {
   };
 
   [[nodiscard]] FieldFormat format_of(const client::ConsumerRecord& record, RecordPart part) const;
-  [[nodiscard]] std::vector<PartMask> masks_of(FieldPath::Root root, std::string_view header = {}) const;
+  [[nodiscard]] std::vector<PartMask> masks_of(const client::ConsumerRecord& record, FieldPath::Root root,
+                                               std::string_view header = {}) const;
+  [[nodiscard]] bool has_field_masks(const client::ConsumerRecord& record) const;
   [[nodiscard]] bool has_secrets(const client::ConsumerRecord& record, RecordPart part) const;
   [[nodiscard]] std::optional<SchemaTag> tag_of(const client::ConsumerRecord& record, RecordPart part) const;
   [[nodiscard]] Content decode(const client::ConsumerRecord& record, RecordPart part) const;
   [[nodiscard]] const DeclaredNames& declared_names(const Content& content) const;
   [[nodiscard]] std::optional<Content> read(const client::ConsumerRecord& record, RecordPart part) const;
-  [[nodiscard]] std::optional<Content> read(const records::Header& header, std::string_view topic) const;
+  [[nodiscard]] std::optional<Content> read(const records::Header& header, const client::ConsumerRecord& record) const;
   [[nodiscard]] bool contains_text(const std::optional<Content>& content) const;
-  [[nodiscard]] Json describe_headers(std::span<const records::Header> headers, std::string_view topic) const;
+  [[nodiscard]] Json describe_headers(const client::ConsumerRecord& record) const;
 
   Search search_;
   Masking masking_;

@@ -86,7 +86,7 @@ void CsvReader::on_cell(void* text, std::size_t size, void* self) {
   auto& reader = *static_cast<CsvReader*>(self);
   CsvRow& row = reader.rows_[reader.complete_];
   std::string_view cell(static_cast<const char*>(text), size);
-  if (reader.is_escaped_ && cell.starts_with('\'') && needs_formula_escape(cell)) cell.remove_prefix(1);
+  if (reader.is_escaped_ && cell.starts_with('\'') && needs_text_escape(cell)) cell.remove_prefix(1);
   row.cells_.push_back({row.text_.size(), cell.size(), text == nullptr});
   row.text_ += cell;
 }

@@ -9,18 +9,18 @@ namespace dohle::console {
 // Spreadsheets read UTF-8 only after it.
 inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
-// Whether a cell is written with a leading apostrophe: a spreadsheet would run it as a formula, or it looks like such
-// a cell that already has one.
-[[nodiscard]] bool needs_formula_escape(std::string_view text);
+// Whether a cell is written with a leading apostrophe: a spreadsheet would run it as a formula or change it by reading
+// it as a number, or it looks like such a cell that already has one.
+[[nodiscard]] bool needs_text_escape(std::string_view text);
 
 // Appends one row to a text.
 class CsvRowWriter {
  public:
   explicit CsvRowWriter(std::string& out) : out_(out), start_(out.size()) {}
 
-  // See needs_formula_escape(). An empty text is quoted.
+  // See needs_text_escape(). An empty text is quoted.
   void add_text(std::string_view text);
-  // The text of a JSON value. Null or nothing gives an empty cell without quotes.
+  // The text of a JSON value. Null or nothing gives an empty cell without quotes, and a number is never escaped.
   void add_json(std::string_view json);
   void finish();
 

@@ -213,14 +213,11 @@ const AvroType* RecordTable::parquet_type(const Column& column) {
 Result<> RecordTable::begin(std::string& out) {
   if (std::exchange(has_begun_, true)) return {};
   if (titles().empty()) groups_.front().columns.emplace_back();
-  const std::vector<std::string> names = titles();
   if (format_ == TableFormat::kCsv) {
-    out += kByteOrderMark;
-    CsvRowWriter header(out);
-    for (const std::string& name : names) header.add_text(name);
-    header.finish();
+    out += csv_header();
     return {};
   }
+  const std::vector<std::string> names = titles();
   row_type_ = {.type = AvroKind::kRecord, .name = "record"};
   for (const Group& group : groups_) {
     for (const Column& column : group.columns)
@@ -256,14 +253,51 @@ Result<> RecordTable::append_parquet_row() {
 Result<> RecordTable::append(const client::ConsumerRecord& record, std::string& out) {
   DOHLE_TRY(read_cells(record));
   DOHLE_TRY(begin(out));
-  if (format_ == TableFormat::kParquet) {
-    if (const Result<> appended = append_parquet_row(); !appended) {
-      return fail(Errc::kMalformed, fmt::format("Cannot write offset {} of partition {} as Parquet: {}", record.offset,
-                                                record.partition, appended.error().message));
-    }
-    out += std::exchange(parquet_bytes_, {});
+  if (format_ == TableFormat::kCsv) {
+    append_csv_cells(record, out);
     return {};
   }
+  if (const Result<> appended = append_parquet_row(); !appended) {
+    return fail(Errc::kMalformed, fmt::format("Cannot write offset {} of partition {} as Parquet: {}", record.offset,
+                                              record.partition, appended.error().message));
+  }
+  out += std::exchange(parquet_bytes_, {});
+  return {};
+}
+
+void RecordTable::add_member(std::string_view name) {
+  for (std::size_t at = 0; at < groups_.size(); ++at) {
+    if (paths_[at].is_all_value_members()) static_cast<void>(find_column(groups_[at], name));
+  }
+}
+
+std::vector<std::string> RecordTable::members() const {
+  const auto path = std::ranges::find_if(paths_, &FieldPath::is_all_value_members);
+  if (path == paths_.end()) return {};
+  return to_vector(groups_[static_cast<std::size_t>(path - paths_.begin())].columns, &Column::name);
+}
+
+std::size_t RecordTable::column_count() const {
+  std::size_t count = 0;
+  for (const Group& group : groups_) count += group.columns.size();
+  return count;
+}
+
+std::string RecordTable::csv_header() const {
+  std::string out(kByteOrderMark);
+  CsvRowWriter header(out);
+  for (const std::string& name : titles()) header.add_text(name);
+  header.finish();
+  return out;
+}
+
+Result<> RecordTable::append_csv_row(const client::ConsumerRecord& record, std::string& out) {
+  DOHLE_TRY(read_cells(record));
+  append_csv_cells(record, out);
+  return {};
+}
+
+void RecordTable::append_csv_cells(const client::ConsumerRecord& record, std::string& out) {
   CsvRowWriter row(out);
   for (std::size_t at = 0; at < groups_.size(); ++at) {
     std::string time;
@@ -274,7 +308,6 @@ Result<> RecordTable::append(const client::ConsumerRecord& record, std::string& 
     for (const Column& column : groups_[at].columns) row.add_json(column.cell);
   }
   row.finish();
-  return {};
 }
 
 Result<> RecordTable::finish(std::string& out) {

@@ -33,6 +33,14 @@ class RecordTable {
   [[nodiscard]] Result<> append(const client::ConsumerRecord& record, std::string& out);
   [[nodiscard]] Result<> finish(std::string& out);
 
+  // For a CSV file that is written in several requests, each with a table of its own and without a survey. A row with a
+  // new member of value.* adds a column, so the rows are valid only if members() has not grown.
+  void add_member(std::string_view name);
+  [[nodiscard]] std::vector<std::string> members() const;
+  [[nodiscard]] std::size_t column_count() const;
+  [[nodiscard]] std::string csv_header() const;
+  [[nodiscard]] Result<> append_csv_row(const client::ConsumerRecord& record, std::string& out);
+
  private:
   struct Column {
     std::string name;  // of the member, for value.*
@@ -55,6 +63,7 @@ class RecordTable {
   [[nodiscard]] const registry::avro::Schema* parquet_type(const Column& column);
   [[nodiscard]] Result<> begin(std::string& out);
   [[nodiscard]] Result<> append_parquet_row();
+  void append_csv_cells(const client::ConsumerRecord& record, std::string& out);
 
   const RecordView& view_;
   TableFormat format_;

@@ -17,8 +17,8 @@
 #include "records/field_encoding.h"
 #include "records/protobuf_values.h"
 #include "records/topic_sample.h"
+#include "tables/record_printer.h"
 #include "tables/row_encoder.h"
-#include "terminal/record_printer.h"
 
 namespace dohle::console {
 namespace {

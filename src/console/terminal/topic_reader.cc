@@ -17,8 +17,8 @@
 #include <fmt/format.h>
 
 #include "records/cursor.h"
+#include "tables/record_printer.h"
 #include "tables/record_table.h"
-#include "terminal/record_printer.h"
 
 namespace dohle::console {
 namespace {

@@ -41,6 +41,7 @@ QUERIES = (
     '/preview',
     '/plan',
     '/record-template',
+    '/csv',
     '/validate',
     'POST /subjects/{subject}',
     '/compatibility/subjects/{subject}/versions',

@@ -216,11 +216,10 @@ def newest_reports_records_behind_a_backfill(api):
 def exports_and_tombstones_follow_the_command_line(api):
     api.call('POST', '/topics', name='exported', partitions=6, replicationFactor=1)
     produce('exported', [f'k{n}|=1,"{n}"' for n in range(12)], '-X', 'partitioner=consistent_random')
-    search = {'csv': True, 'filter': 'key = "k1"', 'from': 'oldest'}
+    search = {'format': 'csv', 'columns': ['key', 'value'], 'filter': 'key = "k1"', 'from': 'oldest'}
     page = eventually(
-        lambda: (found := api.call('POST', '/topics/exported/records/search', **search))['csvRows'] and found
+        lambda: (found := api.call('POST', '/topics/exported/records/search', **search))['lines'] and found
     )
-    assert page['csvHeader'].startswith('partition,offset,timestamp,key,')
-    assert page['csvRows'][0].endswith(',k1,text,"\'=1,""1""",text,[],false\r\n'), page
+    assert (page['file']['header'], page['lines']) == ('\ufeffkey,value\r\n', ['k1,"\'=1,""1"""\r\n']), page
     for partition, _, key, _ in consumed('exported'):
         assert api.call('POST', '/topics/exported/records', key={'text': key}, value=None)['partition'] == partition

@@ -111,3 +111,52 @@ def test_errors_of_connectors_quote_no_masked_value(start, broker, tmp_path):
         status_records = json.dumps(console.records(worker.settings['status.storage.topic']))
         assert 'FAILED' in status_records
         assert 'PRIVATE' not in ''.join([*pages, status_records, console.request('GET', '/overview').text])
+
+
+def test_mask_covers_the_dead_letters_of_its_topic(start, broker, tmp_path):
+    worker = broker.start_connect({'plugin.path': 'connect-file'})
+    mask = 'mask.a.topics=payments-eu\nmask.a.fields=value.iban\n'
+    no_headers = {'errors.deadletterqueue.context.headers.enable': 'false'}
+    sinks = {
+        'by-default': {'topics': 'payments-eu'},
+        'no-headers': {'topics': 'payments-eu', **no_headers},
+        'by-pattern': {'topics.regex': 'payments-e.', **no_headers},
+        'chained': {'topics': 'no-headers', **no_headers},
+        'unmasked': {'topics': 'other'},
+    }
+    with start(f'connect.url={worker.url}\n{mask}') as console:
+        for name, settings in sinks.items():
+            config = {
+                'connector.class': 'FileStreamSink',
+                'file': str(tmp_path / name),
+                'value.converter': f'{CONNECT}.json.JsonConverter',
+                'value.converter.schemas.enable': 'false',
+                'transforms': 'c',
+                'transforms.c.type': f'{CONNECT}.transforms.Cast$Value',
+                'transforms.c.spec': 'iban:int64',
+                'errors.tolerance': 'all',
+                'errors.deadletterqueue.topic.name': name,
+                'errors.deadletterqueue.topic.replication.factor': '1',
+                **settings,
+            }
+            broker.run('topics', '--create', '--topic', name)
+            assert console.request('POST', '/connect/connectors', {'name': name, 'config': config}).ok
+            shown = json.dumps(eventually(lambda name=name: console.records(name)))
+            for form in {'format': 'jsonl'}, {'format': 'csv', 'columns': ['value.*', 'headers.*']}:
+                shown += console.request('POST', f'/topics/{name}/records/search', form).text
+            assert 'PRIVATE-3' not in shown
+            assert ('UNMASKED' if name == 'unmasked' else 'public') in shown
+
+    # The error's text quotes the field.
+    assert broker.run('consume', 'by-default', '--json', '--max-messages', 1).count('PRIVATE-3') == 2
+    for layout in '--json', '--verbose':
+        assert 'PRIVATE-3' not in broker.run('consume', 'by-default', layout, '--mask', 'value.iban')
+    with start(mask) as without_connect:
+        assert 'PRIVATE-3' not in json.dumps(without_connect.records('by-default'))
+        assert 'UNMASKED' in json.dumps(without_connect.records('unmasked'))
+    worker.stop()
+    with start(f'connect.url={worker.url}\n{mask}') as console:
+        response = console.request('POST', '/topics/no-headers/records/search', {})
+        assert response.json()['hasAllMasks']
+        assert 'public' in response.text
+        assert 'PRIVATE-3' not in response.text

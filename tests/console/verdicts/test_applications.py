@@ -166,7 +166,6 @@ def test_topics_of_the_platform_are_internal():
         url = f'{broker.console_url}/api/v1/clusters/local/topics'
         topics = eventually(
             lambda: {topic['name']: topic['internal'] for topic in requests.get(url, timeout=60).json()['topics']},
-            lambda topics: 'orders' in topics,
+            lambda topics: [name for name, is_internal in topics.items() if not is_internal] == ['orders'],
         )
-    assert [name for name, is_internal in topics.items() if not is_internal] == ['orders']
     assert len(topics) > 5

@@ -1,4 +1,5 @@
 import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
 import { Link } from 'wouter';
 import { api } from '../api/client';
 import type { Cluster } from '../api/types';
@@ -34,9 +35,16 @@ export function Sidebar({ clusters }: { clusters: Cluster[] }) {
   const sections = SECTIONS.filter(([section]) => !cluster.limited || !CLUSTER_SECTIONS.includes(section));
   // Loading the page again drops everything that this user has seen.
   const logOut = useMutation({ mutationFn: () => api.POST('/logout'), onSuccess: () => location.reload() });
+  const [isOpen, setOpen] = useState(false); // on a phone
   return (
-    <aside className="sidebar">
-      <Brand />
+    <aside className={isOpen ? 'sidebar' : 'sidebar closed'}>
+      <header className="row spread">
+        <Brand />
+        {clusters.length > 1 && <strong className="clip on-phone">{cluster.name}</strong>}
+        <button type="button" className="on-phone" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {t('Menu')}
+        </button>
+      </header>
       <ClusterPicker clusters={clusters} />
       {cluster.readOnly && <Badge>{t('Read-only')}</Badge>}
       {cluster.login === 'oidc' && cluster.role && <Badge>{t(ROLES[cluster.role])}</Badge>}
@@ -46,6 +54,7 @@ export function Sidebar({ clusters }: { clusters: Cluster[] }) {
             key={section}
             href={href(section === 'overview' ? [] : [section])}
             aria-current={section === current ? 'page' : undefined}
+            onClick={() => setOpen(false)}
           >
             <Icon name={section} />
             {t(label)}

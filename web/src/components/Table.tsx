@@ -8,8 +8,8 @@ import {
 } from '@tanstack/react-table';
 import { useState, type ReactNode } from 'react';
 import { t } from '../i18n';
-import { csvLine, download } from '../lib/download';
 import { formatCount, UNKNOWN } from '../lib/format';
+import { CsvButton } from './CsvButton';
 import { Empty } from './States';
 
 type Value = string | number | bigint | null | undefined;
@@ -107,10 +107,10 @@ export function Table<T>({
     };
     return <input type="checkbox" aria-label={label} checked={isChecked} onChange={toggle} />;
   };
-  const exportCsv = () => {
+  const getCells = () => {
     const exported = columns.filter(({ value }) => value);
     const lines = table.getSortedRowModel().rows.map((row) => exported.map(({ value }) => value?.(row.original)));
-    download(`${csvName}.csv`, [exported.map(({ title }) => title), ...lines].map(csvLine));
+    return [exported.map(({ title }) => title), ...lines];
   };
 
   return (
@@ -143,11 +143,14 @@ export function Table<T>({
             {table.getRowModel().rows.map(({ id, original }) => (
               <tr key={id} className={selected.has(id) ? 'selected' : undefined} onClick={() => onRowClick?.(original)}>
                 {selection && <td className="select">{checkbox(t('Select {name}', { name: id }), [id])}</td>}
-                {columns.map(({ cell, value, kind }, index) => (
-                  <td key={index} className={kind}>
-                    {cell ? cell(original) : (value?.(original) ?? UNKNOWN)}
-                  </td>
-                ))}
+                {columns.map(({ title, cell, value, kind }, index) => {
+                  const content = cell ? cell(original) : (value?.(original) ?? UNKNOWN);
+                  return (
+                    <td key={index} className={kind} data-title={title}>
+                      {kind ? content : <span className="cell">{content}</span>}
+                    </td>
+                  );
+                })}
               </tr>
             ))}
           </tbody>
@@ -155,11 +158,7 @@ export function Table<T>({
       </div>
       {(lastPage > 0 || csvName) && (
         <Pager page={page} pageSize={pageSize} count={rows.length} onChange={setPage}>
-          {csvName && (
-            <button type="button" className="link" onClick={exportCsv}>
-              {t('Download CSV')}
-            </button>
-          )}
+          {csvName && <CsvButton name={csvName} getCells={getCells} />}
         </Pager>
       )}
     </>

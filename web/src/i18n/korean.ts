@@ -116,11 +116,15 @@ export const korean = {
   'Open {name}': '{name} 열기',
   Upstream: '업스트림',
   Downstream: '다운스트림',
-  'Hide the rest': '나머지 숨기기',
+  Neighbors: '바로 연결된 항목',
+  'Upstream and downstream': '업스트림과 다운스트림',
+  Selected: '선택 항목',
+  Show: '표시',
+  'The selected box is not on the map.': '선택한 상자가 지도에 없습니다.',
+  'Reset zoom': '배율 초기화',
   'Select a box to follow its data.': '상자를 선택하면 데이터 흐름을 따라갈 수 있습니다.',
   'Zoom out': '축소',
   'Zoom in': '확대',
-  Fit: '화면에 맞춤',
   'probably part of {name}': '{name}의 일부로 추정',
   'part of {name}': '{name}의 일부',
   Close: '닫기',
@@ -146,6 +150,11 @@ export const korean = {
   'Controller quorum': '컨트롤러 쿼럼',
   'Controllers that do not respond: {count}': '응답하지 않는 컨트롤러: {count}',
   Converters: '컨버터',
+  'With all, a record that fails is skipped, and the task goes on.':
+    'all이면 실패한 레코드를 건너뛰고 태스크를 계속 실행합니다.',
+  'The topic that keeps the skipped records. Without it they are lost.':
+    '건너뛴 레코드를 보관할 토픽입니다. 지정하지 않으면 레코드가 유실됩니다.',
+  'Whether headers name the original topic and the error.': '원래 토픽과 오류를 헤더에 기록할지 여부입니다.',
   Coordinator: '코디네이터',
   Copied: '복사됨',
   Create: '생성',
@@ -247,8 +256,6 @@ export const korean = {
   'Free space or repair the disk. Do not stop other nodes meanwhile.':
     '공간을 확보하거나 디스크를 복구하세요. 그동안 다른 노드를 중지하지 마세요.',
   'Protobuf message': 'Protobuf 메시지',
-  'Reading stops at least 1,000 offsets past the end time. Records that arrived even later are not found.':
-    '종료 시각 이후 최소 1,000개 오프셋까지 읽습니다. 그보다 늦게 도착한 레코드는 찾지 못합니다.',
   Reads: '읽기',
   Reason: '이유',
   'Recent records may not be restorable. Check the log of the backup.':
@@ -452,6 +459,12 @@ export const korean = {
   'No quotas yet': '아직 쿼터가 없습니다',
   'No records': '레코드가 없습니다',
   'No records so far': '지금까지 찾은 레코드가 없습니다',
+  'No scanned record has the field {names}. Names are case-sensitive.':
+    '검색한 레코드에 {names} 필드가 없습니다. 이름은 대소문자를 구분합니다.',
+  'The search ends before it starts.': '검색의 종료 시각이 시작 시각보다 늦어야 합니다.',
+  'The search starts after the last record.': '검색 시작 위치가 마지막 레코드보다 뒤에 있습니다.',
+  'Connect does not respond. This topic may have its dead letters, so all masks apply.':
+    'Connect가 응답하지 않습니다. 이 토픽에 데드 레터가 있을 수 있어 모든 마스크를 적용합니다.',
   'No Schema Registry is configured': 'Schema Registry가 설정되지 않았습니다',
   'No schemas yet': '아직 스키마가 없습니다',
   'No SCRAM users yet': '아직 SCRAM 사용자가 없습니다',
@@ -523,10 +536,25 @@ export const korean = {
   Reassign: '재할당',
   Reassignment: '재할당',
   Records: '레코드',
-  'Records exported: {count}': '내보낸 레코드: {count}',
   'Records in': '수신 레코드',
   'Records of these partitions are missing: {partitions}.': '다음 파티션의 레코드가 누락되었습니다: {partitions}.',
   'Records read: {count}': '읽은 레코드: {count}',
+  'All matching records were exported: {count}': '일치하는 레코드를 모두 내보냈습니다: {count}',
+  'The file is incomplete. Records exported: {count}':
+    '파일에 누락된 레코드가 있을 수 있습니다. 내보낸 레코드: {count}',
+  'More than {count} records match.': '일치하는 레코드가 {count}개보다 많습니다.',
+  'The file has reached 256 MiB. Narrow the search, or use dohle consume.':
+    '파일이 256 MiB에 도달했습니다. 검색 범위를 좁히거나 dohle consume을 사용하세요.',
+  'Partition {partition} could not be read: {message}': '파티션 {partition}을(를) 읽지 못했습니다: {message}',
+  'An open transaction holds back partition {partition} from offset {offset}.':
+    '열린 트랜잭션 때문에 파티션 {partition}의 오프셋 {offset}부터는 읽을 수 없습니다.',
+  'Records were deleted before they were read.': '일부 레코드가 읽기 전에 삭제되었습니다.',
+  'Saves the time, partition, offset and key of each match, and the chosen columns or else all fields.':
+    '일치하는 레코드의 시각, 파티션, 오프셋, 키와 선택한 열을 저장합니다. 열을 선택하지 않으면 모든 필드를 저장합니다.',
+  'Saves each match whole, in the form that dohle produce reads.':
+    '일치하는 레코드 전체를 dohle produce가 읽는 형식으로 저장합니다.',
+  'Choose other columns or how to read keys and values, or export JSON Lines.':
+    '다른 열이나 키와 값을 읽는 방식을 선택하거나, JSON Lines로 내보내세요.',
   'Records that were read earlier are no longer shown.': '먼저 읽은 레코드는 더 이상 표시되지 않습니다.',
   'Records are waiting. Start the consumers, or delete the group if it is no longer needed.':
     '레코드가 대기 중입니다. 컨슈머를 시작하거나, 더 이상 필요 없으면 그룹을 삭제하세요.',
@@ -623,6 +651,7 @@ export const korean = {
   'Skew: the difference from the average broker': '편중: 브로커 평균과의 차이',
   Skewed: '편중됨',
   'Skip to the content': '본문으로 건너뛰기',
+  Menu: '메뉴',
   Source: '출처',
   Spread: '분산',
   'Stable offset': '안정 오프셋',
@@ -656,10 +685,7 @@ export const korean = {
     '클러스터가 응답하지 않아 마지막으로 확인된 상태를 표시합니다.',
   'The connector will copy everything again from the beginning.': '커넥터가 모든 데이터를 처음부터 다시 복사합니다.',
   'The console does not respond.': '콘솔이 응답하지 않습니다.',
-  'The current search runs again and saves whole keys and values.':
-    '현재 검색을 다시 실행하여 키와 값 전체를 저장합니다.',
   'The data below may be out of date.': '아래 데이터는 최신이 아닐 수 있습니다.',
-  'The file would exceed 256 MiB. Export fewer records.': '파일이 256 MiB를 넘습니다. 레코드 수를 줄이세요.',
   'The graph appears after two samples.': '두 번 측정한 뒤에 그래프가 표시됩니다.',
   'The group has members. Stop its consumers first.': '그룹에 멤버가 있습니다. 먼저 컨슈머를 중지하세요.',
   'The key, value and headers are sent again, byte for byte.': '키, 값, 헤더를 바이트 그대로 다시 전송합니다.',

@@ -12,11 +12,10 @@
 
 #include <client/cluster.h>
 #include <client/consumer_config.h>
+#include <console/line_layout.h>
 #include <registry/registry_client.h>
 
 namespace dohle::console {
-
-enum class LineLayout : std::uint8_t { kValue, kKeyAndValue, kVerbose, kJson, kCsv, kParquet };
 
 struct ReadRequest {
   std::string topic;

@@ -11,6 +11,34 @@ import { converterSettings, type Setting } from './converterSettings';
 /** Not every worker lists the settings of the framework with those of a plug-in. */
 const FRAMEWORK_SETTINGS = ['tasks.max'];
 
+/** What a first use needs although it has a default: the login, what to copy, and where to. */
+const FIRST_USE_SETTINGS = [
+  /^(connection|database)\.(user(name)?|password|port)$/,
+  /^(table\.whitelist|table\.include\.list|(incrementing|timestamp)\.column\.name|topic\.prefix)$/,
+  /^(table\.name\.format|insert\.mode|(pk|primary\.key)\.(mode|fields)|auto\.create|schema\.evolution)$/,
+  /^(s3\.region|store\.url|aws\.access\.key\.id|aws\.secret\.access\.key)$/,
+  /^(file|topics?|quickstart|key\.ignore|program\.arguments|(source|target)\.cluster\.(alias|bootstrap\.servers))$/,
+];
+
+const deadLetterSettings = (): Setting[] => [
+  {
+    name: 'errors.tolerance',
+    default_value: 'none',
+    suggestions: ['none', 'all'],
+    documentation: t('With all, a record that fails is skipped, and the task goes on.'),
+  },
+  {
+    name: 'errors.deadletterqueue.topic.name',
+    documentation: t('The topic that keeps the skipped records. Without it they are lost.'),
+  },
+  { name: 'errors.deadletterqueue.topic.replication.factor', default_value: '3' },
+  {
+    name: 'errors.deadletterqueue.context.headers.enable',
+    type: 'BOOLEAN',
+    documentation: t('Whether headers name the original topic and the error.'),
+  },
+];
+
 const HIDDEN = '[hidden]';
 
 function SettingInput(props: { setting: Setting; value: string; error?: string; onChange: (value: string) => void }) {
@@ -44,9 +72,8 @@ function SettingInput(props: { setting: Setting; value: string; error?: string; 
     );
   }
   if (type === 'BOOLEAN') {
-    return (
-      <Select {...input} options={{ '': `${t('Default')} (${defaultValue ?? ''})`, true: 'true', false: 'false' }} />
-    );
+    const unset = defaultValue ? `${t('Default')} (${defaultValue})` : t('Default');
+    return <Select {...input} options={{ '': unset, true: 'true', false: 'false' }} />;
   }
   if (suggestions) {
     return (
@@ -81,9 +108,13 @@ export function SettingsForm({ plugin, config, errors, onChange }: SettingsFormP
   );
   // Inputs must not change places while the user types.
   const [initiallySet] = useState(Object.keys(config));
-  const prominent = [...initiallySet, ...(/sink/i.test(plugin) ? ['topics'] : [])];
+  const isSink = /sink/i.test(plugin);
+  const prominent = [...initiallySet, ...(isSink ? ['topics'] : [])];
   const isProminent = ({ name, required, importance }: Setting) =>
-    required || (importance === 'HIGH' && !name.includes('ssl.')) || prominent.includes(name);
+    required ||
+    (importance === 'HIGH' && !name.includes('ssl.')) ||
+    prominent.includes(name) ||
+    FIRST_USE_SETTINGS.some((pattern) => pattern.test(name));
 
   const set = (name: string, value: string) =>
     onChange(
@@ -109,7 +140,8 @@ export function SettingsForm({ plugin, config, errors, onChange }: SettingsFormP
         for (const name of [...prominent, ...FRAMEWORK_SETTINGS]) if (!byName.has(name)) byName.set(name, { name });
         const keyConverter = converterSettings('key.converter', config);
         const valueConverter = converterSettings('value.converter', config);
-        for (const { name } of [...keyConverter, ...valueConverter]) byName.delete(name);
+        const deadLetters = isSink ? deadLetterSettings() : [];
+        for (const { name } of [...keyConverter, ...valueConverter, ...deadLetters]) byName.delete(name);
         const settings = [...byName.values()].filter(({ name }) => name !== 'name' && name !== 'connector.class');
         return (
           <>
@@ -117,6 +149,8 @@ export function SettingsForm({ plugin, config, errors, onChange }: SettingsFormP
             <h2>{t('Converters')}</h2>
             {inputs(keyConverter)}
             {inputs(valueConverter)}
+            {isSink && <h2>{t('Dead letters')}</h2>}
+            {isSink && inputs(deadLetters)}
             <details>
               <summary>{t('Other settings')}</summary>
               {inputs(settings.filter((setting) => !isProminent(setting)))}

@@ -1,25 +1,25 @@
-import { useMemo, useState } from 'react';
+import { useMemo } from 'react';
 import { Link } from 'wouter';
 import type { FlowEdge } from '../../api/types';
 import { Icon } from '../../components/Icon';
-import { Checkbox } from '../../components/Inputs';
+import { Select } from '../../components/Inputs';
 import { t } from '../../i18n';
 import { formatByteRate, formatRate } from '../../lib/format';
-import { useQueryParam } from '../../lib/location';
+import { setQueryParams, useQueryParam } from '../../lib/location';
 import { KINDS } from './edges';
-import { type Arrow, type Box, graphOf, reachable, topicBoxId } from './graph';
+import { type Arrow, type Box, firstTopic, graphOf, reachable, topicBoxId } from './graph';
 import { type ArrowShape, BOX_SIZE, labelWidth, layOut, type Point, shapeOf } from './layout';
 import { useZoom } from './useZoom';
 
 const LINE_HEIGHT = 14;
+const MAX_ARROWS = 250;
 const ZOOM_STEP = 1.3;
 const ARROW_STYLES = ['active', 'idle', 'failing', 'upstream', 'downstream'] as const;
 
-/** To the selected box; undefined without one. */
-type Relation = 'selected' | 'upstream' | 'downstream' | 'unrelated' | undefined;
+/** To the selected box. */
+type Relation = 'selected' | 'upstream' | 'downstream' | 'unrelated';
 
-function relationsTo(selected: Box | undefined, arrows: Arrow[]): (id: string) => Relation {
-  if (!selected) return () => undefined;
+function relationsTo(selected: Box, arrows: Arrow[]): (id: string) => Relation {
   const upstream = reachable(arrows, selected.id, 'upstream');
   const downstream = reachable(arrows, selected.id, 'downstream');
   return (id) => {
@@ -101,39 +101,69 @@ function FlowBox({ box, center: { x, y }, relation, isCurrent, onClick }: BoxPro
   );
 }
 
+function isInScope(scope: string, arrow: Arrow, selected: Box, relation: Relation): boolean {
+  if (scope === 'all') return true;
+  return scope === 'path' ? relation !== 'unrelated' : arrow.from === selected.id || arrow.to === selected.id;
+}
+
+const select = (selected: string) => setQueryParams({ selected }, { replace: false });
+
+/** `edges` is not empty. The selected box and how much is shown around it are part of the URL. */
 export function FlowMap({ edges, topic }: { edges: FlowEdge[]; topic?: string }) {
-  const [selectedId, select] = useState<string>();
-  const [hidesOthers, setHidesOthers] = useState(false);
+  const [selectedId] = useQueryParam('selected');
   const graph = graphOf(edges);
-  const selected = graph.boxes.find(({ id }) => id === selectedId);
+  const boxOf = (wanted: string) => graph.boxes.find(({ id }) => id === wanted);
+  const selected = boxOf(selectedId) ?? boxOf(topicBoxId(topic ?? '')) ?? firstTopic(graph.boxes, graph.arrows);
+  return (
+    selected && (
+      <>
+        {selectedId && selected.id !== selectedId && (
+          <p className="toolbar row muted">{t('The selected box is not on the map.')}</p>
+        )}
+        <SelectionMap {...graph} selected={selected} topic={topic} />
+      </>
+    )
+  );
+}
+
+function SelectionMap({ selected, topic, ...graph }: { boxes: Box[]; arrows: Arrow[]; selected: Box; topic?: string }) {
+  const [scope, setScope] = useQueryParam('scope');
   const relationOf = relationsTo(selected, graph.arrows);
-  const isShown = ({ id }: { id: string }) => !hidesOthers || relationOf(id) !== 'unrelated';
-  const arrows = graph.arrows.filter(isShown);
+  const inScope = graph.arrows.filter((arrow) => isInScope(scope, arrow, selected, relationOf(arrow.id)));
+  const isNear = (arrow: Arrow) => Number(isInScope('', arrow, selected, 'selected'));
+  const rank = (arrow: Arrow) => 2 * isNear(arrow) + Number(arrow.error !== null);
+  const arrows =
+    inScope.length > MAX_ARROWS ? inScope.toSorted((a, b) => rank(b) - rank(a)).slice(0, MAX_ARROWS) : inScope;
+  const drawn = new Set(arrows.flatMap(({ from, to }) => [from, to]));
+  const boxes = graph.boxes.toSorted((a, b) => a.id.localeCompare(b.id));
+  const isVertical = matchMedia('(width < 700px)').matches;
   // As text, so that a refresh with new rates does not repeat the layout.
   const shapes = JSON.stringify(arrows.map(shapeOf));
-  const { width, height, paths, centerOf } = useMemo(() => layOut(JSON.parse(shapes) as ArrowShape[]), [shapes]);
-  const [search] = useQueryParam('q');
-  const { frame, scale, zoomBy, fit, pan } = useZoom(
-    width,
-    height,
-    JSON.stringify([search, hidesOthers && selectedId]),
+  const { width, height, paths, centerOf } = useMemo(
+    () => layOut(JSON.parse(shapes) as ArrowShape[], isVertical),
+    [shapes, isVertical],
   );
+  const subject = JSON.stringify([scope, scope !== 'all' && selected.id]);
+  const { frame, scale, zoomBy, reset, pan } = useZoom(width, height, subject, centerOf(selected.id));
+  const choices = boxes.filter((box) => box.kind === 'topic' || box === selected);
   return (
-    <div onKeyDown={({ key }) => key === 'Escape' && select(undefined)}>
+    <div>
       <div className="row toolbar flow-tools">
-        {selected ? (
-          <>
-            <Link className="name" href={selected.link}>
-              {t('Open {name}', { name: selected.name })}
-            </Link>
-            <span className="upstream">{t('Upstream')}</span>
-            <span className="downstream">{t('Downstream')}</span>
-            <Checkbox label={t('Hide the rest')} value={hidesOthers} onChange={setHidesOthers} />
-            <small>{guessText(selected)}</small>
-          </>
-        ) : (
-          <small>{t('Select a box to follow its data.')}</small>
-        )}
+        <Select
+          label={t('Selected')}
+          value={selected.id}
+          options={Object.fromEntries(choices.map(({ id, name }) => [id, name]))}
+          onChange={select}
+        />
+        <Select
+          label={t('Show')}
+          value={scope}
+          options={{ '': t('Neighbors'), path: t('Upstream and downstream'), all: t('Everything') }}
+          onChange={setScope}
+        />
+        <Link className="name clip" href={selected.link}>
+          {t('Open {name}', { name: selected.name })}
+        </Link>
         <div className="row actions">
           <button type="button" aria-label={t('Zoom out')} onClick={() => zoomBy(1 / ZOOM_STEP)}>
             −
@@ -141,8 +171,8 @@ export function FlowMap({ edges, topic }: { edges: FlowEdge[]; topic?: string })
           <button type="button" aria-label={t('Zoom in')} onClick={() => zoomBy(ZOOM_STEP)}>
             +
           </button>
-          <button type="button" onClick={fit}>
-            {t('Fit')}
+          <button type="button" onClick={reset}>
+            {t('Reset zoom')}
           </button>
         </div>
       </div>
@@ -166,9 +196,8 @@ export function FlowMap({ edges, topic }: { edges: FlowEdge[]; topic?: string })
           {arrows.map((arrow) => (
             <ArrowLabel key={arrow.id} arrow={arrow} center={centerOf(arrow.id)} relation={relationOf(arrow.id)} />
           ))}
-          {graph.boxes
-            .filter(isShown)
-            .toSorted((a, b) => a.id.localeCompare(b.id))
+          {boxes
+            .filter(({ id }) => drawn.has(id))
             .map((box) => (
               <FlowBox
                 key={box.id}
@@ -176,10 +205,23 @@ export function FlowMap({ edges, topic }: { edges: FlowEdge[]; topic?: string })
                 center={centerOf(box.id)}
                 relation={relationOf(box.id)}
                 isCurrent={topic !== undefined && box.id === topicBoxId(topic)}
-                onClick={() => select(box === selected ? undefined : box.id)}
+                onClick={() => select(box.id)}
               />
             ))}
         </svg>
+      </div>
+      <div className="row pager muted flow-tools">
+        <span className="upstream">{t('Upstream')}</span>
+        <span className="downstream">{t('Downstream')}</span>
+        {guessText(selected) || t('Select a box to follow its data.')}
+        {inScope.length > arrows.length && (
+          <span>
+            {t('The map shows {shown} of {all} connections. Search, or use the table.', {
+              shown: arrows.length,
+              all: inScope.length,
+            })}
+          </span>
+        )}
       </div>
     </div>
   );

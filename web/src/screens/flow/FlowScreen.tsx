@@ -7,12 +7,9 @@ import { Empty, Loaded } from '../../components/States';
 import { numberColumn, Table, textColumn } from '../../components/Table';
 import { t } from '../../i18n';
 import { big, formatByteRate } from '../../lib/format';
-import { consequenceOfDeleting } from '../topics/internalTopics';
 import { CoverageNote } from './CoverageNote';
 import { clientName, edgeId, KINDS, roleHref, useFlow, USES } from './edges';
 import { FlowMap } from './FlowMap';
-
-const MAX_DRAWN_EDGES = 250;
 
 function roleDetails({ name, principal, address, application, guess }: FlowEdge): string {
   const owner =
@@ -64,25 +61,11 @@ function Edges({ edges, topic }: { edges: FlowEdge[]; topic?: string }) {
   const isTable = useFlag('table');
   const showsInternal = useFlag('internal');
   const shown = useFiltered(edges, searchText).filter(
-    (edge) =>
-      showsInternal || edge.error || edge.topic === topic || !(edge.internal || consequenceOfDeleting(edge.topic)),
+    (edge) => showsInternal || edge.error || edge.topic === topic || !edge.internal,
   );
   if (edges.length === 0) return <Empty title={t('No clients were seen')} />;
   if (shown.length === 0) return <NoMatch />;
-  if (isTable) return <FlowTable edges={shown} />;
-  return (
-    <>
-      {shown.length > MAX_DRAWN_EDGES && (
-        <p className="pager row muted">
-          {t('The map shows {shown} of {all} connections. Search, or use the table.', {
-            shown: MAX_DRAWN_EDGES,
-            all: shown.length,
-          })}
-        </p>
-      )}
-      <FlowMap edges={shown.slice(0, MAX_DRAWN_EDGES)} topic={topic} />
-    </>
-  );
+  return isTable ? <FlowTable edges={shown} /> : <FlowMap edges={shown} topic={topic} />;
 }
 
 /** The whole cluster, or the neighborhood of a topic. */

@@ -66,6 +66,17 @@ export function graphOf(edges: FlowEdge[]) {
   return { boxes: [...boxes.values()], arrows: [...arrows.values()].toSorted((a, b) => a.id.localeCompare(b.id)) };
 }
 
+/** The topic that a map opens on: one with an error, or else the one with the most arrows. Rates do not move it. */
+export function firstTopic(boxes: Box[], arrows: Arrow[]): Box | undefined {
+  const weights = new Map<string, number>();
+  for (const { from, to, error } of arrows) {
+    for (const id of [from, to]) weights.set(id, (weights.get(id) ?? 0) + (error ? arrows.length : 1));
+  }
+  const weight = ({ id }: Box) => weights.get(id) ?? 0;
+  const topics = boxes.filter(({ kind }) => kind === 'topic');
+  return topics.toSorted((a, b) => weight(b) - weight(a) || a.id.localeCompare(b.id))[0];
+}
+
 /** The ids of the boxes and arrows that data reaches from `start`, or through which it reaches `start`. */
 export function reachable(arrows: Arrow[], start: string, direction: 'upstream' | 'downstream'): Set<string> {
   const [near, far] = direction === 'downstream' ? (['from', 'to'] as const) : (['to', 'from'] as const);

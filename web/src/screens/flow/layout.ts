@@ -19,42 +19,51 @@ export type ArrowShape = ReturnType<typeof shapeOf>;
 
 /**
  * Each point is the center of a place that is reserved in a column of boxes or labels. The path crosses each column
- * horizontally and bends only between columns, so it runs over no box and no other label.
+ * straight and bends only between columns, so it runs over no box and no other label.
  */
-function pathThrough(points: Point[], columnWidths: Map<number, number>): string {
+function pathThrough(points: Point[], columnWidths: Map<number, number>, isVertical: boolean): string {
   const direction = Math.sign((points.at(-1)?.x ?? 0) - (points[0]?.x ?? 0));
   const side = ({ x }: Point, sign: number) => x + (sign * direction * (columnWidths.get(x) ?? 0)) / 2;
+  const at = (x: number, y: number) => (isVertical ? `${y} ${x}` : `${x} ${y}`);
   return points
     .map((point, index) => {
       const before = points[index - 1];
-      if (!before) return `M${side(point, 1)} ${point.y}`;
+      if (!before) return `M${at(side(point, 1), point.y)}`;
       const middle = (side(before, 1) + side(point, -1)) / 2;
-      return `H${side(before, 1)}C${middle} ${before.y} ${middle} ${point.y} ${side(point, -1)} ${point.y}`;
+      const curve = [at(middle, before.y), at(middle, point.y), at(side(point, -1), point.y)];
+      return `L${at(side(before, 1), before.y)}C${curve.join(' ')}`;
     })
     .join('');
 }
 
-export function layOut(arrows: ArrowShape[]) {
+/** Data flows to the right. A vertical map is computed in the same way, with its axes exchanged. */
+export function layOut(arrows: ArrowShape[], isVertical: boolean) {
+  const turned = (width: number, height: number) => (isVertical ? { width: height, height: width } : { width, height });
+  const box = turned(BOX_SIZE.width, BOX_SIZE.height);
   const graph = new dagre.graphlib.Graph();
-  graph.setGraph({ rankdir: 'LR', ranksep: 88, nodesep: 20, edgesep: 14, marginx: 16, marginy: 32 });
+  graph.setGraph({ rankdir: 'LR', ranksep: isVertical ? 48 : 88, nodesep: 20, edgesep: 14, marginx: 16, marginy: 32 });
   for (const { from, to, width } of arrows) {
-    for (const id of [from, to]) graph.setNode(id, { ...BOX_SIZE });
-    graph.setEdge(from, to, { width, height: LABEL_HEIGHT, labelpos: 'c' });
+    for (const id of [from, to]) graph.setNode(id, { ...box });
+    graph.setEdge(from, to, { ...turned(width, LABEL_HEIGHT), labelpos: 'c' });
   }
   dagre.layout(graph);
 
   const centers = new Map<string, Point>(graph.nodes().map((id) => [id, graph.node(id)]));
   const placed = arrows.map((arrow) => ({
     ...arrow,
-    ...(graph.edge(arrow.from, arrow.to) as Point & { points: Point[] }),
+    ...(graph.edge(arrow.from, arrow.to) as Point & { width: number; points: Point[] }),
   }));
-  const columnWidths = new Map([...centers.values()].map(({ x }) => [x, BOX_SIZE.width]));
+  const columnWidths = new Map([...centers.values()].map(({ x }) => [x, box.width]));
   for (const { x, width } of placed) columnWidths.set(x, Math.max(width, columnWidths.get(x) ?? 0));
   const paths = new Map<string, string>();
   for (const { id, from, to, points, x, y } of placed) {
     centers.set(id, { x, y });
-    paths.set(id, pathThrough([graph.node(from), ...points.slice(1, -1), graph.node(to)], columnWidths));
+    paths.set(id, pathThrough([graph.node(from), ...points.slice(1, -1), graph.node(to)], columnWidths, isVertical));
   }
+  const centerOf = (id: string): Point => {
+    const { x = 0, y = 0 } = centers.get(id) ?? {};
+    return isVertical ? { x: y, y: x } : { x, y };
+  };
   const { width = 0, height = 0 } = graph.graph();
-  return { width, height, paths, centerOf: (id: string) => centers.get(id) ?? { x: 0, y: 0 } };
+  return { ...turned(width, height), paths, centerOf };
 }

@@ -1,20 +1,21 @@
 // Zooming and panning of a picture inside a scrolling element.
 import { type PointerEvent, useCallback, useEffect, useLayoutEffect, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
+import type { Point } from './layout';
 
 const MAX_SCALE = 2;
 /** A map that would be unreadable as a whole starts at this size, and scrolls. */
-const MIN_INITIAL_SCALE = 0.7;
+const MIN_INITIAL_SCALE = 0.8;
 
-/** A new `subject` resets the zoom, and centers the picture. */
-export function useZoom(width: number, height: number, subject: string) {
+/** A new `subject` resets the zoom, and scrolls to `focus`. */
+export function useZoom(width: number, height: number, subject: string, focus: Point) {
   const frame = useRef<HTMLDivElement>(null);
   const [room, setRoom] = useState({ width, height });
-  const [choice, setChoice] = useState<{ subject: string; scale: number | 'fit' }>();
+  const [choice, setChoice] = useState<{ subject: string; scale: number }>();
   const chosen = choice?.subject === subject ? choice.scale : undefined;
   const fitting = Math.min(1, room.width / width, room.height / height);
-  const initial = Math.max(MIN_INITIAL_SCALE, Math.min(1, room.width / width));
-  const scale = chosen === 'fit' ? fitting : (chosen ?? initial);
+  const initial = Math.max(MIN_INITIAL_SCALE, fitting);
+  const scale = chosen ?? initial;
 
   useLayoutEffect(() => {
     const measure = () => {
@@ -29,14 +30,12 @@ export function useZoom(width: number, height: number, subject: string) {
     return () => window.removeEventListener('resize', measure);
   }, []);
 
-  // The corners of a large map are often empty.
+  const isZoomed = chosen !== undefined;
   useLayoutEffect(() => {
     const element = frame.current;
-    element?.scrollTo(
-      (element.scrollWidth - element.clientWidth) / 2,
-      (element.scrollHeight - element.clientHeight) / 2,
-    );
-  }, [subject, room]);
+    if (isZoomed || !element) return;
+    element.scrollTo(focus.x * initial - element.clientWidth / 2, focus.y * initial - element.clientHeight / 2);
+  }, [subject, room, isZoomed, initial, focus.x, focus.y]);
 
   /** Keeps the point under the pointer in place, or else the center. */
   const zoomBy = useCallback(
@@ -71,5 +70,5 @@ export function useZoom(width: number, height: number, subject: string) {
   const pan = ({ buttons, pointerType, movementX, movementY }: PointerEvent) => {
     if (buttons === 1 && pointerType === 'mouse') frame.current?.scrollBy(-movementX, -movementY);
   };
-  return { frame, scale, zoomBy, fit: () => setChoice({ subject, scale: 'fit' }), pan };
+  return { frame, scale, zoomBy, reset: () => setChoice(undefined), pan };
 }

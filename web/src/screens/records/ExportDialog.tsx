@@ -1,62 +1,79 @@
-import { useEffect, useState } from 'react';
+import { useMutation } from '@tanstack/react-query';
+import { useContext, useEffect, useState } from 'react';
+import { ApiError } from '../../api/client';
 import type { RecordSearch } from '../../api/types';
-import { FormDialog } from '../../components/Dialog';
-import { IntegerInput, Select } from '../../components/Inputs';
+import { CloseContext, Dialog } from '../../components/Dialog';
+import { Form, IntegerInput, Select } from '../../components/Inputs';
+import { ErrorNotice, Notice } from '../../components/States';
+import { toast } from '../../components/Toasts';
 import { t } from '../../i18n';
 import { download } from '../../lib/download';
 import { formatCount } from '../../lib/format';
-import { jsonLine } from './exportFormats';
-import { MAX_FIELD_BYTES, searchStep } from './search';
+import { type ExportJob, exportRecords } from './exportRecords';
 
-const STEP_RECORDS = 1000;
-const MAX_CHARACTERS = 256 << 20;
-
-export function ExportDialog({ topic, request }: { topic: string; request: RecordSearch }) {
-  const [format, setFormat] = useState<'jsonl' | 'csv'>('jsonl');
-  const [max, setMax] = useState('10000');
-  const [progress, setProgress] = useState<number>();
+/** Stays open if the file is incomplete, which its name says too. */
+export function ExportDialog({ topic, search }: { topic: string; search: RecordSearch }) {
+  const close = useContext(CloseContext);
+  const [format, setFormat] = useState<ExportJob['format']>('jsonl');
+  const [max, setMax] = useState('');
+  const [progress, onProgress] = useState(0);
   const [closed] = useState(() => new AbortController());
   useEffect(() => () => closed.abort(), [closed]);
 
-  const run = async () => {
-    const lines: string[] = [];
-    let header = '';
-    let characters = 0;
-    let hasSkipped = false;
-    for (let cursor: string | null | undefined; cursor !== null && lines.length < Number(max);) {
-      const limit = Math.min(STEP_RECORDS, Number(max) - lines.length);
-      const page = await searchStep(
-        topic,
-        { ...request, cursor, limit, maxFieldBytes: MAX_FIELD_BYTES, export: true, csv: format === 'csv' },
-        closed.signal,
-      );
-      // A file that silently lacks records is worse than none.
-      const failure = page.errors[0]?.message ?? page.registryError;
-      if (failure) throw new Error(failure);
-      header = page.csvHeader ?? '';
-      for (const line of [...page.csvRows, ...page.records.map(jsonLine)]) {
-        lines.push(line);
-        characters += line.length;
+  const { mutate, data, error, isPending } = useMutation({
+    mutationFn: async () => {
+      onProgress(0);
+      const maxRecords = max ? Number(max) : Infinity;
+      const job = { topic, search, format, maxRecords, signal: closed.signal, onProgress };
+      const { parts, count, omissions } = await exportRecords(job);
+      download(`${topic}${omissions.length > 0 ? '-incomplete' : ''}.${format}`, parts);
+      if (omissions.length === 0) {
+        toast(t('All matching records were exported: {count}', { count: formatCount(count) }));
+        close();
       }
-      if (characters > MAX_CHARACTERS) throw new Error(t('The file would exceed 256 MiB. Export fewer records.'));
-      hasSkipped ||= page.filterError !== null;
-      cursor = page.cursor;
-      setProgress(lines.length);
-    }
-    download(`${topic}.${format}`, [header, ...lines]);
-    const exported = t('Records exported: {count}', { count: formatCount(lines.length) });
-    return hasSkipped ? `${exported}. ${t('Records that cannot be decoded were skipped by the filter.')}` : exported;
-  };
+      return { count, omissions };
+    },
+  });
   return (
-    <FormDialog title={t('Export')} submitLabel={t('Download')} onSubmit={run}>
-      <p>{t('The current search runs again and saves whole keys and values.')}</p>
-      <div className="fields">
-        <Select label={t('Format')} options={{ jsonl: 'JSON Lines', csv: 'CSV' }} value={format} onChange={setFormat} />
-        <IntegerInput label={t('Maximum number of records')} value={max} onChange={setMax} required />
-      </div>
-      {progress !== undefined && (
-        <p className="muted">{t('Records read: {count}', { count: formatCount(progress) })}</p>
-      )}
-    </FormDialog>
+    <Dialog title={t('Export')}>
+      <Form className="stack" onSubmit={() => mutate()}>
+        <p>
+          {format === 'csv'
+            ? t('Saves the time, partition, offset and key of each match, and the chosen columns or else all fields.')
+            : t('Saves each match whole, in the form that dohle produce reads.')}
+        </p>
+        <div className="fields">
+          <Select
+            label={t('Format')}
+            options={{ jsonl: 'JSON Lines', csv: 'CSV' }}
+            value={format}
+            onChange={setFormat}
+          />
+          <IntegerInput label={t('Maximum number of records')} placeholder={t('All')} value={max} onChange={setMax} />
+        </div>
+        {isPending && <p className="muted">{t('Records read: {count}', { count: formatCount(progress) })}</p>}
+        {!!data?.omissions.length && (
+          <Notice>
+            <strong>
+              {t('The file is incomplete. Records exported: {count}', { count: formatCount(data.count) })}
+            </strong>
+            <div className="lines">{data.omissions.join('\n')}</div>
+          </Notice>
+        )}
+        <ErrorNotice error={error}>
+          {error instanceof ApiError &&
+            error.code === 'NOT_A_TABLE' &&
+            t('Choose other columns or how to read keys and values, or export JSON Lines.')}
+        </ErrorNotice>
+        <footer className="row end">
+          <button type="button" onClick={close}>
+            {t('Cancel')}
+          </button>
+          <button className="primary" disabled={isPending}>
+            {isPending ? t('Working…') : t('Download')}
+          </button>
+        </footer>
+      </Form>
+    </Dialog>
   );
 }

@@ -14,10 +14,9 @@ import { formatBytes, parseIds } from '../../lib/format';
 import { href } from '../../lib/location';
 import { formatAge, formatTime } from '../../lib/time';
 import { useFields } from '../../lib/useFields';
-import { jsonLine } from './exportFormats';
 import { FieldContent } from './FieldContent';
 import { describePosition, ProduceDialog } from './ProduceDialog';
-import { MAX_FIELD_BYTES, searchStep } from './search';
+import { searchStep } from './search';
 
 interface RecordProps {
   topic: string;
@@ -93,9 +92,10 @@ function ResendDialog({ topic, record: { partition, offset } }: RecordProps) {
 
 async function downloadRecord({ topic, record: { partition, offset } }: RecordProps) {
   const position = { from: 'offset' as const, offset, partitions: [partition], uncommitted: true };
-  const [whole] = (await searchStep(topic, { ...position, limit: 1, maxFieldBytes: MAX_FIELD_BYTES })).records;
-  if (whole?.offset !== offset) throw new Error(t('The record cannot be read any more.'));
-  download(`${topic}-${partition}-${offset}.json`, [jsonLine(whole)]);
+  const { lines } = await searchStep(topic, { ...position, limit: 1, format: 'jsonl' });
+  if (!lines[0]?.includes(`,"partition":${partition},"offset":${offset},`))
+    throw new Error(t('The record cannot be read any more.'));
+  download(`${topic}-${partition}-${offset}.json`, lines);
 }
 
 export function RecordDrawer({ topic, record }: RecordProps) {

@@ -9,7 +9,6 @@ import { t } from '../../i18n';
 import { formatBytes, formatCount } from '../../lib/format';
 import { setQueryParams, useQueryParams } from '../../lib/location';
 import { formatAge, formatTime } from '../../lib/time';
-import { ExportDialog } from './ExportDialog';
 import { FieldLine } from './FieldContent';
 import { ProduceDialog } from './ProduceDialog';
 import { RecordDrawer } from './RecordDrawer';
@@ -97,7 +96,8 @@ function Progress({ state, isTail }: { state: SearchState; isTail: boolean }) {
 }
 
 function Warnings({ state }: { state: SearchState }) {
-  const { error, partitionErrors, openTransactions, unorderedPartitions, isCutAtEndTime, registryError } = state;
+  const { error, partitionErrors, openTransactions, unorderedPartitions, hasAllMasks, registryError } = state;
+  const missingFields = [...state.filterFields].flatMap(([name, isFound]) => (isFound ? [] : [name]));
   const failed = Object.entries(partitionErrors);
   return (
     <>
@@ -127,10 +127,13 @@ function Warnings({ state }: { state: SearchState }) {
           })}
         </Notice>
       )}
-      {isCutAtEndTime && (
-        <p className="muted">
-          {t('Reading stops at least 1,000 offsets past the end time. Records that arrived even later are not found.')}
-        </p>
+      {missingFields.length > 0 && (
+        <Notice>
+          {t('No scanned record has the field {names}. Names are case-sensitive.', { names: missingFields.join(', ') })}
+        </Notice>
+      )}
+      {hasAllMasks && (
+        <Notice>{t('Connect does not respond. This topic may have its dead letters, so all masks apply.')}</Notice>
       )}
       {state.filterError && !registryError && (
         <Notice>
@@ -147,17 +150,24 @@ function Warnings({ state }: { state: SearchState }) {
   );
 }
 
+function hintFor({ totalOffsets }: SearchState, { from, time, endTime }: RecordSearch): string {
+  if (from === 'time' && Number(endTime) <= Number(time)) return t('The search ends before it starts.');
+  if ((from === 'time' || from === 'offset') && totalOffsets === 0)
+    return t('The search starts after the last record.');
+  return t('Change the search or where it starts, or produce a record.');
+}
+
 function NoRecords({ state, request }: { state: SearchState; request: RecordSearch }) {
   if (state.isRunning) return <Empty title={request.from === 'tail' ? t('Waiting for new records…') : t('Loading…')} />;
   if (state.cursor !== null) return <Empty title={t('No records so far')} />;
-  return <Empty title={t('No records')}>{t('Change the search or where it starts, or produce a record.')}</Empty>;
+  return <Empty title={t('No records')}>{hintFor(state, request)}</Empty>;
 }
 
 function Results({ topic, params, onProduced }: { topic: string; params: SearchParams; onProduced: () => void }) {
   const [request] = useState(() => toRequest(params));
   const { state, stop, resume } = useRecordSearch(topic, request);
   const records = useMemo(() => displayOrder(state.records, request), [state.records, request]);
-  const [opened, setOpened] = useState<KafkaRecord | 'export'>();
+  const [opened, setOpened] = useState<KafkaRecord>();
   const isTail = request.from === 'tail';
   const canResume = !state.isRunning && state.cursor !== null;
   return (
@@ -169,7 +179,6 @@ function Results({ topic, params, onProduced }: { topic: string; params: SearchP
           <span className="row actions">
             {state.isRunning && <button onClick={stop}>{t('Stop')}</button>}
             {canResume && isTail && <button onClick={resume}>{t('Resume')}</button>}
-            {!isTail && <button onClick={() => setOpened('export')}>{t('Export')}</button>}
             <Action right="produce" label={t('Produce')}>
               <ProduceDialog topic={topic} onProduced={isTail ? undefined : onProduced} />
             </Action>
@@ -189,8 +198,7 @@ function Results({ topic, params, onProduced }: { topic: string; params: SearchP
         )}
       </Card>
       <CloseContext value={() => setOpened(undefined)}>
-        {opened === 'export' && <ExportDialog topic={topic} request={request} />}
-        {typeof opened === 'object' && <RecordDrawer topic={topic} record={opened} />}
+        {opened && <RecordDrawer topic={topic} record={opened} />}
       </CloseContext>
     </>
   );
@@ -205,7 +213,7 @@ export function Records({ topic }: { topic: string }) {
     JSON.stringify(next) === paramsKey ? runAgain() : setQueryParams(next, { replace: false });
   return (
     <>
-      <SearchForm params={params} onSearch={search} />
+      <SearchForm topic={topic} params={params} onSearch={search} />
       <Results key={`${runs} ${paramsKey}`} topic={topic} params={params} onProduced={runAgain} />
     </>
   );

@@ -1,12 +1,22 @@
 import { useEffect, useState } from 'react';
+import { CloseContext } from '../../components/Dialog';
 import { Checkbox, Form, Input, IntegerInput, Select, TimeInput } from '../../components/Inputs';
 import { t } from '../../i18n';
 import { ID_LIST_PATTERN } from '../../lib/format';
-import type { SearchParams } from './search';
+import { ExportDialog } from './ExportDialog';
+import { type SearchParams, toRequest } from './search';
 
 const HOUR_MS = 3_600_000;
 
-export function SearchForm({ params, onSearch }: { params: SearchParams; onSearch: (params: SearchParams) => void }) {
+interface SearchFormProps {
+  topic: string;
+  params: SearchParams;
+  onSearch: (params: SearchParams) => void;
+}
+
+/** An export uses what the form shows, whether or not it has been searched for. */
+export function SearchForm({ topic, params, onSearch }: SearchFormProps) {
+  const [isExporting, setExporting] = useState(false);
   const [edits, setEdits] = useState<Partial<SearchParams>>({});
   const draft = { ...params, ...edits };
   // The browser's Back button changes the search too.
@@ -83,7 +93,19 @@ export function SearchForm({ params, onSearch }: { params: SearchParams; onSearc
         <Checkbox label={t('Regular expression')} {...flag('regex')} />
         <Checkbox label={t('Match case')} {...flag('case')} />
         <Checkbox label={t('Include uncommitted and aborted records')} {...flag('uncommitted')} />
+        {draft.from !== 'tail' && (
+          <button
+            type="button"
+            className="actions"
+            onClick={({ currentTarget }) => setExporting(!!currentTarget.form?.reportValidity())}
+          >
+            {t('Export')}
+          </button>
+        )}
       </div>
+      <CloseContext value={() => setExporting(false)}>
+        {isExporting && <ExportDialog topic={topic} search={toRequest(draft)} />}
+      </CloseContext>
     </Form>
   );
 }

@@ -3,8 +3,6 @@ import { api, at, body } from '../../api/client';
 import type { FieldFormat, KafkaRecord, RecordSearch } from '../../api/types';
 import { parseIds } from '../../lib/format';
 
-export const MAX_FIELD_BYTES = 16 << 20;
-
 const PARAMETERS = [
   'from',
   'offset',

@@ -20,7 +20,9 @@ export interface SearchState {
   partitionErrors: Record<number, string>;
   openTransactions: RecordPage['openTransactions'];
   unorderedPartitions: number[];
-  isCutAtEndTime: boolean;
+  hasAllMasks: boolean;
+  /** The fields that the filter has looked for, and whether a record had them. */
+  filterFields: Map<string, boolean>;
   registryError: string | null;
   filterError: string | null;
   error: Error | null;
@@ -36,7 +38,8 @@ const START: SearchState = {
   partitionErrors: {},
   openTransactions: [],
   unorderedPartitions: [],
-  isCutAtEndTime: false,
+  hasAllMasks: false,
+  filterFields: new Map(),
   registryError: null,
   filterError: null,
   error: null,
@@ -48,6 +51,8 @@ function withPage(state: SearchState, page: RecordPage, { from }: RecordSearch):
   // The records that were read first are the first to go.
   const all = [...state.records, ...page.records];
   const errors = Object.fromEntries(page.errors.map(({ partition, message }) => [partition, message]));
+  const filterFields = new Map(state.filterFields);
+  for (const { name, found } of page.filterFields) filterFields.set(name, found || !!filterFields.get(name));
   return {
     ...state,
     records: page.records.length > 0 ? all.slice(-MAX_KEPT_RECORDS) : state.records,
@@ -61,7 +66,8 @@ function withPage(state: SearchState, page: RecordPage, { from }: RecordSearch):
     partitionErrors: isTail ? errors : { ...state.partitionErrors, ...errors },
     openTransactions: isTail || isFirst ? page.openTransactions : state.openTransactions,
     unorderedPartitions: [...new Set([...state.unorderedPartitions, ...page.unorderedPartitions])],
-    isCutAtEndTime: state.isCutAtEndTime || page.isCutAtEndTime,
+    hasAllMasks: state.hasAllMasks || page.hasAllMasks,
+    filterFields,
     registryError: page.registryError ?? state.registryError,
     filterError: state.filterError ?? page.filterError,
   };

@@ -90,7 +90,8 @@ function columns(showsBalance: boolean, hasTiered: boolean, showsTiering: boolea
 function TopicTable({ topics }: { topics: Topic[] }) {
   const mayOperate = useRight('operate');
   const [checked, setChecked] = useState<string[]>([]);
-  const showsInternal = useFlag('internal');
+  // A search by name finds every topic.
+  const showsInternal = [useFlag('internal'), useFlag('q')].includes(true);
   const onlyUnhealthy = useFlag('unhealthy');
   const candidates = useMemo(
     () =>

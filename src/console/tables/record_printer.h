@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include <console/topic_reader.h>
+#include <console/line_layout.h>
 
 #include "records/record_view.h"
 

@@ -1,4 +1,4 @@
-#include "terminal/record_printer.h"
+#include "tables/record_printer.h"
 
 #include <algorithm>
 #include <iterator>
@@ -130,7 +130,7 @@ void RecordPrinter::append_json(const client::ConsumerRecord& record, std::strin
   for (const records::Header& header : record.headers) {
     out += out.back() == '[' ? "{" : ",{";
     append_undecoded(out, RecordPart::kKey, as_bytes(header.key), true);
-    if (const auto masked = view_->masked_header(header, record.topic); header.value) {
+    if (const auto masked = view_->masked_header(header, record); header.value) {
       append_undecoded(out, RecordPart::kValue, masked ? as_bytes(*masked) : *header.value, true);
     } else {
       append_line_member(out, "value", "null", "");
@@ -152,7 +152,7 @@ void RecordPrinter::append(const client::ConsumerRecord& record, std::string& ou
   append_text(record, RecordPart::kValue, out);
   if (is_verbose) {
     for (const records::Header& header : record.headers) {
-      const auto masked = view_->masked_header(header, record.topic);
+      const auto masked = view_->masked_header(header, record);
       const std::string_view value = header.value ? as_text(*header.value) : "null";
       append_printable(out, fmt::format("\t{}={}", header.key, masked ? *masked : value));
     }
