@@ -31,6 +31,7 @@ CELLS = [
     ['9007199254740993', '첫째 줄\r\n둘째, "줄"; 끝', '', '-0.50', '1969-12-31', 'false'],
     ['-3', ' 007 ', '007', '0.00', '2024-02-29', 'false'],
 ]
+EXPORTED = [["'007" if cell == '007' else cell for cell in row] for row in CELLS[1:]]
 
 
 def csv_text(rows, **dialect):
@@ -74,10 +75,11 @@ def test_spreadsheets_come_out_with_the_same_cells(terminal, new_topic, orders):
         (terminal.home / arguments.split()[0]).write_bytes(content)
         assert 'Would write 3 records' in terminal.run(f'dohle produce {orders} {arguments} --dry-run 2>&1')
         terminal.run(f'dohle produce {orders} {arguments} --key-field id')
-    assert export(terminal, orders) == [CELLS[0], *CELLS[1:] * len(files)]
+    assert export(terminal, orders) == [CELLS[0], *EXPORTED * len(files)]
     assert export(terminal, orders, '--max-messages 2 --columns key,value.name') == [
         ['key', 'name'],
-        *(row[:2] for row in CELLS[1:3]),
+        CELLS[1][:2],
+        ["'9007199254740993", CELLS[2][1]],  # a key is text, which a spreadsheet must not round
     ]
     plain = new_topic()
     terminal.run(f'dohle produce {plain} plain.csv')
@@ -261,4 +263,4 @@ def test_apache_kafka(terminal, platform, kafka):
     for _ in range(2):
         terminal.run(f'dohle produce {topic} orders.csv --encoding cp949 --key-field id {cluster}')
     for options, copies in (('', 2), ('--tail 3', 1)):
-        assert sorted(export(terminal, topic, f'{cluster} {options}')) == sorted([CELLS[0], *CELLS[1:] * copies])
+        assert sorted(export(terminal, topic, f'{cluster} {options}')) == sorted([CELLS[0], *EXPORTED * copies])
