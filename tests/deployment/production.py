@@ -39,7 +39,7 @@ PREREQUISITES = ['nginx', 'tinyproxy', 'curl', 'openssl', 'keytool', *conda_prer
 
 
 @contextlib.contextmanager
-def production_deployment(brokers_use_proxy=True, zones=None, **options):
+def production_deployment(zones=None, **options):
     """Runs a deployment, and finally verifies its traffic. `options` replace those of its dohle.Cluster."""
     require(*PREREQUISITES)
     with dohle.Sandbox(WAIT_S) as sandbox:
@@ -54,7 +54,7 @@ def production_deployment(brokers_use_proxy=True, zones=None, **options):
             listeners=LISTENERS,
             settings={**TIMEOUTS, 'remote.log.storage.system.enable': True},
             broker_settings=BROKER_SETTINGS,
-            env={'KAFKA_OPTS': network.jvm_options, **(store if brokers_use_proxy else store.server).env},
+            env={'KAFKA_OPTS': network.jvm_options, **store.env},
             timeout_s=WAIT_S,
         )
         if zones:

@@ -9,7 +9,7 @@ import dohle
 from fixtures import ROOT
 
 CHART = ROOT / 'packaging/helm/dohle'
-COMMIT_OF_1_2 = '83812bab'
+COMMIT_OF_1_3 = 'e7adb116'
 SMALL = {'resources': {'requests': {'cpu': '100m', 'memory': '128Mi'}}}
 EXTERNAL = '10.244.0.1:30092'
 
@@ -123,8 +123,8 @@ class Release:
         self.wait_until_ready()
         return output
 
-    def install_1_2(self):
-        archive = subprocess.check_output(['git', '-C', ROOT, 'archive', f'{COMMIT_OF_1_2}:packaging/helm'])
+    def install_1_3(self):
+        archive = subprocess.check_output(['git', '-C', ROOT, 'archive', f'{COMMIT_OF_1_3}:packaging/helm'])
         subprocess.run(['tar', '-xC', self.directory], input=archive, check=True)
         self.roll_out('--set=image.tag=old', chart=self.directory / 'dohle')
 

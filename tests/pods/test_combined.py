@@ -12,14 +12,14 @@ def ledger(release):
     return release.tool('topics', '--describe', '--topic=ledger').splitlines()[0]
 
 
-def upgrade_from_1_2(release):
+def upgrade_from_1_3(release):
     config = {'retention.ms': 86400000, 'segment.ms': 3600000}
     release.values['provisioning']['topics'].append({'name': 'ledger', 'partitions': 2, 'config': config})
-    release.install_1_2()
-    release.tool('configs', '--alter', '--topic=ledger', '--add-config=retention.ms=7200000,max.message.bytes=5000')
+    release.install_1_3()
+    release.tool('configs', '--alter', '--topic=ledger', '--add-config=max.message.bytes=5000')
     before, pods = ledger(release), release.pod_ids()
     with continuous_writes(release):
-        assert 'ledger' in release.roll_out()
+        release.roll_out()
     assert not set(pods) & set(release.pod_ids())
     release.roll_out()
     assert ledger(release) == before
@@ -57,7 +57,7 @@ def enlarge_volumes(release):
 
 
 def test_upgrade_provisioning_and_scaling(release):
-    upgrade_from_1_2(release)
+    upgrade_from_1_3(release)
     change_topic(release)
     with continuous_writes(release):
         evict_broker(release)

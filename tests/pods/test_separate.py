@@ -92,7 +92,7 @@ def change_authority_and_roll(release):
 
 def test_upgrade_users_and_scaling(release):
     configure(release)
-    release.install_1_2()
+    release.install_1_3()
     with continuous_writes(release):
         release.roll_out()
         add_and_remove_broker(release)

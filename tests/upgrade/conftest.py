@@ -10,9 +10,7 @@ RELEASE_1_0 = 'cdfe87b4'
 RELEASE_1_1 = 'd5c2adf8'
 RELEASE_1_2 = 'bf68623c'
 RELEASE_1_3 = 'e7adb116'
-# Up to release 1.2, the controller's own values apply instead of the brokers'.
-OLD_CONTROLLER_SETTINGS = {'min.insync.replicas': 2, 'default.replication.factor': 3}
-# Later releases must open the stored data of these commits.
+# Later releases must open the stored data of these commits. Only nodes of 1.3 share a cluster with this release's.
 PROMISED = ['4775288', '9bcd7c80', RELEASE_1_0, RELEASE_1_1, RELEASE_1_2, RELEASE_1_3]
 COMMITS = os.environ.get('DOHLE_FROM', '').split() or PROMISED
 
@@ -52,7 +50,7 @@ def old_binary(commit):
         subprocess.run(
             ['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit], cwd=ROOT), cwd=source, check=True
         )
-        targets = 'dohle_library dohle_streams_library dohle' if includes(commit, RELEASE_1_0) else 'dohle'
+        targets = 'dohle_library dohle_streams_library dohle' if includes(commit, RELEASE_1_3) else 'dohle'
         subprocess.run(
             'cmake --preset dev -DDOHLE_TESTS=OFF && cmake --build build/dev -j "${JOBS:-$(nproc)}" --target '
             + targets,

@@ -7,9 +7,9 @@ from cluster.defaults.minimal_cluster import MinimalCluster
 from fixtures.manual_nodes import start_nodes
 from fixtures.probes import retried, wait_until_in_sync
 
-from .conftest import RELEASE_1_0, from_commits_since
+from .conftest import RELEASE_1_3, from_commits_since
 
-pytestmark = from_commits_since(RELEASE_1_0)
+pytestmark = from_commits_since(RELEASE_1_3)
 
 
 def test_existing_topics_keep_their_settings(sandbox, old_binary, monkeypatch):

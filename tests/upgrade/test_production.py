@@ -1,6 +1,6 @@
 """The production deployment and its applications are upgraded under load, in the order of docs/UPGRADING.md.
 
-The brokers are in three zones, a partition moves, one broker's disk turns slow, and since release 1.1 a schedule of backups runs.
+The brokers are in three zones, a partition moves, one broker's disk turns slow, and a schedule of backups runs.
 """
 
 import subprocess
@@ -26,14 +26,14 @@ from fixtures import ROOT, eventually, eventually_equal
 from fixtures.manual_nodes import start_nodes, stop_nodes
 from fixtures.probes import active_controller, demotions
 
-from .conftest import OLD_CONTROLLER_SETTINGS, RELEASE_1_0, RELEASE_1_1, from_commits_since, includes
+from .conftest import RELEASE_1_3, from_commits_since
 
 MOVING = 'shop.moving'
 
 pytestmark = [
     pytest.mark.builds('dohle_streams_library', 'dohle_volume'),
     pytest.mark.requires(*PREREQUISITES),
-    from_commits_since(RELEASE_1_0),
+    from_commits_since(RELEASE_1_3),
 ]
 
 
@@ -83,23 +83,18 @@ def upgrade_nodes(production, nodes, applications):
         wait_for_progress(applications)
 
 
-def test_nothing_is_lost_in_a_rolling_upgrade(commit, old_binary, old_word_count, monkeypatch, tmp_path):
+def test_nothing_is_lost_in_a_rolling_upgrade(old_binary, old_word_count, monkeypatch, tmp_path):
     word_count = compile_word_count(ROOT, dohle.binary().parent, tmp_path / 'word_count')
     zones = Zones(tmp_path)
-    is_recent = includes(commit, RELEASE_1_1)
     monkeypatch.setenv('DOHLE_BINARY', old_binary)
-    # The tiered storage of release 1.0 ignores the JVM's proxy options.
     with (
-        production_deployment(
-            brokers_use_proxy=is_recent, zones=zones, controller_settings=OLD_CONTROLLER_SETTINGS
-        ) as production,
+        production_deployment(zones=zones) as production,
         dohle.Broker(security='SASL_SSL', settings=AUTHORIZER) as target,
     ):
         cluster = production.cluster
         streams = WordCount(production, old_word_count)
         programs = [streams, Mirror(production, target), FileSink(production), JobQueue(production)]
-        if is_recent:
-            programs.append(Backups(production, target))
+        programs.append(Backups(production, target))
         applications = [*programs, Archive(production, [0, 1, 2])]
         start_slow_move(production)
         wait_for_progress(applications)

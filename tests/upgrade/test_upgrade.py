@@ -1,4 +1,4 @@
-"""A cluster of an older commit stores some state, and is upgraded node by node under load, as docs/OPERATIONS.md describes."""
+"""A cluster of an older commit stores some state, and is upgraded: node by node under load from release 1.3, and otherwise all at once."""
 
 import re
 
@@ -9,7 +9,7 @@ from fixtures.manual_nodes import FormattedCluster, restart, start_nodes, stop_n
 from fixtures.probes import active_controller, request, wait_until_in_sync
 from fixtures.verified_load import VerifiedLoad
 
-from .conftest import from_commits_since, includes
+from .conftest import RELEASE_1_3, from_commits_since, includes
 
 FIRST_WITH_ACLS_AND_SHARE_GROUPS = '9bcd7c80'
 SETTINGS = {'auto.create.topics.enable': False, 'log.dir.reserve.bytes': None, 'log.dir.journal.bytes': None}
@@ -36,8 +36,17 @@ def cluster(commit, old_binary, shards, monkeypatch):
 
 
 @pytest.fixture
-def upgrade(cluster):
+def upgrade(cluster, commit):
     """A function that upgrades all nodes, the active controller last. The load is verified after the test, and must have had no error."""
+
+    def upgrade_stopped_nodes(after_each=lambda: None):
+        stop_nodes(*cluster.nodes)
+        for node in cluster.nodes:
+            node.command[0] = dohle.binary()
+        start_nodes(*cluster.nodes)
+        wait_until_in_sync(cluster)
+        for _ in cluster.nodes:
+            after_each()
 
     def upgrade_nodes(after_each=lambda: None):
         controller = active_controller(cluster)
@@ -49,6 +58,9 @@ def upgrade(cluster):
             load.wait_for_progress()
             after_each()
 
+    if not includes(commit, RELEASE_1_3):
+        yield upgrade_stopped_nodes
+        return
     load = VerifiedLoad(cluster, pause_ms=10)
     yield upgrade_nodes
     load.stop_and_verify(min_records=1000)

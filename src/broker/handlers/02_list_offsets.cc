@@ -61,17 +61,6 @@ bool is_known_timestamp(std::int64_t timestamp, std::int16_t version, std::int32
   }
 }
 
-bool is_leaderless(const BrokerShard& shard, const TopicIdPartition& id) {
-  const auto* registration = shard.image()->topics().find(id);
-  return registration != nullptr && !registration->has_leader();
-}
-
-// A controller of release 1.0 compares logs this way. The high watermark takes the place of the timestamp.
-storage::TimestampOffset end_with_last_epoch(const storage::Log& log) {
-  const metadata::ReplicaLog report = describe_replica_log(log);
-  return {log.high_watermark().value(), Offset(report.end_offset), LeaderEpoch(report.last_epoch.value_or(-1))};
-}
-
 using FoundOffset = Result<std::optional<storage::TimestampOffset>>;
 
 // Each search ends after remote.list.offsets.request.timeout.ms, and the next one finds what it has downloaded.
@@ -124,9 +113,6 @@ runtime::Task<RowResult<storage::TimestampOffset>> look_up(BrokerShard& shard, I
   // Until its followers have confirmed what a new leader began with, a client might be told less than others have read.
   const bool is_late = item.isolation && partition->is_catching_up();
   if (is_late && item.timestamp == storage::kLatestTimestamp) co_return std::unexpected(item.not_available);
-  if (!item.leader_only && item.timestamp == storage::kLatestTimestamp && is_leaderless(shard, item.id)) {
-    co_return end_with_last_epoch(partition->log());
-  }
   const bool has_timeout = item.timeout_ms > 0 && partition->log().config().tiering.enabled;
   auto search = has_timeout ? search_within_timeout(&shard.shard().executor(), partition, item)
                             : partition->offset_for_timestamp(item.timestamp, item.isolation);

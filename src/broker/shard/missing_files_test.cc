@@ -12,10 +12,10 @@
 #include <fmt/format.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
 #include <protocol/messages/delete_records_request.h>
-#include <protocol/messages/list_offsets_request.h>
 #include <records/batch.h>
 #include <storage/incarnations.h>
 
+#include "handlers/controller_requests.h"
 #include "replica_world.h"
 
 namespace dohle::broker {
@@ -248,12 +248,7 @@ TEST(ShiftedLastBatchOfCompactedLog, DoesNotMakeItTheLongestInARecovery) {
   for (const std::int32_t broker : {2, 3, 1}) cluster.kill(broker);
   cluster.overwrite<std::int64_t>(2, 4, records::layout::kBaseOffset, 65'540);
   cluster.world.start(2);
-  protocol::ListOffsetsRequest request;
-  request.replica_id = -2;
-  request.topics.emplace_back().name = Text("t");
-  request.topics.back().partitions.emplace_back().timestamp = storage::kLatestTimestamp;
-  const auto response = cluster.world.call(2, request, 7);
-  EXPECT_EQ(response.topics.at(0).partitions.at(0).offset, 4);
+  EXPECT_EQ(describe_replica_log(cluster.world.replica(2, "t").log()).end_offset, 4);
 }
 
 // Which batch; what is added to its base offset. Each fetch returns two batches.

@@ -14,7 +14,6 @@ std::optional<Reader> open_heartbeat_field(const protocol::UnknownTags& tags, st
   return field == tags.end() ? std::nullopt : std::optional(Reader(field->data.get()));
 }
 
-// Release 1.2 reads the byte as a bool, so for its controller a doubtful log is a flushed one, as it was before.
 enum class LogDurability : std::uint8_t { kUnflushed, kFlushed, kFlushedButDoubtful };
 
 LogDurability durability_of(const ReplicaLog& log) {

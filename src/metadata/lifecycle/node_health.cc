@@ -88,8 +88,8 @@ std::optional<HealthProblem> assess_peers(const NodeEvidence& node) {
                                                       : fmt::format("broker {}", fmt::join(node.older_brokers, ", "));
   return health_problem(HealthCondition::kOlderPeer,
                         fmt::format("failover may wait for the session timeout, and log comparison and the balancer "
-                                    "work only if the controller can log in to the brokers, because Apache Kafka or "
-                                    "Dohle 1.0 runs on {}",
+                                    "work only if the controller can log in to the brokers, because Apache Kafka "
+                                    "runs on {}",
                                     peers));
 }
 

@@ -137,7 +137,7 @@ mode={{ .Values.mode }} controllers={{ .Values.controller.replicas }} clusterId=
 {{- end }}
 {{- /* By label: under a new name, the release would start on empty volumes. */}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
-  {{- $installed := regexReplaceAll " tls=[a-z]+" (dig "metadata" "annotations" "dohle/fixed" "" .) "" }}
+  {{- $installed := dig "metadata" "annotations" "dohle/fixed" "" . }}
   {{- if and $installed (eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" .) $.Release.Name) }}
     {{- include "dohle.checkListenerChange" (list $ .) }}
     {{- if ne $installed (include "dohle.fixed" $) }}

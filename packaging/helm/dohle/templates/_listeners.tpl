@@ -94,11 +94,7 @@ The defaults are here and not in values.yaml, which --reuse-values ignores.
 {{- $requested := omit (include "dohle.listeners" (first .) | fromJson) "external" }}
 {{- $recorded := get $set.metadata.annotations "dohle/listeners" }}
 {{- if not $recorded }}
-  {{- /* Chart 1.2 has the default listeners, with one protocol. */}}
-  {{- $fixed := get $set.metadata.annotations "dohle/fixed" }}
-  {{- $values := dict "external" (dict "enabled" false) }}
-  {{- range list "tls" "sasl" }}{{ $_ := set $values . (dict "secretName" (ternary . "" (contains (print . "=true") $fixed))) }}{{ end }}
-  {{- $recorded = include "dohle.listeners" (dict "Values" $values) }}
+  {{- fail "This release runs chart 1.2. Upgrade it to chart 1.3 first." }}
 {{- end }}
 {{- $installed := omit (fromJson $recorded) "external" }}
 {{- $advice := "See Changing a listener's security in docs/KUBERNETES.md." }}

@@ -3,7 +3,7 @@
 {{ list .Values .Chart.Version .Release.Revision | toJson | sha256sum | trunc 8 }}
 {{- end }}
 
-{{/* The line that the Job of chart 1.2 has for an entry of provisioning.topics. */}}
+{{/* An entry of provisioning.topics, as chart 1.3 has recorded those that it inherited from 1.2. */}}
 {{- define "dohle.topicCommand" -}}
 admin topics --create --if-not-exists --topic {{ .name }}
   {{- with .partitions }} --partitions {{ int . }}{{ end }}
@@ -22,29 +22,10 @@ What earlier revisions of the release have provisioned, as JSON:
 {{- $name := include "dohle.name" . }}
 {{- $state := dict "scopes" list "secretUsers" list "inherited" list }}
 {{- $record := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-provisioning") }}
-{{- $brokers := lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-broker") }}
 {{- if $record }}
   {{- $job := lookup "batch/v1" "Job" .Release.Namespace (print $name "-provisioning-" $record.data.revision) }}
   {{- $failedHook := lookup "batch/v1" "Job" .Release.Namespace (print $name "-apply-values") }}
   {{- $state = get $record.data (ternary "v1-succeeded" "v1-pending" (and (empty $failedHook) (not (empty (dig "status" "succeeded" 0 $job))))) | fromJson }}
-{{- else if and $brokers (not (dig "metadata" "annotations" "dohle/listeners" "" $brokers)) }}
-  {{- $lines := list }}
-  {{- range (lookup "batch/v1" "Job" .Release.Namespace "").items }}
-    {{- if hasPrefix (print $name "-provisioning-") .metadata.name }}
-      {{- $lines = last (first .spec.template.spec.containers).command | replace "$$" "$" | splitList "\n" | concat $lines }}
-    {{- end }}
-  {{- end }}
-  {{- if not $lines }}
-    {{- range .Values.provisioning.topics }}{{ $lines = append $lines (include "dohle.topicCommand" .) }}{{ end }}
-  {{- end }}
-  {{- range $line := $lines }}
-    {{- if hasPrefix "admin topics --create --if-not-exists --topic " $line }}
-      {{- $_ := set $state "inherited" (append $state.inherited $line) }}
-      {{- range regexFindAll " --config '[^=]+" $line -1 }}
-        {{- $_ := set $state "scopes" (append $state.scopes (printf "config:topic:%s/%s" (index (splitList " " $line) 5) (trimPrefix " --config '" .))) }}
-      {{- end }}
-    {{- end }}
-  {{- end }}
 {{- end }}
 {{- toJson $state }}
 {{- end }}

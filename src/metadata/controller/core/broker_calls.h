@@ -1,6 +1,6 @@
 // BrokerCalls: the active controller's requests to brokers, during one term. A broker polls for them over its own
 // connection (<metadata/heartbeat_fields.h>). The controller connects only to brokers that do not poll: those of Apache
-// Kafka and of release 1.0. On the controller's shard.
+// Kafka. On the controller's shard.
 #pragma once
 
 #include <cstddef>

@@ -6,7 +6,6 @@
 #include <set>
 #include <span>
 #include <string>
-#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -75,7 +74,7 @@ Result<std::map<std::string, bool>> read_flush_configs(std::int32_t broker,
   return out;
 }
 
-// Fills `out`. The body that it returns is empty, because these reports lack the start of each epoch.
+// Fills `out`. The body that it returns is empty, because these reports lack the epochs.
 runtime::Task<Result<Blob>> fetch_logs_directly(std::shared_ptr<transport::Peer> peer, std::int32_t broker,
                                                 std::span<const ReplicaLogQuery> queries, ReplicaLogs* out) {
   const auto configs_request = flush_config_request(broker, queries);
@@ -83,12 +82,11 @@ runtime::Task<Result<Blob>> fetch_logs_directly(std::shared_ptr<transport::Peer>
   DOHLE_CO_ASSIGN(const auto flushes, read_flush_configs(broker, configs.message));
   const auto offsets_request = log_end_request(queries);
   DOHLE_CO_ASSIGN(const auto offsets, co_await peer->call(offsets_request, kLogQueryTimeout));
-  std::map<std::pair<std::string_view, std::int32_t>, std::tuple<std::int64_t, std::int32_t, std::int64_t>> ends;
+  std::map<std::pair<std::string_view, std::int32_t>, std::int64_t> ends;
   for (const auto& topic : offsets.message.topics) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code != 0 || partition.offset < 0) continue;
-      ends[{topic.name.get(), partition.partition_index}] = {partition.offset, partition.leader_epoch,
-                                                             partition.timestamp};
+      ends[{topic.name.get(), partition.partition_index}] = partition.offset;
     }
   }
   for (const ReplicaLogQuery& query : queries) {
@@ -96,13 +94,8 @@ runtime::Task<Result<Blob>> fetch_logs_directly(std::shared_ptr<transport::Peer>
     const auto end = ends.find({query.topic, query.id.partition});
     const auto flush = flushes.find(query.topic);
     if (end == ends.end() || flush == flushes.end()) continue;
-    const auto [offset, epoch, high_watermark] = end->second;
-    log = ReplicaLog{.end_offset = offset, .last_epoch = std::nullopt, .flushes = flush->second};
-    // Release 1.0 puts it in place of the timestamp, which is -1 from Apache Kafka.
-    if (high_watermark >= 0 && high_watermark <= offset) log->high_watermark = high_watermark;
-    // Apache Kafka returns the current epoch, which has no leader and no record. A later one means old metadata.
-    const bool is_ahead = epoch > query.leader_epoch && log->high_watermark;
-    if (epoch >= 0 && (epoch < query.leader_epoch || is_ahead)) log->last_epoch = epoch;
+    // Apache Kafka returns the current epoch, which has no leader and no record.
+    log = ReplicaLog{.end_offset = end->second, .last_epoch = std::nullopt, .flushes = flush->second};
   }
   co_return Blob();
 }

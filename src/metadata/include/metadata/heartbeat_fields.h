@@ -1,5 +1,5 @@
 // Dohle's tagged fields of BrokerHeartbeat, by which the active controller learns about brokers without connecting to
-// them. Apache Kafka and release 1.0 ignore the fields. docs/FILE-FORMATS.md has the bytes.
+// them. Apache Kafka ignores the fields. docs/FILE-FORMATS.md has the bytes.
 #pragma once
 
 #include <chrono>
@@ -70,7 +70,7 @@ struct ReplicaLog {
   bool is_doubtful = false;                // recovery has truncated it at a torn write or at corruption
   // Apache Kafka does not report it. After a crash it is that of the last checkpoint.
   std::optional<std::int64_t> high_watermark;
-  // The latest leader epochs that have records, by their first offset. Apache Kafka and release 1.0 report none.
+  // The latest leader epochs that have records, by their first offset. Apache Kafka reports none.
   std::map<std::int64_t, std::int32_t> epoch_starts;
   friend bool operator==(const ReplicaLog&, const ReplicaLog&) = default;
 };
