@@ -15,6 +15,7 @@
 #include <base/collections.h>
 #include <base/crc32c.h>
 #include <base/property_lists.h>
+#include <base/quantity_text.h>
 #include <fmt/format.h>
 #include <http/server.h>
 #include <http/url.h>
@@ -196,7 +197,7 @@ Task<Result<int>> verify_point_at(ArchiveSession session, std::int64_t at_ms) {
   for (const auto& [name, topic] : point.manifest.topics)
     fmt::print("  Topic {}: {} partitions\n", name, topic.logs.size());
   DOHLE_CO_TRY(co_await backup::verify_point(session.archive, point.manifest, session.meter));
-  fmt::print("All its objects are intact: {} were read.\n", mebibytes_text(session.meter.bytes()));
+  fmt::print("All its objects are intact: {} were read.\n", size_text(session.meter.bytes()));
   co_return summary.is_consistent() ? 0 : kExitWithDoubts;
 }
 

@@ -11,6 +11,7 @@
 #include <base/collections.h>
 #include <base/log_text.h>
 #include <base/property_lists.h>
+#include <base/quantity_text.h>
 #include <fmt/format.h>
 #include <objects/azure_store.h>
 #include <objects/directory_store.h>
@@ -112,8 +113,8 @@ runtime::Task<void> print_archive_progress(const backup::Meter& meter, runtime::
   const auto inside = std::move(pass);
   for (std::int64_t before = 0; co_await runtime::sleep_for(kInterval, &stop); before = meter.bytes()) {
     if (meter.bytes() == before) continue;
-    fmt::print(stderr, "{}: {} so far, {}/s, {} offsets left\n", meter.phase(), mebibytes_text(meter.bytes()),
-               mebibytes_text((meter.bytes() - before) / kInterval.count()), meter.offsets_left());
+    fmt::print(stderr, "{}: {} so far, {}/s, {} offsets left\n", meter.phase(), size_text(meter.bytes()),
+               size_text((meter.bytes() - before) / kInterval.count()), meter.offsets_left());
   }
 }
 
@@ -183,10 +184,6 @@ Checked<PointTime> at_option(const ParsedOptions& options) {
   return PointTime{first_ms, first_ms + (text.contains('.') ? 0 : 999)};
 }
 
-std::string mebibytes_text(std::int64_t bytes) {
-  return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / 0x1p20);
-}
-
 std::string loss_text(const backup::TopicLoss& loss, const std::vector<backup::ManifestName>& points) {
   const auto event = [&loss] {
     switch (loss.kind) {
@@ -228,7 +225,7 @@ std::string summary_text(const backup::Summary& summary, const std::vector<backu
   std::string text =
       fmt::format("{} {}{}: {} topics, {} groups, {} new\n", backup::time_text(summary.time_ms),
                   damage.empty() ? verdict : "incomplete", summary.has_lost_most ? ", but most data is lost" : "",
-                  summary.topics, summary.groups, mebibytes_text(summary.copied_bytes));
+                  summary.topics, summary.groups, size_text(summary.copied_bytes));
   if (!summary.selection.empty()) text += fmt::format("  Selection: {}\n", log::single_line(summary.selection));
   if (!damage.empty()) text += fmt::format("  Damage: {}\n", damage);
   for (const std::string& doubt : summary.doubts) text += fmt::format("  Doubt: {}\n", log::single_line(doubt));

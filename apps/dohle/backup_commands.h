@@ -52,7 +52,6 @@ struct PointTime {
   [[nodiscard]] bool names(std::int64_t time_ms) const { return first_ms <= time_ms && time_ms <= last_ms; }
 };
 [[nodiscard]] Checked<PointTime> at_option(const ParsedOptions& options);
-[[nodiscard]] std::string mebibytes_text(std::int64_t bytes);
 // One line, then one for each doubt, gap and loss. `points` are those of the archive. `damage` names an object that the
 // point lacks.
 [[nodiscard]] std::string summary_text(const backup::Summary& summary, const std::vector<backup::ManifestName>& points,

@@ -5,6 +5,7 @@
 
 #include <backup/stored/incomplete_points.h>
 #include <base/collections.h>
+#include <base/quantity_text.h>
 #include <fmt/format.h>
 
 namespace dohle::app {
@@ -16,7 +17,7 @@ void print_prune_plan(const backup::Pruned& plan) {
   for (const backup::ManifestName& point : plan.expired) fmt::print("Remove: {}\n", backup::time_text(point.time_ms));
   for (const backup::ManifestName& point : plan.kept) fmt::print("Keep: {}\n", backup::time_text(point.time_ms));
   fmt::print("The prune would remove {} restore points and {} other objects with {}. Nothing was changed.\n",
-             plan.points, plan.objects, mebibytes_text(plan.bytes));
+             plan.points, plan.objects, size_text(plan.bytes));
 }
 
 void print_exceptions(const backup::Pruned& pruned, std::int64_t now_ms) {

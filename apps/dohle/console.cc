@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <base/collections.h>
+#include <base/log.h>
 #include <base/property_lists.h>
 #include <base/settings_file.h>
 #include <base/trim.h>
@@ -50,8 +51,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kConsoleO
      {"--port", "listeners=127.0.0.1:"},
      {"--override", ""}}};
 
-// In a file of Kafka's clients, logins and the passwords of stores are Latin-1, as they are for the tools.
-Result<> add_settings_file(const std::string& path, bool is_client_file, PropertyMap& settings) {
+Result<> add_settings_file(const std::string& path, PropertyMap& settings) {
   DOHLE_ASSIGN(const std::string text, read_text_file(path));
   std::vector<std::string> replaced;
   const auto parsed = parse_settings_file(text, &replaced);
@@ -61,10 +61,24 @@ Result<> add_settings_file(const std::string& path, bool is_client_file, Propert
     return fail(Errc::kInvalidConfig, fmt::format("{}: {} is set twice; give each mask its own name", path, key));
   }
   for (const auto& [key, value] : *parsed) settings[key] = value;
-  if (!is_client_file) return {};
-  for (const auto& [key, value] : parse_java_properties(text).value_or(PropertyMap())) {
-    if (key.starts_with("sasl.") || key.starts_with("ssl.")) settings[key] = value;
+  return {};
+}
+
+// The file is Latin-1, as it is for the tools. Its unknown settings get only a warning, so it must restrict nothing.
+Result<> add_client_file(const std::string& path, PropertyMap& settings, PropertyMap& client_settings) {
+  DOHLE_ASSIGN(const std::string text, read_text_file(path));
+  const auto parsed = parse_java_properties(text);
+  if (!parsed) return fail(parsed.error().code, fmt::format("{}: {}", path, parsed.error().message));
+  for (const auto& [key, value] : *parsed) {
+    const auto is_below = [&key](std::string_view group) { return ('.' + key).contains(group); };
+    const auto resembles = [&key](std::string_view name) { return resembles_setting(key, name); };
+    if (std::ranges::any_of(std::array{".mask.", ".oidc.", ".authorization."}, is_below) ||
+        std::ranges::any_of(std::array{"read.only", "password.file"}, resembles)) {
+      return fail(Errc::kInvalidConfig, fmt::format("{}: {} belongs in the console's own file", path, key));
+    }
+    settings[key] = client_settings[key] = value;
   }
+  if (const auto warning = misread_utf8_warning(text)) log::warn("console", "{}: {}", path, *warning);
   return {};
 }
 
@@ -107,6 +121,7 @@ Result<> add_profile_cluster(const std::optional<std::string>& name, PropertyMap
 
 Result<PropertyMap> read_console_settings(const Arguments& arguments) {
   PropertyMap settings;
+  PropertyMap client_settings;
   std::vector<std::string> overrides;
   std::optional<std::string> profile;
   bool is_read_only = false;
@@ -114,14 +129,14 @@ Result<PropertyMap> read_console_settings(const Arguments& arguments) {
     const std::string& argument = arguments[at];
     const std::string name = argument.substr(0, argument.find('='));
     if (!argument.starts_with("--")) {
-      DOHLE_TRY(add_settings_file(argument, false, settings));
+      DOHLE_TRY(add_settings_file(argument, settings));
     } else if (argument == "--read-only") {
       is_read_only = true;
     } else if (name == "--profile") {
       DOHLE_ASSIGN(profile, take_option_value(arguments, at));
     } else if (name == "--command-config") {
       DOHLE_ASSIGN(const std::string path, take_option_value(arguments, at));
-      DOHLE_TRY(add_settings_file(path, true, settings));
+      DOHLE_TRY(add_client_file(path, settings, client_settings));
     } else if (const auto* option = find_by(kConsoleOptions, [](const auto& one) { return one.first; }, name)) {
       DOHLE_ASSIGN(const std::string value, take_option_value(arguments, at));
       overrides.push_back(std::string(option->second) + value);
@@ -132,6 +147,7 @@ Result<PropertyMap> read_console_settings(const Arguments& arguments) {
   }
   settings = with_variables(std::move(settings), "CONSOLE_");
   for (const std::string& text : overrides) DOHLE_TRY(broker::config::apply_override(settings, text));
+  DOHLE_TRY(console::check_setting_names(settings, client_settings));
   DOHLE_TRY(add_profile_cluster(profile, settings));
   if (is_read_only) {
     std::erase_if(settings, [](const auto& entry) { return entry.first.ends_with(".read.only"); });

@@ -101,7 +101,9 @@ Result<> resolve_secrets(const ContainerInput& input, TextMap& settings) {
     const std::string path = path_of(store + ".credentials");
     if (path.empty()) continue;
     DOHLE_ASSIGN(const std::string content, input.read_file(path));
-    settings[store + ".password"] = backslash_escaped(trimmed(plain_text(content)));
+    const auto password = utf8_text(content);
+    if (!password) return fail(Errc::kInvalidConfig, path + ": " + password.error().message);
+    settings[store + ".password"] = backslash_escaped(trimmed(*password));
   }
   return {};
 }

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <set>
 #include <tuple>
 #include <utility>
 
+#include <base/utc_time.h>
 #include <fmt/format.h>
 
 namespace dohle {
@@ -69,14 +69,6 @@ std::vector<Expiry> current_expiries() {
   return earliest;
 }
 
-std::string utc_date(std::int64_t ms) {
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(ms)};
-  const auto day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(day);
-  const std::chrono::hh_mm_ss clock(time - day);
-  return fmt::format("{}-{:02}-{:02} {:02}:{:02} UTC", static_cast<int>(date.year()),
-                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), clock.hours().count(),
-                     clock.minutes().count());
-}
+std::string utc_date(std::int64_t ms) { return utc_text(ms, "%Y-%m-%d %H:%M UTC"); }
 
 }  // namespace dohle

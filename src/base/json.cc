@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include <base/text_encoding.h>
 #include <fmt/format.h>
 
 namespace dohle {
@@ -85,19 +86,30 @@ void Json::drop_repeated() {
   members_ = std::move(kept);
 }
 
-void append_quoted(std::string& out, std::string_view text) {
+void append_quoted(std::string& out, std::string_view text, JsonEscapes escapes) {
   constexpr std::string_view kEscaped = "\"\\\b\f\n\r\t";
   constexpr std::string_view kEscapeLetters = "\"\\bfnrt";
+  unsigned plain_end = escapes == JsonEscapes::kSurrogatePairs ? 0xF0 : 0x100;
+  if (escapes == JsonEscapes::kInvisible) plain_end = 0x7F;
+  const auto is_plain = [plain_end](unsigned char c) { return c >= 0x20 && c < plain_end && c != '"' && c != '\\'; };
   out += '"';
-  for (const char c : text) {
-    if (static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\') {
-      out += c;
-    } else if (const std::size_t index = kEscaped.find(c); index != std::string_view::npos) {
-      out += '\\';
-      out += kEscapeLetters[index];
+  while (true) {
+    const auto plain = static_cast<std::size_t>(std::ranges::find_if_not(text, is_plain) - text.begin());
+    out.append(text, 0, plain);
+    text.remove_prefix(plain);
+    if (text.empty()) break;
+    const auto [code, size] = decode_utf8(text);
+    const bool is_invisible = code == 0x2028 || code == 0x2029 || code == 0xFEFF || (code >= 0xFFFD && code <= 0xFFFF);
+    if (const std::size_t index = kEscaped.find(text.front()); index != std::string_view::npos) {
+      out += {'\\', kEscapeLetters[index]};
+    } else if (code < 0xA0 || (escapes == JsonEscapes::kInvisible && is_invisible)) {
+      out += fmt::format("\\u{:04X}", code);
+    } else if (escapes == JsonEscapes::kSurrogatePairs && code > 0xFFFF) {
+      out += fmt::format("\\u{:04X}\\u{:04X}", 0xD800 + ((code - 0x10000) >> 10U), 0xDC00 + (code & 0x3FFU));
     } else {
-      out += fmt::format("\\u{:04X}", static_cast<unsigned>(c));
+      out.append(text, 0, size);
     }
+    text.remove_prefix(size);
   }
   out += '"';
 }
@@ -228,7 +240,8 @@ Result<Json> parse_json(std::string_view text) {
   if (json.error().cause == JsonError::Cause::kTooDeep) {
     return fail(Errc::kMalformed, fmt::format("it is nested more than {} levels deep", kMaxJsonDepth));
   }
-  return fail(Errc::kMalformed, fmt::format("it is not valid JSON at character {}", json.error().bytes_read));
+  const char* const cause = valid_utf8_size(text) < text.size() ? "; it must be UTF-8" : "";
+  return fail(Errc::kMalformed, fmt::format("it is not valid JSON at character {}{}", json.error().bytes_read, cause));
 }
 
 }  // namespace dohle

@@ -65,11 +65,16 @@ Split split(std::string_view line) {
 }  // namespace
 
 Result<PropertyMap> parse_java_properties(std::string_view text, PropertiesEncoding encoding) {
-  if (has_byte_order_mark(text)) encoding = PropertiesEncoding::kUtf8;
-  const std::string plain = plain_text(text);
+  // Java would read a byte order mark as a part of the first key. Those of UTF-16 are rejected below.
+  if (text.starts_with(kByteOrderMark) || text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
+    encoding = PropertiesEncoding::kUtf8;
+  }
+  if (encoding == PropertiesEncoding::kUtf8) {
+    DOHLE_ASSIGN(text, utf8_text(text));
+  }
   PropertyMap out;
   int number = 0;
-  for (std::string_view rest = plain; !rest.empty();) {
+  for (std::string_view rest = text; !rest.empty();) {
     std::string line(without_leading_blanks(take_text_line(rest)));
     ++number;
     if (line.empty() || line.front() == '#' || line.front() == '!') continue;

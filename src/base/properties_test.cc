@@ -34,7 +34,9 @@ TEST(Properties, Escapes) {
 TEST(Properties, AByteOrderMarkIsNoPartOfTheFirstKey) {
   const PropertyMap expected{{"k", "\xC3\xA4"}};
   EXPECT_EQ(parse("\xEF\xBB\xBFk=\xC3\xA4\r\n"), expected);
-  EXPECT_EQ(parse(std::string_view("\xFF\xFEk\0=\0\xE4\0\r\0\n\0", 12)), expected);
+  const auto utf16 = parse_java_properties(std::string_view("\xFF\xFEk\0=\0\xE4\0\r\0\n\0", 12));
+  EXPECT_TRUE(utf16.error().message.contains("UTF-16"));
+  EXPECT_FALSE(parse_java_properties("k=\xE4", PropertiesEncoding::kUtf8));
 }
 
 TEST(Properties, LastOneWins) { EXPECT_EQ(parse("a=1\na=2"), (PropertyMap{{"a", "2"}})); }

@@ -23,9 +23,9 @@ TEST(SettingsFileTest, ReadsUtf8AsJavaDoes) {
   }
 }
 
-TEST(SettingsFileTest, ALatin1LineLeavesTheOthersInUtf8) {
+TEST(SettingsFileTest, ReportsTheKeysThatALaterLineChanges) {
   std::vector<std::string> replaced;
-  EXPECT_EQ(parse_settings_file("a=1\n# \xC0\xCC\xB8\xA7\na=gr\xF6\xDF\nb=이름\nb=이름", &replaced).value(),
+  EXPECT_EQ(parse_settings_file("a=1\na=größ\nb=이름\nb=이름", &replaced).value(),
             (PropertyMap{{"a", "größ"}, {"b", "이름"}}));
   EXPECT_EQ(replaced, std::vector<std::string>{"a"});
 }
@@ -37,9 +37,10 @@ TEST(SettingsFileTest, WarnsOnlyOfUtf8ThatIsReadAsLatin1) {
     EXPECT_EQ(misread_utf8_warning(text), std::nullopt) << text;
 }
 
-TEST(SettingsFileTest, AcceptsWhatJavaAccepts) {
-  EXPECT_EQ(parse_settings_file("[default]\npassword=\xE4\xF6\xFC").value().at("password"), "äöü");
-  EXPECT_FALSE(parse_settings_file("[a]\nread.only=true\n[b]\nread.only=false"));
+TEST(SettingsFileTest, NamesTheLineOfAnotherEncodingOrFormat) {
+  for (const std::string line : {"a=gr\xF6\xDF", "[prod]", "{", "{\\rtf1", "<properties>", "rest:\n  password: x"})
+    EXPECT_TRUE(parse_settings_file("# settings\n" + line).error().message.starts_with("line 2")) << line;
+  EXPECT_TRUE(parse_settings_file("a={x}\nb: c:\nd=\ne=\\\n  [f]:"));
 }
 
 TEST(SettingsFileTest, RecognizesEachSingleTypingError) {

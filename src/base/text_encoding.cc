@@ -18,22 +18,7 @@
 namespace dohle {
 namespace {
 
-constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
-constexpr std::string_view kUtf16LittleMark = "\xFF\xFE";
-constexpr std::string_view kUtf16BigMark = "\xFE\xFF";
-
 bool starts_character(char byte) { return (static_cast<std::uint8_t>(byte) & 0xC0U) != 0x80; }
-
-// Halves of pairs without the other half become the replacement character.
-std::string from_utf16(std::string_view bytes, bool big_endian) {
-  std::u16string units;
-  for (std::size_t at = 0; at + 1 < bytes.size(); at += 2) {
-    const auto first = static_cast<std::uint8_t>(bytes[at]);
-    const auto second = static_cast<std::uint8_t>(bytes[at + 1]);
-    units += static_cast<char16_t>(big_endian ? first * 256U + second : second * 256U + first);
-  }
-  return utf8_of(units, "\uFFFD");
-}
 
 }  // namespace
 
@@ -130,14 +115,12 @@ bool looks_like_utf8(std::string_view bytes) {
   return missing == 0;
 }
 
-bool has_byte_order_mark(std::string_view bytes) {
-  return bytes.starts_with(kUtf8Mark) || bytes.starts_with(kUtf16LittleMark) || bytes.starts_with(kUtf16BigMark);
-}
-
-std::string plain_text(std::string_view bytes) {
-  if (bytes.starts_with(kUtf16LittleMark)) return from_utf16(bytes.substr(kUtf16LittleMark.size()), false);
-  if (bytes.starts_with(kUtf16BigMark)) return from_utf16(bytes.substr(kUtf16BigMark.size()), true);
-  return std::string(bytes.substr(bytes.starts_with(kUtf8Mark) ? kUtf8Mark.size() : 0));
+Result<std::string_view> utf8_text(std::string_view bytes) {
+  if (bytes.contains('\0')) return fail(Errc::kInvalidConfig, "it is UTF-16, UTF-32 or binary; save it as UTF-8");
+  const std::size_t valid = valid_utf8_size(bytes);
+  if (valid == bytes.size()) return skip_byte_order_mark(bytes);
+  const auto line = std::ranges::count(bytes.substr(0, valid), '\n') + 1;
+  return fail(Errc::kInvalidConfig, "line " + std::to_string(line) + " has another encoding; save it as UTF-8");
 }
 
 }  // namespace dohle

@@ -6,6 +6,7 @@
 
 #include <base/ascii.h>
 #include <base/trim.h>
+#include <fmt/chrono.h>
 
 namespace dohle {
 namespace {
@@ -77,6 +78,11 @@ class TimeScanner {
 
 std::optional<std::int64_t> parse_time_ms(std::string_view text) {
   return TimeScanner(ascii_upper(trimmed(text))).parse();
+}
+
+std::string utc_text(std::int64_t ms, std::string_view pattern) {
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(std::chrono::milliseconds(ms));
+  return fmt::format(fmt::runtime(fmt::format("{{:{}}}", pattern)), fmt::gmtime(seconds.count()));
 }
 
 }  // namespace dohle

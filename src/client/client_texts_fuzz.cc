@@ -5,6 +5,7 @@
 
 #include <base/bytes.h>
 #include <base/check.h>
+#include <base/properties.h>
 #include <client/client_config.h>
 #include <client/consumer_config.h>
 #include <client/producer_config.h>
@@ -17,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   namespace client = dohle::client;
   namespace json = dohle::v1::detail;
   const std::string_view text = dohle::as_text({data, size});
-  const client::Properties properties = client::parse_properties(text);
+  const client::Properties properties = dohle::parse_java_properties(text).value_or(client::Properties());
   for (const auto& [name, value] : properties) {
     static_cast<void>(client::why_unused(name, properties, client::ClientKind::kAny));
   }

@@ -29,6 +29,7 @@ void check_settings(std::string_view text) {
   std::erase_if(*settings, [](const auto& entry) {
     return entry.first.ends_with("security.protocol") && entry.second != "SASL_PLAINTEXT";
   });
+  static_cast<void>(check_setting_names(*settings));
   const auto config = ConsoleConfig::from(*settings);
   DOHLE_CHECK(config || config.error().code == Errc::kInvalidConfig);
   if (!config) return;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include <base/ascii.h>
 #include <base/check.h>
 #include <base/trim.h>
 
@@ -38,8 +39,8 @@ std::optional<std::uint64_t> number(std::string_view text, int base) {
 }
 
 bool is_version(std::string_view text) {
-  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
-  return text.size() == 8 && text.starts_with("HTTP/") && is_digit(text[5]) && text[6] == '.' && is_digit(text[7]);
+  return text.size() == 8 && text.starts_with("HTTP/") && is_ascii_digit(text[5]) && text[6] == '.' &&
+         is_ascii_digit(text[7]);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <base/check.h>
 #include <base/percent.h>
+#include <base/tokens.h>
 #include <fmt/format.h>
 
 #include <http/server.h>
@@ -11,13 +12,8 @@ namespace dohle::http {
 namespace {
 
 std::vector<std::string_view> split(std::string_view path) {
-  std::vector<std::string_view> out;
-  if (path.starts_with('/')) path.remove_prefix(1);
-  for (std::size_t end = 0; end != std::string_view::npos; path.remove_prefix(std::min(end + 1, path.size()))) {
-    end = path.find('/');
-    out.push_back(path.substr(0, end));
-  }
-  return out;
+  take_prefix(path, "/");
+  return split_fields(path, '/');
 }
 
 // Decoded after they were split: a name may hold a slash. One at the end of the path does not count.

@@ -6,6 +6,7 @@
 
 #include <base/base64.h>
 #include <base/log.h>
+#include <base/text_encoding.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 #include <http/url.h>
@@ -13,6 +14,15 @@
 #include "text.h"
 
 namespace dohle::http {
+namespace {
+
+// RFC 7617 leaves the encoding of a login open: browsers send UTF-8, and Python's requests sends Latin-1.
+std::string login_text(Bytes bytes) {
+  if (looks_like_utf8(as_text(bytes))) return std::string(as_text(bytes));
+  return utf8_of(std::u16string(bytes.begin(), bytes.end()));
+}
+
+}  // namespace
 
 Result<std::shared_ptr<PasswordFileReloader>> PasswordFileReloader::load(Source source, runtime::FileSystem& files) {
   auto reloader = std::make_shared<PasswordFileReloader>();
@@ -61,7 +71,7 @@ runtime::Task<BasicAuthentication::Verdict> BasicAuthentication::check(const Req
   if (header == nullptr || !is_same_name(std::string_view(*header).substr(0, kScheme.size()), kScheme))
     co_return Verdict{};
   const auto decoded = base64_decode(trimmed(std::string_view(*header).substr(kScheme.size())));
-  const std::string login = decoded ? utf8_or_latin1(as_text(*decoded)) : "";
+  const std::string login = decoded ? login_text(*decoded) : "";
   const auto colon = login.find(':');
   if (colon == std::string::npos) co_return Verdict{.user = ""};  // the text may be a password
   const std::string user = login.substr(0, colon);

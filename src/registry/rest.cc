@@ -9,7 +9,6 @@
 #include <base/ascii.h>
 #include <base/collections.h>
 #include <base/log.h>
-#include <base/text_encoding.h>
 #include <fmt/format.h>
 #include <formats/parsed_schema.h>
 #include <formats/schema_parser.h>
@@ -125,7 +124,7 @@ Checked<Json> read_body(const http::Request& request) {
   const bool known = type == nullptr || type->starts_with("application/octet-stream") ||
                      std::ranges::any_of(kTypes, [&](std::string_view one) { return type->starts_with(one); });
   if (!known) return refuse(415, fmt::format("The body is {}, and {} is expected", type->substr(0, 100), kOwnType));
-  auto body = parse_json(plain_text(request.body));
+  auto body = parse_json(request.body);
   if (!body) return refuse(400, fmt::format("The body cannot be read: {}", body.error().message));
   if (!body->is_object()) return refuse(400, "The body has to be a JSON object");
   return std::move(*body);

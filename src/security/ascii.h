@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include <base/tokens.h>
 
@@ -21,14 +20,6 @@ namespace dohle::security {
   const std::string_view field = text.substr(0, end);
   text.remove_prefix(end + 1);
   return field;
-}
-
-// Empty fields are kept. The caller bounds the size of `text`.
-[[nodiscard]] inline std::vector<std::string_view> split_fields(std::string_view text, char separator) {
-  std::vector<std::string_view> fields;
-  while (const auto field = consume_until(text, separator)) fields.push_back(*field);
-  fields.push_back(text);
-  return fields;
 }
 
 }  // namespace dohle::security

@@ -121,9 +121,7 @@ void JsonValue::for_each_member(const Visitor& visit) const {
 }
 
 Result<> JsonValue::parse(Bytes bytes, const Visitor& visit) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  const std::string_view text = bytes.text();
-  const auto json = parse_json(text.starts_with(kByteOrderMark) ? text.substr(kByteOrderMark.size()) : text);
+  const auto json = parse_json(bytes.text());
   if (!json) return Error{ErrorCode::kInvalidRecord, "Not valid JSON: " + json.error().message};
   try {
     visit({&*json, {}});

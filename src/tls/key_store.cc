@@ -17,7 +17,8 @@ Result<KeyStore> parse_key_store(Bytes bytes, const StoreAccess& access) {
   if (text.starts_with("\xCE\xCE\xCE\xCE")) {
     return fail(Errc::kMalformed, "it is a JCEKS store; convert it with keytool -importkeystore -deststoretype PKCS12");
   }
-  if (const std::string plain = plain_text(text); plain.contains("-----BEGIN ")) return parse_pem(plain, access);
+  if (text.contains("-----BEGIN ")) return parse_pem(skip_byte_order_mark(text), access);
+  if (text.contains(std::string_view("-\0B\0E\0G\0I\0N", 11))) return fail(utf8_text(text).error());
   return parse_pkcs12(bytes, access);
 }
 

@@ -5,5 +5,7 @@
 NODE_TIMEOUTS=(broker.session.timeout.ms=60000 controller.quorum.fetch.timeout.ms=30000 controller.quorum.request.timeout.ms=30000
   replica.lag.time.max.ms=60000)
 # A console's properties file.
-export CONSOLE_TIMEOUTS=$WORK/timeouts.properties
+CONSOLE_TIMEOUTS=$WORK/timeouts.properties
+# Under another name, because a console takes each CONSOLE_* variable for a setting.
+export TIMEOUTS_FILE=$CONSOLE_TIMEOUTS
 printf '%s\n' request.timeout.ms=80000 default.api.timeout.ms=80000 socket.connection.setup.timeout.ms=30000 >"$CONSOLE_TIMEOUTS"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <connect/worker.h>
+#include <console/config.h>
 #include <fmt/format.h>
 #include <runtime/start_all.h>
 
@@ -120,7 +121,9 @@ class ServiceGroup {
   runtime::Task<int> run_console() {
     ServiceOptions options{with_overrides(dev_console_settings(platform_), plan_.console)};
     options.on_ready = [this](std::uint16_t) { set_ready("Console", plan_.console.url); };
-    return serve_console(platform_.shards, std::move(options), stopped_);
+    if (const auto known = console::check_setting_names(options.settings); !known)
+      co_return report_failure(known.error());
+    co_return co_await serve_console(platform_.shards, std::move(options), stopped_);
   }
 
   runtime::Task<int> run_connect() {

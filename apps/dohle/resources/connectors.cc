@@ -78,7 +78,8 @@ Task<Checked<>> show_connector(const VerbCall& call) {
 // JSON may be the settings, or an object that has them as "config".
 Checked<Json> read_connector_file(const std::string& path) {
   DOHLE_ASSIGN(const std::string bytes, read_input_file(path));
-  if (const std::string text = plain_text(bytes); trimmed(text).starts_with('{')) {
+  DOHLE_ASSIGN(const std::string_view text, with_context(utf8_text(bytes), path));
+  if (trimmed(text).starts_with('{')) {
     DOHLE_ASSIGN(Json json, with_context(parse_json(text), path));
     return json.member("config").is_object() ? json.member("config") : json;
   }

@@ -33,7 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   static_cast<void>(parse_topics(text));
   static_cast<void>(feature_and_level(std::string(text)));
-  static_cast<void>(new_controller(client::parse_properties(text)));
+  static_cast<void>(new_controller(parse_java_properties(text).value_or(PropertyMap())));
   if (const auto plan = parse_reset_csv(text, "group")) static_cast<void>(reset_text(*plan));
   if (const auto plan = parse_reset_csv(text, std::nullopt)) {
     static_cast<void>(reset_csv(*plan, false));

@@ -28,17 +28,14 @@ std::unexpected<Complaint> json_syntax_error(std::string_view text, std::size_t 
 
 Checked<Json> parse_json_file(std::string_view bytes) {
   constexpr std::size_t kMaxDepth = 64;
-  std::string text = plain_text(bytes);
-  if (!looks_like_utf8(text)) {
-    for (const char latin1 : std::exchange(text, {})) append_utf8(text, static_cast<unsigned char>(latin1));
-  }
+  const auto checked = utf8_text(bytes);
+  if (!checked) return complain("JSON does not parse: " + checked.error().message);
+  const std::string_view text = *checked;
   auto json = read_json_tree(text, {.max_depth = kMaxDepth}, RepeatedKeys::kKeepAll);
   if (!json && json.error().cause == JsonError::Cause::kTooDeep) {
     return complain(fmt::format("JSON does not parse: it is nested more than {} levels deep", kMaxDepth));
   }
   if (!json) return json_syntax_error(text, json.error().offset);
-  // The reader stops at a zero byte.
-  if (text.contains('\0')) return json_syntax_error(text, text.find('\0'));
   return std::move(*json);
 }
 

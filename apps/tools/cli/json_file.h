@@ -14,7 +14,7 @@
 
 namespace dohle::app {
 
-// The bytes may be UTF-8, UTF-16 or Latin-1. A syntax error is reported with its line and column.
+// The bytes must be UTF-8. A syntax error is reported with its line and column.
 [[nodiscard]] Checked<Json> parse_json_file(std::string_view bytes);
 
 // A value and the way to it, such as partitions[2].replicas: complaints begin with it. Views the value.

@@ -11,12 +11,8 @@ TEST(JsonFile, ReadsWhatEditorsAndSpreadsheetsSave) {
   const std::string plain = "{\"a\":[1,\"\xC3\xA4\xF0\x9F\x90\xA6\"]}";
   EXPECT_EQ(parse_json_file(plain)->dump(), plain);
   EXPECT_EQ(parse_json_file("\xEF\xBB\xBF{\r\n  \"a\": [1, \"\xC3\xA4\xF0\x9F\x90\xA6\"]\r\n}\r\n")->dump(), plain);
-  EXPECT_EQ(parse_json_file("[\"\xE4\"]")->dump(), "[\"\xC3\xA4\"]");  // Latin-1
-  // UTF-16 of both orders, the second letter in two halves.
-  const std::string little = "\xFF\xFE[\0\"\0\xE4\0\x3D\xD8\x26\xDC\"\0]\0"s;
-  const std::string big = "\xFE\xFF\0[\0\"\0\xE4\xD8\x3D\xDC\x26\0\"\0]"s;
-  EXPECT_EQ(parse_json_file(little)->dump(), "[\"\xC3\xA4\xF0\x9F\x90\xA6\"]");
-  EXPECT_EQ(parse_json_file(big)->dump(), "[\"\xC3\xA4\xF0\x9F\x90\xA6\"]");
+  for (const std::string& other : {"[\"\xE4\"]"s, "\xFF\xFE[\0]\0"s, "[]\0x"s})
+    EXPECT_TRUE(parse_json_file(other).error().message.ends_with("save it as UTF-8"));
 }
 
 TEST(JsonFile, SaysWhereItDoesNotParse) {

@@ -7,6 +7,7 @@
 #include <base/collections.h>
 #include <base/edit_distance.h>
 #include <base/property_lists.h>
+#include <base/tokens.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
@@ -79,10 +80,7 @@ void add_compact_row(std::string& out, const std::string& left, std::string_view
 
 std::optional<std::string_view> similar_name(std::string_view wrong, const std::vector<std::string_view>& names) {
   constexpr std::size_t kMaxEdits = 3;
-  const auto distance = [wrong](std::string_view name) { return edit_distance(name, wrong); };
-  const auto nearest = std::ranges::min_element(names, {}, distance);
-  if (nearest == names.end() || distance(*nearest) > std::min(kMaxEdits, wrong.size() / 2)) return std::nullopt;
-  return *nearest;
+  return closest_name(wrong, names, std::min(kMaxEdits, wrong.size() / 2));
 }
 
 bool CommandSyntax::allows(const CommandForm* form, std::string_view option) const {
@@ -91,13 +89,9 @@ bool CommandSyntax::allows(const CommandForm* form, std::string_view option) con
 }
 
 std::vector<std::string> split(std::string_view text, char separator) {
-  std::vector<std::string> out;
-  while (!text.empty()) {
-    const auto end = text.find(separator);
-    if (end != 0) out.emplace_back(text.substr(0, end));
-    text = end == std::string_view::npos ? std::string_view{} : text.substr(end + 1);
-  }
-  return out;
+  std::vector<std::string_view> fields = split_fields(text, separator);
+  std::erase(fields, std::string_view());
+  return {fields.begin(), fields.end()};
 }
 
 Names trimmed_items(std::string_view text) {

@@ -39,8 +39,7 @@ std::string format_profile(const PropertyMap& settings) {
 }
 
 Result<PropertyMap> parse_profile(std::string_view text) {
-  const std::string plain = plain_text(text);
-  std::string_view rest = plain;
+  std::string_view rest = skip_byte_order_mark(text);
   const std::string_view header = trimmed(take_text_line(rest));
   if (header.starts_with(kProfileHeader) && header.substr(kProfileHeader.size()) != kProfileFormat)
     return fail(Errc::kUnsupportedFormat, "a newer release of Dohle has written this profile");

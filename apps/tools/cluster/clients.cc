@@ -3,6 +3,7 @@
 #include <string>
 
 #include <base/log_text.h>
+#include <base/quantity_text.h>
 #include <client/client_listing.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -25,33 +26,17 @@ OptionParser clients_parser() {
 // Clients choose their names, which must not control the terminal.
 void print_escaped_line(std::string_view line) { fmt::print("{}\n", log::single_line(line)); }
 
-std::string client_bytes_text(const Json& bytes) {
-  auto value = static_cast<double>(bytes.as_integer());
-  if (value < 1000) return fmt::format("{} B", bytes.as_integer());
-  for (const char* unit : {"kB", "MB", "GB"}) {
-    value /= 1000;
-    if (value < 1000) return fmt::format("{:.1f} {}", value, unit);
-  }
-  return fmt::format("{:.1f} TB", value / 1000);
-}
-
-std::string client_duration_text(std::int64_t ms) {
-  const std::int64_t seconds = ms / 1000;
-  if (seconds < 120) return fmt::format("{} s", seconds);
-  return seconds < 7200 ? fmt::format("{} min", seconds / 60) : fmt::format("{} h", seconds / 3600);
-}
-
 std::string client_traffic_text(const Json& usage) {
   const std::string kind = usage.text_of("kind");
   if (kind != "write" && kind != "read") return "";
-  std::string out = fmt::format("{}/s, {} in total, ", client_bytes_text(usage.member("bytes_per_second")),
-                                client_bytes_text(usage.member("bytes")));
+  std::string out = fmt::format("{}/s, {} in total, ", size_text(usage.member("bytes_per_second").as_integer()),
+                                size_text(usage.member("bytes").as_integer()));
   if (kind == "read") return out;
   const std::int64_t acks = usage.integer_of("acks", 0);
   out += fmt::format("acks={}, ", acks < 0 ? "all" : std::to_string(acks));
   if (usage.member("mean_batch_bytes").is_null()) return out;
   return out + fmt::format("compression {}, mean batch {}, ", usage.text_of("compression", "unknown"),
-                           client_bytes_text(usage.member("mean_batch_bytes")));
+                           size_text(usage.member("mean_batch_bytes").as_integer()));
 }
 
 std::string_view client_error_label(const Json& error) {
@@ -63,7 +48,7 @@ void print_client_resource(const Json& usage, bool is_measured, std::int64_t now
   std::string line = fmt::format("  {:<5} {}", usage.text_of("kind"), usage.text_of("name"));
   if (is_measured) {
     line += fmt::format(": {}seen {} ago", client_traffic_text(usage),
-                        client_duration_text(now_ms - usage.integer_of("last_seen_ms", 0)));
+                        duration_text(now_ms - usage.integer_of("last_seen_ms", 0)));
   }
   print_escaped_line(line);
   if (const std::string failures = usage.text_of("recent_failures"); !failures.empty())
@@ -71,7 +56,7 @@ void print_client_resource(const Json& usage, bool is_measured, std::int64_t now
   const Json& error = usage.member("error");
   if (error.is_null()) return;
   fmt::print("        {}: {} in {}, {} ago; failed requests: {}\n", client_error_label(error), error.text_of("name"),
-             error.text_of("request"), client_duration_text(now_ms - error.integer_of("time_ms", 0)),
+             error.text_of("request"), duration_text(now_ms - error.integer_of("time_ms", 0)),
              error.integer_of("count", 0));
 }
 
@@ -101,7 +86,7 @@ void print_client_listing(const client::ClientListing& listing) {
     if (broker.coverage != client::BrokerCoverage::kWatching) continue;
     const std::int64_t since_ms = std::max<std::int64_t>(listing.time_ms - broker.watching_ms, 0);
     fmt::print("Broker {} has been watching since {:%Y-%m-%d %H:%M:%S} UTC ({}).\n", broker.id,
-               fmt::gmtime(since_ms / 1000), client_duration_text(broker.watching_ms));
+               fmt::gmtime(since_ms / 1000), duration_text(broker.watching_ms));
   }
   if (!gaps.empty()) fmt::print("The list is incomplete:\n");
   for (const std::string& gap : gaps) print_escaped_line("  " + gap);

@@ -1,5 +1,6 @@
 #include "cluster/metadata_quorum_text.h"
 
+#include <base/properties.h>
 #include <gtest/gtest.h>
 
 namespace dohle::app {
@@ -56,7 +57,7 @@ TEST(QuorumText, WithoutALeaderThereIsNothingToCompare) {
 }
 
 TEST(NewController, IsReadFromItsSettings) {
-  client::Properties properties = client::parse_properties(
+  client::Properties properties = *parse_java_properties(
       "node.id=7\nprocess.roles=controller\nlog.dirs=/a,/b\ncontroller.listener.names=controller,B\n"
       "listeners=CONTROLLER://:9093,B://[::1]:9094\nadvertised.listeners=B://example:9095\n");
   const auto controller = new_controller(properties);

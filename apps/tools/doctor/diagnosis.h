@@ -36,7 +36,4 @@ struct Diagnosis {
                                                       bool needs_metadata_log = true);
 [[nodiscard]] std::string diagnosis_text(const Diagnosis& found);
 
-// 1.2 GiB
-[[nodiscard]] std::string bytes_text(std::uint64_t bytes);
-
 }  // namespace dohle::app

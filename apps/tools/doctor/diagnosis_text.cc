@@ -2,6 +2,7 @@
 #include <array>
 
 #include <base/collections.h>
+#include <base/quantity_text.h>
 #include <fmt/core.h>
 #include <metadata/features.h>
 
@@ -71,9 +72,11 @@ std::string topics_text(const Diagnosis& found) {
       sizes, [](const Size& a, const Size& b) { return a.bytes != b.bytes ? a.bytes > b.bytes : a.topic < b.topic; });
   std::vector<std::string> lines;
   for (const Size& size : sizes) {
-    lines.push_back(fmt::format("{}: {} partitions, {}", size.topic, size.partitions, bytes_text(size.bytes)));
+    lines.push_back(fmt::format("{}: {} partitions, {}", size.topic, size.partitions,
+                                size_text(static_cast<std::int64_t>(size.bytes))));
   }
-  return fmt::format("topics: {}, with {} partitions here, {}\n", by_name.size(), partitions, bytes_text(bytes)) +
+  return fmt::format("topics: {}, with {} partitions here, {}\n", by_name.size(), partitions,
+                     size_text(static_cast<std::int64_t>(bytes))) +
          list_text(lines);
 }
 
@@ -89,14 +92,6 @@ std::string coordinators_text(const Diagnosis& found) {
 }
 
 }  // namespace
-
-std::string bytes_text(std::uint64_t bytes) {
-  constexpr std::array<std::string_view, 5> kUnits{"bytes", "KiB", "MiB", "GiB", "TiB"};
-  auto amount = static_cast<double>(bytes);
-  std::size_t unit = 0;
-  for (; amount >= 1024 && unit + 1 < kUnits.size(); ++unit) amount /= 1024;
-  return unit == 0 ? fmt::format("{} bytes", bytes) : fmt::format("{:.1f} {}", amount, kUnits[unit]);
-}
 
 std::string diagnosis_text(const Diagnosis& found) {
   std::string out;

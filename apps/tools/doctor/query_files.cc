@@ -8,6 +8,7 @@
 #include <base/ascii.h>
 #include <base/java_regex.h>
 #include <base/json.h>
+#include <base/text_encoding.h>
 #include <base/trim.h>
 #include <fmt/format.h>
 
@@ -152,7 +153,7 @@ bool is_listed_word(std::string_view word, std::string_view words) {
 }  // namespace
 
 Result<std::vector<MonitoringQuery>> read_monitoring_queries(std::string_view text) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  DOHLE_ASSIGN(text, utf8_text(text));
   const std::string_view content = trimmed(text);
   if (!starts_with_any(content, "{[") || content.starts_with("{{")) return yaml_queries(text);
   const auto json = parse_json(content);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <base/ascii.h>
+#include <base/quantity_text.h>
 #include <fmt/format.h>
 #include <placement/tiering_report.h>
 #include <protocol/messages/alter_replica_log_dirs_request.h>
@@ -41,7 +42,9 @@ class SizeSum {
     is_known_ = is_known_ && term >= 0;
     bytes_ += static_cast<std::uint64_t>(term);
   }
-  [[nodiscard]] std::string text() const { return is_known_ ? bytes_text(bytes_) : "unknown"; }
+  [[nodiscard]] std::string text() const {
+    return is_known_ ? size_text(static_cast<std::int64_t>(bytes_)) : "unknown";
+  }
 
  private:
   bool is_known_ = true;

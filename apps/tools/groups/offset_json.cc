@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <base/text_encoding.h>
 #include <fmt/core.h>
 
 #include "cli/json_file.h"
@@ -67,7 +68,7 @@ Checked<Before> from_json(const Json& json) {
 }  // namespace
 
 Checked<Before> parse_offset_json(std::string_view text) {
-  text = without_byte_order_mark(text);
+  text = skip_byte_order_mark(text);
   const auto begin = text.find_first_not_of(" \t\r\n");
   if (begin != std::string_view::npos && text[begin] != '{' && text[begin] != '[') return from_table(text);
   const auto json = parse_json_file(without_trailing_commas(text));

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <base/property_lists.h>
+#include <base/text_encoding.h>
 
 #include "cli/options.h"
 
@@ -91,19 +92,12 @@ std::expected<std::vector<TableRow>, Refusal> parse_with(std::string_view text, 
 
 }  // namespace
 
-std::string_view without_byte_order_mark(std::string_view text) {
-  constexpr std::string_view kMark = "\xEF\xBB\xBF";
-  return text.starts_with(kMark) ? text.substr(kMark.size()) : text;
-}
-
 std::expected<std::vector<TableRow>, std::string> parse_offset_table(std::string_view text) {
-  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
-    return std::unexpected("line 1: the text is in UTF-16; save it as UTF-8");
-  }
-  text = without_byte_order_mark(text);
+  const auto checked = utf8_text(text);
+  if (!checked) return std::unexpected(checked.error().message);
   Refusal furthest;
   for (const char separator : kSeparators) {
-    auto rows = parse_with(text, separator);
+    auto rows = parse_with(*checked, separator);
     if (rows) return std::move(*rows);
     const Refusal& refusal = rows.error();
     if (std::pair(furthest.line, furthest.fields) < std::pair(refusal.line, refusal.fields)) furthest = refusal;

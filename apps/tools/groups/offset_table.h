@@ -25,7 +25,4 @@ struct TableRow {
 // "line 3: ...".
 [[nodiscard]] std::expected<std::vector<TableRow>, std::string> parse_offset_table(std::string_view text);
 
-// What some programs put before a text in UTF-8.
-[[nodiscard]] std::string_view without_byte_order_mark(std::string_view text);
-
 }  // namespace dohle::app

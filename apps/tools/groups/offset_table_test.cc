@@ -41,7 +41,7 @@ TEST(OffsetTable, RefusesWhatIsUnclear) {
   EXPECT_EQ(read("hello\n"),
             "! line 1: it has 1 field; expected topic, partition and offset, and the group before them");
   EXPECT_EQ(read("t;0;7\nTopic;Partition;Offset\n").substr(0, 9), "! line 2:");  // a header is the first line
-  EXPECT_EQ(read(std::string_view("\xFF\xFEt\0", 4)), "! line 1: the text is in UTF-16; save it as UTF-8");
+  EXPECT_EQ(read(std::string_view("\xFF\xFEt\0", 4)), "! it is UTF-16, UTF-32 or binary; save it as UTF-8");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include <base/collections.h>
+#include <base/quantity_text.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <placement/cluster.h>
@@ -15,7 +16,7 @@ using BalanceRow = std::vector<std::string>;
 
 std::string bytes_cell(const Json& json, std::string_view name) {
   const std::int64_t bytes = json.integer_of(name, -1);
-  return bytes < 0 ? "unknown" : placement::size_text(bytes);
+  return bytes < 0 ? "unknown" : size_text(bytes);
 }
 
 std::string number_cell(const Json& json, std::string_view name) {
@@ -89,11 +90,7 @@ std::string verdict_line(const Json& status) {
   std::string line = status.text_of("summary", "The balance is unknown.");
   if (status.integer_of("runningMoves", 0) == 0) return line + '\n';
   const std::int64_t seconds = status.integer_of("secondsLeft", -1);
-  const std::string time = seconds < 0      ? "unknown"
-                           : seconds < 120  ? fmt::format("{} s", seconds)
-                           : seconds < 7200 ? fmt::format("{} min", seconds / 60)
-                                            : fmt::format("{} h", seconds / 3600);
-  line += fmt::format(" Time left: {}.", time);
+  line += fmt::format(" Time left: {}.", seconds < 0 ? "unknown" : duration_text(seconds * 1000));
   if (status.integer_of("throttle", 0) > 0) {
     line += fmt::format(" Throttle: {}/s{}.", bytes_cell(status, "throttle"),
                         status.member("slowed").as_bool() ? ", lowered for the producers' latency" : "");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include <base/quantity_text.h>
 #include <fmt/core.h>
 #include <placement/move_watch.h>
 #include <protocol/admin_requests.h>
@@ -29,7 +30,7 @@ std::string progress_text(const std::vector<placement::RunningMove>& moves, cons
     if (!move.stuck_cause.empty()) stuck[move.stuck_cause].push_back(placement::partition_name(move.partition->id));
   }
   std::string text = fmt::format("{} of {} partitions reassigned, {} to copy", all - ongoing.size(), all,
-                                 is_known ? placement::size_text(bytes) : "an unknown amount");
+                                 is_known ? size_text(bytes) : "an unknown amount");
   for (const auto& [cause, names] : stuck) {
     const std::string others = names.size() == 1 ? " is" : fmt::format(" and {} more are", names.size() - 1);
     text += fmt::format("\n  {}{} stuck: {}", names.front(), others, cause);

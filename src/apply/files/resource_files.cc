@@ -48,7 +48,9 @@ Result<> find_password(const Sources& sources, runtime::FileSystem& files, Passw
   } else if (!sources.secrets_directory.empty() && is_file_name(password.secret) && is_file_name(password.key)) {
     const auto bytes = runtime::read_file(files, path, kMaxPasswordBytes);
     if (!bytes && bytes.error().code != Errc::kNotFound) return fail(bytes.error());
-    if (bytes) password.value = plain_text(*bytes);
+    if (bytes) {
+      DOHLE_ASSIGN(password.value, utf8_text(*bytes));
+    }
   }
   if (!password.value) return {};
   password.value->erase(password.value->find_last_not_of("\r\n") + 1);
@@ -65,10 +67,10 @@ Result<> read_schema_file(runtime::FileSystem& files, Subject& subject) {
 }  // namespace
 
 Result<std::string> schema_text(std::string_view bytes) {
-  std::string text = plain_text(bytes);
-  if (trimmed(text).empty()) return fail(Errc::kMalformed, "The schema is empty.");
-  if (valid_utf8_size(text) != text.size()) return fail(Errc::kMalformed, "The schema is not valid UTF-8.");
-  return text;
+  const auto text = utf8_text(bytes);
+  if (!text) return fail(Errc::kMalformed, "The schema is not valid UTF-8.");
+  if (trimmed(*text).empty()) return fail(Errc::kMalformed, "The schema is empty.");
+  return std::string(*text);
 }
 
 DeclaredState read_resource_files(const Sources& sources, runtime::FileSystem& files, Diagnostics& diagnostics) {

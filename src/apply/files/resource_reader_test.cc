@@ -60,7 +60,8 @@ TEST(ResourceReader, ReadsEncodingsMergesAndNumbers) {
       header_of("KafkaTopic") + "  config:\r\n    <<: {a: 1, b: &n 8.64e+07}\r\n    a: 1_000\r\n    c: *n\r\n";
   std::string utf16 = "\xFF\xFE";
   for (const char c : text) utf16 += {c, '\0'};
-  for (const std::string& bytes : {text, "\xEF\xBB\xBF" + text, utf16}) {
+  EXPECT_THAT(read_text(utf16).errors, ::testing::ElementsAre(::testing::HasSubstr("save the file as UTF-8")));
+  for (const std::string& bytes : {text, "\xEF\xBB\xBF" + text}) {
     auto result = read_text(bytes);
     EXPECT_THAT(result.errors, IsEmpty());
     EXPECT_EQ(result.state.topics["a"].settings, (PropertyMap{{"a", "1000"}, {"b", "86400000"}, {"c", "86400000"}}));

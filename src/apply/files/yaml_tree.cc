@@ -7,6 +7,7 @@
 #include <base/ascii.h>
 #include <base/check.h>
 #include <base/collections.h>
+#include <base/json.h>
 #include <base/result.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
@@ -162,10 +163,11 @@ YamlError syntax_error(const yaml_parser_t& parser, std::string_view text) {
 }  // namespace
 
 YamlStatus read_yaml(std::string_view bytes, const std::function<void(const YamlNode&)>& visit) {
-  const std::string text = plain_text(bytes);
+  const std::string_view text = skip_byte_order_mark(bytes);
   yaml_parser_t parser;
   DOHLE_CHECK(yaml_parser_initialize(&parser) == 1);
   const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> parser_owner(&parser, yaml_parser_delete);
+  yaml_parser_set_encoding(&parser, YAML_UTF8_ENCODING);
   yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char*>(text.data()), text.size());
   TreeBuilder builder(visit);
   while (true) {
@@ -184,19 +186,9 @@ std::string yaml_string(std::string_view text) {
   const bool is_word = !lower.empty() && lower.front() >= 'a' &&
                        lower.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-") == std::string::npos;
   if (is_word && std::ranges::count(kKeywords, lower) == 0) return std::string(text);
-  std::string out = "\"";
-  while (!text.empty()) {
-    const auto [code, size] = decode_utf8(text);
-    text.remove_prefix(size);
-    const bool is_control = code < 0x20 || (code >= 0x7F && code < 0xA0);
-    if (is_control || code == 0x2028 || code == 0x2029 || code == 0xFEFF || code == 0xFFFE || code == 0xFFFF) {
-      out += fmt::format("\\u{:04X}", code);
-    } else {
-      if (code == '"' || code == '\\') out += '\\';
-      append_utf8(out, code);
-    }
-  }
-  return out + '"';
+  std::string out;
+  append_quoted(out, text, JsonEscapes::kInvisible);
+  return out;
 }
 
 }  // namespace dohle::apply

@@ -6,6 +6,7 @@
 #include <base/ascii.h>
 #include <base/check.h>
 #include <base/java_number.h>
+#include <base/tokens.h>
 #include <fmt/format.h>
 
 namespace dohle::broker::config {
@@ -69,14 +70,8 @@ bool contains(const std::vector<std::string>& items, std::string_view item) {
 
 std::vector<std::string> split_list(std::string_view text) {
   std::vector<std::string> out;
-  text = trim(text);
-  while (!text.empty()) {
-    const auto comma = text.find(',');
-    out.emplace_back(trim(text.substr(0, comma)));
-    if (comma == std::string_view::npos) return out;
-    text.remove_prefix(comma + 1);
-    if (text.empty()) out.emplace_back();
-  }
+  if (trim(text).empty()) return out;
+  for (const std::string_view item : split_fields(text, ',')) out.emplace_back(trim(item));
   return out;
 }
 

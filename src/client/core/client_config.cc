@@ -55,9 +55,6 @@ SettingNames common_setting_names() {
   return key_names(common_keys(config, recovery), {"bootstrap.servers", "bootstrap.controllers", "security.protocol"});
 }
 
-// Who wants to know what is wrong with a text asks base/properties.h itself.
-Properties parse_properties(std::string_view text) { return parse_java_properties(text).value_or(Properties{}); }
-
 Result<std::vector<runtime::Endpoint>> parse_servers(std::string_view text) {
   std::vector<runtime::Endpoint> out;
   for (const std::string& one : list_items(text)) {

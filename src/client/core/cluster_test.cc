@@ -1,3 +1,4 @@
+#include <base/properties.h>
 #include <client/cluster.h>
 
 #include <gtest/gtest.h>
@@ -306,7 +307,7 @@ TEST_F(ClusterTest, AGroupsOffsetsComeFromItsCoordinatorThoughItMoves) {
 }
 
 TEST(Properties, ReadAsJavaReadsThem) {
-  const auto all = parse_properties(
+  const auto all = *parse_java_properties(
       "# comment\r\n! another\nbootstrap.servers = a:1,\\\n   b:2\n\nkey:value\nblank value\n  spaced\\ "
       "key\t=\tx\\ty\nalone\n");
   EXPECT_EQ(all, (Properties{{"bootstrap.servers", "a:1,b:2"},

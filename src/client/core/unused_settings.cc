@@ -40,21 +40,6 @@ SettingNames names_read_by(ClientKind kind) {
 
 bool has_setting(const SettingNames& names, std::string_view name) { return std::ranges::count(names, name) > 0; }
 
-// Empty if every name differs in more than half of its letters.
-std::string suggest_name(std::string_view name, const SettingNames& names) {
-  const std::string typed = ascii_lower(name);
-  std::string_view nearest;
-  std::size_t min_distance = SIZE_MAX;
-  for (const std::string_view known : names) {
-    if (typed.size() > 2 * known.size()) continue;
-    const std::size_t distance = edit_distance(typed, known);
-    if (distance >= min_distance || distance > known.size() / 2) continue;
-    min_distance = distance;
-    nearest = known;
-  }
-  return nearest.empty() ? std::string() : fmt::format("did you mean {}?", nearest);
-}
-
 // The security module has the table of these, and rejects unknown ones if the protocol uses them.
 std::optional<std::string> why_security_is_unused(const std::string& name, const Properties& properties) {
   const std::string protocol = ascii_upper(setting_text(properties, "security.protocol", "PLAINTEXT"));
@@ -88,7 +73,8 @@ std::optional<std::string> why_unused(std::string_view name, const Properties& p
        {librdkafka_aliases(), security::setting_names(security::OptionScope::Program::kClient)}) {
     names.insert(names.end(), more.begin(), more.end());
   }
-  return suggest_name(name, names);
+  const auto closest = closest_name(ascii_lower(name), names, SIZE_MAX);
+  return closest ? fmt::format("did you mean {}?", *closest) : "";
 }
 
 Result<> report_unused(const std::vector<UnusedSetting>& unused, const Properties& properties,

@@ -15,8 +15,6 @@ namespace {
 
 using boost::multiprecision::cpp_int;
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 std::optional<std::int32_t> exponent_of(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
   return parse_number<std::int32_t>(text);
@@ -43,7 +41,7 @@ Result<Decimal> Decimal::parse(std::string_view text) {
   for (const char c : text) {
     if (c == '.' && !after_point) {
       after_point = true;
-    } else if (is_digit(c)) {
+    } else if (is_ascii_digit(c)) {
       out.digits_ += c;
       if (after_point) ++scale;
     } else {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 
+#include <base/json_scanner.h>
 #include <connect/json_text.h>
 
 #include "data/converter_rows.h"
@@ -16,23 +17,9 @@ namespace {
 std::size_t payload_of(std::string_view message) {
   constexpr std::string_view kSchema = "{\"schema\":";
   constexpr std::string_view kPayload = ",\"payload\":";
-  if (!message.starts_with(kSchema)) return 0;
-  int depth = 0;
-  bool is_text = false;
-  for (std::size_t at = kSchema.size(); at < message.size(); ++at) {
-    const char c = message[at];
-    if (is_text) {
-      if (c == '\\') ++at;
-      is_text = c != '"';
-    } else if (c == '"') {
-      is_text = true;
-    } else if (c == '{' || c == '[') {
-      ++depth;
-    } else if ((c == '}' || c == ']') && --depth == 0) {
-      return message.substr(at + 1).starts_with(kPayload) ? at + 1 + kPayload.size() : 0;
-    }
-  }
-  return 0;
+  if (!message.starts_with("{\"schema\":{")) return 0;
+  const std::size_t end = kSchema.size() + JsonScanner(message.substr(kSchema.size())).take_value().size();
+  return message.substr(end).starts_with(kPayload) ? end + kPayload.size() : 0;
 }
 
 class JsonConverter final : public Converter {

@@ -2,12 +2,11 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 
 #include <fmt/format.h>
 
 #include <base/base64.h>
-#include <base/json_reader.h>
+#include <base/json.h>
 #include <base/text_encoding.h>
 
 #include "data/java_text.h"
@@ -116,14 +115,6 @@ void append_list(std::string& to, const Value::List& list) {
   to += ']';
 }
 
-// Jackson writes what lies beyond the first 65,536 characters as two escaped halves. `text` begins with such a
-// character; nothing when it is cut off.
-std::optional<std::string> surrogates(std::string_view text) {
-  if (text.size() < 4) return std::nullopt;
-  const std::uint32_t code = decode_utf8_unchecked(text).code - 0x10000;
-  return fmt::format("\\u{:04X}\\u{:04X}", 0xD800 + (code >> 10U), 0xDC00 + (code & 0x3FFU));
-}
-
 }  // namespace
 
 Result<Value> parse_json(std::string_view text, Fractions fractions) {
@@ -134,35 +125,12 @@ Result<Value> parse_json(std::string_view text, Fractions fractions) {
   if (done.error().cause == JsonError::Cause::kTooDeep) {
     return fail(Errc::kMalformed, "the JSON is nested more than 1000 levels deep");
   }
-  return fail(Errc::kMalformed, fmt::format("invalid JSON at byte {}", done.error().bytes_read));
+  const char* const cause = valid_utf8_size(text) < text.size() ? "; it must be UTF-8" : "";
+  return fail(Errc::kMalformed, fmt::format("invalid JSON at byte {}{}", done.error().bytes_read, cause));
 }
 
 void append_json_string(std::string& to, std::string_view text) {
-  to += '"';
-  std::size_t copied = 0;  // most characters stand for themselves
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    const auto code = static_cast<std::uint8_t>(c);
-    if (code >= 0x20 && code < 0xF0 && c != '"' && c != '\\') continue;
-    const auto pair = code >= 0xF0 ? surrogates(text.substr(i)) : std::nullopt;
-    if (code >= 0xF0 && !pair) continue;
-    to += text.substr(copied, i - copied);
-    if (pair) {
-      to += *pair;
-      i += 3;
-    } else if (code < 0x20) {
-      constexpr std::string_view kNamed = "\b\t\n\f\r";
-      constexpr std::string_view kNames = "btnfr";
-      const auto at = kNamed.find(c);
-      to += at == std::string_view::npos ? fmt::format("\\u{:04X}", code) : std::string{'\\', kNames[at]};
-    } else {
-      to += '\\';
-      to += c;
-    }
-    copied = i + 1;
-  }
-  to += text.substr(copied);
-  to += '"';
+  append_quoted(to, text, JsonEscapes::kSurrogatePairs);
 }
 
 void append_json(std::string& to, const Value& value) {

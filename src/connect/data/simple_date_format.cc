@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include <absl/time/time.h>
+#include <base/ascii.h>
 #include <fmt/format.h>
 
 #include "data/java_text.h"
@@ -24,7 +25,6 @@ constexpr std::array<std::string_view, 12> kMonths{"January",   "February", "Mar
 constexpr std::array<std::string_view, 7> kDays{"Sunday",   "Monday", "Tuesday", "Wednesday",
                                                 "Thursday", "Friday", "Saturday"};
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
 absl::CivilSecond utc_time(std::int64_t ms) {
@@ -176,10 +176,10 @@ class Reader {
     const bool is_negative = rest_.starts_with('-');
     std::size_t size = is_negative ? 1 : 0;
     std::int64_t out = 0;
-    while (size < rest_.size() && size < std::min(most, kMostDigits) && is_digit(rest_[size])) {
+    while (size < rest_.size() && size < std::min(most, kMostDigits) && is_ascii_digit(rest_[size])) {
       out = out * 10 + (rest_[size++] - '0');
     }
-    const bool is_too_long = !exactly && size < rest_.size() && is_digit(rest_[size]);
+    const bool is_too_long = !exactly && size < rest_.size() && is_ascii_digit(rest_[size]);
     if (size == (is_negative ? 1U : 0U) || is_too_long) return std::nullopt;
     rest_.remove_prefix(size);
     return is_negative ? -out : out;
@@ -277,7 +277,7 @@ class Reader {
     const std::int64_t sign = rest_.front() == '-' ? -1 : 1;
     rest_.remove_prefix(1);
     const auto two = [&]() -> std::optional<std::int64_t> {
-      if (rest_.size() < 2 || !is_digit(rest_[0]) || !is_digit(rest_[1])) return std::nullopt;
+      if (rest_.size() < 2 || !is_ascii_digit(rest_[0]) || !is_ascii_digit(rest_[1])) return std::nullopt;
       const std::int64_t number = (rest_[0] - '0') * 10 + (rest_[1] - '0');
       rest_.remove_prefix(2);
       return number;

@@ -1,5 +1,4 @@
 #include <base/ascii.h>
-#include <base/text_encoding.h>
 #include <fmt/format.h>
 
 #include <base/log.h>
@@ -166,7 +165,7 @@ std::optional<Reply> RestFace::store_config(const std::string& name, PropertyMap
 }
 
 Result<ConnectorCreation> read_creation(const std::string& body) {
-  const auto json = parse_json(plain_text(body));
+  const auto json = parse_json(body);
   if (!json) return fail(Errc::kMalformed, "The body cannot be read: " + json.error().message);
   const auto* members = json->as<Value::Map>();
   if (members == nullptr) return fail(Errc::kMalformed, "The body must be an object with \"name\" and \"config\"");
@@ -224,7 +223,7 @@ Reply RestFace::put_config(const http::Request& request) {
 
 // Null takes a setting away.
 Reply RestFace::patch_config(const http::Request& request) {
-  const auto json = parse_json(plain_text(request.body));
+  const auto json = parse_json(request.body);
   const auto changes = json ? properties_of(*json) : Result<PropertyMap>(std::unexpected(json.error()));
   // Starts again if another request changed the connector during the validation.
   for (;;) {

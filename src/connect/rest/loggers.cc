@@ -1,4 +1,3 @@
-#include <base/text_encoding.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -29,7 +28,7 @@ Reply RestFace::show_logger(const http::Request& request) {
 
 Reply RestFace::set_logger(const http::Request& request) {
   const std::string& name = request.parameters.at("logger");
-  const auto json = parse_json(plain_text(request.body));
+  const auto json = parse_json(request.body);
   const std::string text(json ? json->text_at("level") : "");
   if (text.empty()) return refusal(400, "\"level\" is missing: the body must be like {\"level\": \"DEBUG\"}");
   const auto level = read_level(text);

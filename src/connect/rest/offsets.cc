@@ -5,7 +5,6 @@
 #include <utility>
 
 #include <base/ascii.h>
-#include <base/text_encoding.h>
 
 #include "api/source_identity.h"
 #include "data/json_members.h"
@@ -64,7 +63,7 @@ Result<> acknowledge_topics(Herder& herder, const std::string& connector, const 
 }  // namespace
 
 Result<OffsetList> read_offsets(const std::string& body) {
-  DOHLE_ASSIGN(const Value json, parse_json(plain_text(body)));
+  DOHLE_ASSIGN(const Value json, parse_json(body));
   const Value::List& list = json_items(json_member(json, "offsets"));
   if (list.empty()) return fail(Errc::kMalformed, "\"offsets\" must be a list of partitions and offsets");
   OffsetList out;
@@ -194,7 +193,7 @@ Reply RestFace::change_offsets(const http::Request& request) {
   const std::string outcome = deletes_all ? "deleted" : "altered";
   Reply reply{.body = object({{"message", "The offsets of the connector have been " + outcome}})};
   if (runs_in_java(connector->config, plugin)) {
-    const Value body = deletes_all ? Value() : *parse_json(plain_text(request.body));
+    const Value body = deletes_all ? Value() : *parse_json(request.body);
     reply = modify_java_offsets(connector->config, herder_.options().look_up, body);
   } else {
     auto offsets = deletes_all ? offsets_of(name, is_source) : altered;

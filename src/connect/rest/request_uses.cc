@@ -5,7 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include <base/text_encoding.h>
 #include <security/connector_uses.h>
 
 #include "rest/rest_face.h"
@@ -33,7 +32,7 @@ ResourceUses configuration_uses(const http::Request& request, const Json* respon
 }
 
 Json member_as_details(const http::Request& request, const std::string& name) {
-  const Json body = dohle::parse_json(plain_text(request.body)).value_or(Json());
+  const Json body = dohle::parse_json(request.body).value_or(Json());
   return body.find(name) == nullptr ? Json::object() : Json::object({{name, *body.find(name)}});
 }
 

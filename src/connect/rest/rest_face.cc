@@ -162,7 +162,7 @@ Result<PropertyMap> properties_of(const Value& json) {
 }
 
 Result<PropertyMap> properties_in(const http::Request& request) {
-  DOHLE_ASSIGN(const Value json, parse_json(plain_text(request.body)));
+  DOHLE_ASSIGN(const Value json, parse_json(request.body));
   return properties_of(json);
 }
 

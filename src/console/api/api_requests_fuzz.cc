@@ -11,6 +11,7 @@
 #include <base/bytes.h>
 #include <base/check.h>
 #include <base/log.h>
+#include <base/tokens.h>
 #include <protocol/messages/describe_cluster_request.h>
 #include <protocol/messages/list_groups_request.h>
 #include <protocol/messages/list_partition_reassignments_request.h>
@@ -60,12 +61,6 @@ void script_responses(ScriptedCluster& cluster) {
   });
   broker.on<protocol::ListPartitionReassignmentsRequest>(
       [](const auto& /*request*/) { return std::optional(protocol::ListPartitionReassignmentsResponse()); });
-}
-
-std::string_view take_until(std::string_view& text, char delimiter) {
-  const std::string_view part = text.substr(0, text.find(delimiter));
-  text.remove_prefix(std::min(part.size() + 1, text.size()));
-  return part;
 }
 
 // Every response is JSON, and every error has a code.

@@ -13,10 +13,10 @@
 #include <fmt/format.h>
 #include <http/rest_options.h>
 #include <re2/re2.h>
+#include <security/setting_names.h>
 
 #include "core/field_path.h"
 #include "core/oidc_rules.h"
-#include "core/protective_settings.h"
 #include "core/requests.h"
 
 namespace dohle::console {
@@ -162,6 +162,50 @@ Result<> read_login(const PropertyMap& settings, LoginKind console_login, Cluste
   return {};
 }
 
+constexpr auto kConsoleNames = std::to_array<std::string_view>(
+    {"allow.remote.access.without.login", "base.path", "clusters", "listeners", "login.timeout.ms", "password.file"});
+
+ConfigKeys cluster_keys(ClusterConfig& cluster) {
+  return {
+      config_key("read.only", cluster.is_read_only, "Rejects all changes."),
+      config_key("refresh.interval.ms", cluster.refresh_interval_ms, 100, kMaxIntervalMs, "Time between samples."),
+      config_key("hanging.transaction.ms", cluster.hanging_transaction_ms, 100, kMaxIntervalMs,
+                 "Age at which an open transaction is reported."),
+      config_key("lag.warning.ms", cluster.lag_warning_ms, 100, kMaxIntervalMs, "Lag at which a group is reported.")};
+}
+
+std::vector<std::string_view> own_setting_names(const ConfigKeys& of_cluster) {
+  std::vector<std::string_view> names(kConsoleNames.begin(), kConsoleNames.end());
+  for (const ConfigKey& key : of_cluster) names.push_back(key.name);
+  names.emplace_back("kafka.login");
+  return names;
+}
+
+// The readers of oidc.* and audit.log.* reject the names that they do not know.
+bool is_console_setting(std::string_view key) {
+  if (key.starts_with("listeners.https.ssl.")) {
+    const auto names = security::setting_names(security::OptionScope::Program::kRestServer);
+    return std::ranges::count(names, key.substr(key.find("ssl."))) > 0;
+  }
+  return std::ranges::count(kConsoleNames, key) > 0 || key.starts_with("oidc.") || key.starts_with("audit.log.") ||
+         (http::is_rest_setting(key) && key != "rest.password.file");
+}
+
+// Nothing for a setting of a cluster or of its Kafka clients. Otherwise the reason or the nearest name, if there is
+// one.
+std::optional<std::string> why_not_cluster_setting(const std::string& key) {
+  // The readers of these check the rest of the name.
+  static const re2::RE2 kGroups(
+      R"((?:mask|authorization|oidc\.role|ssl|sasl|config\.providers)\..*|metrics\.url.*|)"
+      R"((?:schema\.registry|connect|metrics(?:\.mirror|\.backup)?)\.(?:url|ssl\..*|basic\.auth\.user\.info))");
+  if (re2::RE2::FullMatch(key, kGroups)) return std::nullopt;
+  if (is_console_setting(key)) return "it applies to the whole console, and takes no prefix";
+  // A client would leave these to a Schema Registry client.
+  if (key.starts_with("schema.registry.") || key.contains(".auth.")) return "";
+  ClusterConfig cluster;
+  return client::why_unused(key, {}, client::ClientKind::kAny, own_setting_names(cluster_keys(cluster)));
+}
+
 // The console and its Kafka clients share one namespace. `keys` are the console's settings for a cluster.
 Result<> check_unused_settings(PropertyMap settings, const ConfigKeys& keys) {
   std::vector<std::string> prefixes = list_items(setting_text(settings, "clusters", "local"));
@@ -170,27 +214,14 @@ Result<> check_unused_settings(PropertyMap settings, const ConfigKeys& keys) {
     const auto is_prefix = [&setting](const std::string& prefix) { return setting.first.starts_with(prefix + "."); };
     return http::is_rest_setting(setting.first) || std::ranges::any_of(prefixes, is_prefix);
   });
-  std::vector<std::string_view> names{"allow.remote.access.without.login",
-                                      "base.path",
-                                      "clusters",
-                                      "kafka.login",
-                                      "listeners",
-                                      "login.timeout.ms",
-                                      "password.file"};
-  for (const ConfigKey& key : keys) names.push_back(key.name);
-  return client::check_unused(settings, client::ClientKind::kAny, names);
+  return client::check_unused(settings, client::ClientKind::kAny, own_setting_names(keys));
 }
 
 Result<ClusterConfig> read_cluster(std::string name, PropertyMap settings, LoginKind console_login) {
   ClusterConfig cluster{.name = std::move(name)};
   if (!settings.contains("bootstrap.servers")) return invalid("bootstrap.servers is not set");
   DOHLE_TRY(read_login(settings, console_login, cluster));
-  const ConfigKeys keys{
-      config_key("read.only", cluster.is_read_only, "Rejects all changes."),
-      config_key("refresh.interval.ms", cluster.refresh_interval_ms, 100, kMaxIntervalMs, "Time between samples."),
-      config_key("hanging.transaction.ms", cluster.hanging_transaction_ms, 100, kMaxIntervalMs,
-                 "Age at which an open transaction is reported."),
-      config_key("lag.warning.ms", cluster.lag_warning_ms, 100, kMaxIntervalMs, "Lag at which a group is reported.")};
+  const ConfigKeys keys = cluster_keys(cluster);
   DOHLE_TRY(read_keys(settings, keys, kKafkaWording));
   DOHLE_ASSIGN(cluster.registry, read_service(settings, "schema.registry"));
   DOHLE_ASSIGN(cluster.connect, read_service(settings, "connect"));
@@ -248,7 +279,6 @@ Result<std::vector<ClusterConfig>> read_clusters(const PropertyMap& settings, Lo
     clusters.push_back(std::move(*cluster));
   }
   if (clusters.empty()) return invalid("clusters is empty");
-  DOHLE_TRY(check_protective_settings(settings, clusters));
   DOHLE_TRY(check_grants_cover_clusters(clusters));
   return clusters;
 }
@@ -314,11 +344,6 @@ Result<> check_exposure(const ConsoleConfig& config, const PropertyMap& settings
       !config.https.contains("ssl.client.auth")) {
     return invalid("ssl.client.auth would have no effect: use listeners.https.ssl.client.auth");
   }
-  for (const char* key : {"rest.extension.classes", "authentication.method"}) {
-    const std::string value = ascii_upper(setting_text(settings, key));
-    if (value.empty() || value == "NONE" || !config.password_file.empty() || config.oidc) continue;
-    return invalid(fmt::format("{} does not protect the console; use password.file", key));
-  }
   bool is_allowed = false;
   DOHLE_TRY(read_keys(settings, {config_key(kSetting, is_allowed, "Skips this check.")}, kKafkaWording));
   if (is_allowed || http::is_loopback(config.listener.host)) return {};
@@ -340,6 +365,21 @@ std::string jaas_string(std::string_view text) {
 }
 
 }  // namespace
+
+Result<> check_setting_names(const PropertyMap& settings, const PropertyMap& client_settings) {
+  const std::vector<std::string> clusters = list_items(setting_text(settings, "clusters", "local"));
+  for (const auto& [key, value] : settings) {
+    if (client_settings.contains(key) || is_console_setting(key) || !why_not_cluster_setting(key)) continue;
+    const std::string prefix = key.substr(0, key.find('.'));
+    const bool is_listed = std::ranges::count(clusters, prefix) > 0;
+    if (!is_listed && settings.contains(prefix + ".bootstrap.servers")) continue;
+    const std::string name = key.substr(std::min(prefix.size() + 1, key.size()));
+    auto why = why_not_cluster_setting(name);
+    if (!is_listed) why = why ? why_not_cluster_setting(key) : fmt::format("clusters does not list '{}'", prefix);
+    if (why) return invalid(fmt::format("{} is not a setting of the console{}{}", key, why->empty() ? "" : "; ", *why));
+  }
+  return {};
+}
 
 Result<ServiceConfig> read_service(const PropertyMap& settings, const std::string& prefix) {
   ServiceConfig service;

@@ -9,6 +9,7 @@ namespace dohle::console {
 namespace {
 
 std::string error_of(const PropertyMap& settings) {
+  if (const auto known = check_setting_names(settings); !known) return known.error().message;
   const auto config = ConsoleConfig::from(settings);
   return config ? "" : config.error().message;
 }
@@ -42,10 +43,26 @@ TEST(ConsoleConfigTest, RejectsARestrictionThatWouldHaveNoEffect) {
     return error_of(
         {{"clusters", "prod-eu"}, {"bootstrap.servers", "a:1"}, {"old.bootstrap.servers", "b:1"}, {key, value}});
   };
-  for (const char* key :
-       {"prod.read.only", "prod.eu.read.only", "prod-eu.readonly", "read-only", "prod.mask.a.fields", "masks.a.fields",
-        "prod.oidc.role.administrator", "prod-eu.oidc.roles.viewer", "prod.kafka.login",
-        "prod.mask.authorization.fields", "masks.authorization.fields", "prod.authorization.team.role"}) {
+  for (const char* key : {"prod.read.only",
+                          "prod.eu.read.only",
+                          "prod-eu.readonly",
+                          "read-only",
+                          "prod.mask.a.fields",
+                          "masks.a.fields",
+                          "prod.oidc.role.administrator",
+                          "prod-eu.oidc.roles.viewer",
+                          "prod.kafka.login",
+                          "prod.mask.authorization.fields",
+                          "masks.authorization.fields",
+                          "prod.authorization.team.role",
+                          "unrelated",
+                          "prod-eu.password.file",
+                          "rest.password.file",
+                          "basic.auth.enabled",
+                          "connect.read.only",
+                          "schema.registry.read.only",
+                          "authentication.method",
+                          "listeners.https.ssl.client.auht"}) {
     EXPECT_THAT(with(key, "true"), testing::HasSubstr(key));
   }
   for (const char* key : {"read.only", "prod-eu.read.only", "old.read.only"}) EXPECT_EQ(with(key, "true"), "");
@@ -71,13 +88,10 @@ TEST(ConsoleConfigTest, GrantsInOneClusterRequireGrantsInTheOthersOfThePasswordF
   EXPECT_EQ(error_of(settings), "");
 }
 
-TEST(ConsoleConfigTest, RejectsGarbledNamesButNotPasswords) {
-  const auto with = [](const char* key, const char* value) {
-    return error_of({{"bootstrap.servers", "a:1"}, {key, value}});
-  };
-  EXPECT_THAT(with("mask.a.fields", "value.èìÿ"), testing::HasSubstr("encoding"));  // from Windows-1251
-  EXPECT_EQ(with("mask.a.fields", "value.größe, value.имя"), "");
-  EXPECT_EQ(with("ssl.key.password", "äöü"), "");
+TEST(ConsoleConfigTest, OnlyAClientFileMayHaveUnknownSettings) {
+  const PropertyMap settings{{"bootstrap.servers", "a:1"}, {"read.onyl", "true"}, {"local.linger.ms", "1"}};
+  EXPECT_THAT(error_of(settings), testing::EndsWith("did you mean read.only?"));
+  EXPECT_TRUE(check_setting_names(settings, {{"read.onyl", "true"}}));
 }
 
 TEST(ConsoleConfigTest, RejectsClientAuthenticationThatWouldHaveNoEffect) {

@@ -4,123 +4,43 @@
 #include <charconv>
 
 #include <base/json.h>
+#include <base/json_scanner.h>
 #include <base/text_encoding.h>
 
 namespace dohle::console {
 namespace {
 
-constexpr bool is_json_space(char c) { return c == ' ' || c == '\n' || c == '\t' || c == '\r'; }
-constexpr bool opens_json(char c) { return c == '{' || c == '['; }
-constexpr bool closes_json(char c) { return c == '}' || c == ']'; }
+// Escapes only make a name longer.
+bool is_json_name(std::string_view token, std::string_view name, std::string& buffer) {
+  return token.size() >= name.size() + 2 && json_string_contents(token, buffer) == name;
+}
 
-class JsonScanner {
- public:
-  explicit JsonScanner(std::string_view text) : at_(text.begin()), end_(text.end()) {}
-
-  // Skips white space. Returns false at the end of the text.
-  bool has_more() {
-    while (at_ != end_ && is_json_space(*at_)) ++at_;
-    return at_ != end_;
-  }
-
-  // A string, a scalar or one punctuation character. Requires has_more().
-  std::string_view take_token() {
-    const char* const start = at_;
-    const auto is_punctuation = [](char c) { return c == ',' || c == ':' || opens_json(c) || closes_json(c); };
-    if (*at_++ == '"') {
-      skip_string();
-    } else if (!is_punctuation(*start)) {
-      while (at_ != end_ && !is_punctuation(*at_) && !is_json_space(*at_)) ++at_;
-    }
-    return {start, at_};
-  }
-
-  // Consumes one value, unless the visitor stops.
-  bool walk(PathSteps steps, const JsonVisitor& visit, std::size_t depth) {
-    if (!has_more()) return false;
-    if (steps.empty()) return visit(take_value());
-    if (*at_ == '{' && !steps.front().selects_items()) return walk_object(steps, visit, depth + 1);
-    if (*at_ == '[' && depth < kMaxJsonDepth) return walk_array(steps, visit, depth + 1);
-    take_value();
-    return false;
-  }
-
-  bool walk_members(const std::function<void(std::string_view, std::string_view)>& visit) {
-    if (!has_more() || *at_++ != '{') return false;
-    for (std::string buffer; has_element();) {
-      const std::string_view name = json_string_contents(take_token(), buffer);
-      if (!has_more() || *at_++ != ':') break;
-      visit(name, take_value());
-    }
-    return true;
-  }
-
- private:
-  // After the opening quote.
-  void skip_string() {
-    const char* at = at_;
-    while (at != end_ && *at != '"') at += *at == '\\' && at + 1 != end_ ? 2 : 1;
-    at_ = at == end_ ? at : at + 1;
-  }
-
-  std::string_view take_value() {
-    if (!has_more()) return {};
-    if (!opens_json(*at_)) return take_token();
-    const char* const start = at_++;
-    for (std::size_t depth = 1; depth > 0 && at_ != end_;) {
-      const char c = *at_++;
-      if (c == '"') skip_string();
-      depth += opens_json(c) ? 1 : 0;
-      depth -= closes_json(c) ? 1 : 0;
-    }
-    return {start, at_};
-  }
-
-  // Moves to the next member or item. Returns false after the closing bracket.
-  bool has_element() {
-    if (has_more() && *at_ == ',') ++at_;
-    if (!has_more()) return false;
-    if (!closes_json(*at_)) return true;
-    ++at_;
-    return false;
-  }
-
-  bool walk_object(PathSteps steps, const JsonVisitor& visit, std::size_t depth) {
-    const PathStep& step = steps.front();
-    std::string buffer;
-    for (++at_; has_element();) {
-      const std::string_view name = take_token();
-      if (!has_more() || *at_++ != ':') at_ = end_;
-      if (step.kind != PathStep::Kind::kAnyMember && !is_named(name, step.name, buffer)) {
-        take_value();
-      } else if (walk(steps.subspan(1), visit, depth)) {
+// Consumes one value, unless the visitor stops.
+bool walk_json(JsonScanner& scanner, PathSteps steps, const JsonVisitor& visit, std::size_t depth) {
+  if (steps.empty()) return scanner.has_more() && visit(scanner.take_value());
+  const PathStep& step = steps.front();
+  if (!step.selects_items() && scanner.take_if('{')) {
+    for (std::string buffer; scanner.has_element();) {
+      const std::string_view name = scanner.take_name();
+      if (step.kind != PathStep::Kind::kAnyMember && !is_json_name(name, step.name, buffer)) {
+        scanner.take_value();
+      } else if (walk_json(scanner, steps.subspan(1), visit, depth + 1)) {
         return true;
       }
     }
-    return false;
-  }
-
-  // Escapes only make a name longer.
-  static bool is_named(std::string_view token, std::string_view name, std::string& buffer) {
-    return token.size() >= name.size() + 2 && json_string_contents(token, buffer) == name;
-  }
-
-  bool walk_array(PathSteps steps, const JsonVisitor& visit, std::size_t depth) {
-    const PathStep& step = steps.front();
-    ++at_;
-    for (std::size_t index = 0; has_element(); ++index) {
+  } else if (depth < kMaxJsonDepth && scanner.take_if('[')) {
+    for (std::size_t index = 0; scanner.has_element(); ++index) {
       if (step.kind == PathStep::Kind::kItem && step.index != index) {
-        take_value();
-      } else if (walk(steps.subspan(step.selects_items() ? 1 : 0), visit, depth)) {
+        scanner.take_value();
+      } else if (walk_json(scanner, steps.subspan(step.selects_items() ? 1 : 0), visit, depth + 1)) {
         return true;
       }
     }
-    return false;
+  } else {
+    scanner.take_value();
   }
-
-  const char* at_;
-  const char* end_;
-};
+  return false;
+}
 
 // The UTF-16 unit of a \uXXXX at the start of `text`; 0 if there is none.
 std::uint32_t escaped_unit(std::string_view text) {
@@ -143,11 +63,18 @@ bool looks_like_json(std::string_view text) {
 }
 
 bool visit_json_path(std::string_view json, PathSteps steps, const JsonVisitor& visit) {
-  return JsonScanner(json).walk(steps, visit, 0);
+  JsonScanner scanner(json);
+  return walk_json(scanner, steps, visit, 0);
 }
 
 bool visit_json_members(std::string_view json, const std::function<void(std::string_view, std::string_view)>& visit) {
-  return JsonScanner(json).walk_members(visit);
+  JsonScanner scanner(json);
+  if (!scanner.take_if('{')) return false;
+  for (std::string buffer; scanner.has_element();) {
+    const std::string_view name = json_string_contents(scanner.take_name(), buffer);
+    if (scanner.has_more()) visit(name, scanner.take_value());
+  }
+  return true;
 }
 
 std::string_view json_string_contents(std::string_view token, std::string& buffer) {

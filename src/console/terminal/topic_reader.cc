@@ -428,13 +428,13 @@ class TopicReader {
 };
 
 std::string missing_topic_text(const client::ClusterMetadata& metadata, const std::string& topic) {
-  const auto distance = [&topic](const auto& entry) {
-    return entry.first == topic ? SIZE_MAX : edit_distance(entry.first, topic);
-  };
-  const auto nearest = std::ranges::min_element(metadata.topics, {}, distance);
-  const bool is_similar = nearest != metadata.topics.end() && distance(*nearest) <= std::min(topic.size() / 3, 3UL);
+  std::vector<std::string_view> others;
+  for (const auto& entry : metadata.topics) {
+    if (entry.first != topic) others.emplace_back(entry.first);
+  }
+  const auto closest = closest_name(topic, others, std::min(topic.size() / 3, 3UL));
   return fmt::format("The topic '{}' does not exist{}", topic,
-                     is_similar ? fmt::format("; did you mean '{}'?", nearest->first) : ".");
+                     closest ? fmt::format("; did you mean '{}'?", *closest) : ".");
 }
 
 }  // namespace

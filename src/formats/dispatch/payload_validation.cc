@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include <base/json.h>
+#include <base/json_scanner.h>
 #include <fmt/format.h>
 #include <formats/avro/avro_schema.h>
 #include <formats/avro/codec.h>
@@ -20,12 +21,9 @@ namespace {
 bool has_too_many_values(std::string_view json) {
   if (json.size() < kMaxJsonPayloadValues) return false;
   std::size_t values = 0;
-  bool is_in_string = false;
-  for (std::size_t at = 0; at < json.size(); ++at) {
-    const char c = json[at];
-    if (c == '\\') ++at;
-    if (c == '"') is_in_string = !is_in_string;
-    if (!is_in_string && (c == ',' || c == '[' || c == '{')) ++values;
+  for (JsonScanner scanner(json); scanner.has_more();) {
+    const char first = scanner.take_token().front();
+    if (first == ',' || opens_json(first)) ++values;
   }
   return values > kMaxJsonPayloadValues;
 }

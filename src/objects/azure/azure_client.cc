@@ -5,7 +5,6 @@
 #include <ranges>
 #include <utility>
 
-#include <absl/time/time.h>
 #include <base/base64.h>
 #include <base/percent.h>
 #include <base/utc_time.h>
@@ -105,8 +104,7 @@ class AzureClient final : public RestClient {
 
   void authorize(http::ClientRequest& request, const Credentials& credentials, std::int64_t now_ms) const override {
     request.headers.push_back({"x-ms-version", "2021-12-02"});
-    request.headers.push_back({"x-ms-date", absl::FormatTime("%a, %d %b %Y %H:%M:%S GMT", absl::FromUnixMillis(now_ms),
-                                                             absl::UTCTimeZone())});
+    request.headers.push_back({"x-ms-date", utc_text(now_ms, kHttpDatePattern)});
     if (!container_.key.empty()) {
       const std::string signature = shared_key_signature(request, container_);
       request.headers.push_back({"authorization", fmt::format("SharedKey {}:{}", container_.account, signature)});

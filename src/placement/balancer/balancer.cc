@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <base/collections.h>
+#include <base/quantity_text.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <placement/move_watch.h>

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/quantity_text.h>
 #include <fmt/format.h>
 
 namespace dohle::placement {

@@ -158,14 +158,6 @@ void Cluster::add_health(const std::vector<protocol::HealthReport>& reports) {
   }
 }
 
-std::string size_text(std::int64_t bytes) {
-  constexpr std::array<std::string_view, 5> kUnits = {"B", "KiB", "MiB", "GiB", "TiB"};
-  auto size = static_cast<double>(bytes);
-  std::size_t unit = 0;
-  for (; size >= 1024 && unit + 1 < kUnits.size(); ++unit) size /= 1024;
-  return unit == 0 ? fmt::format("{} B", bytes) : fmt::format("{:.1f} {}", size, kUnits[unit]);
-}
-
 std::string partition_name(const TopicPartition& id) { return fmt::format("{}-{}", id.topic, id.partition); }
 
 }  // namespace dohle::placement

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/quantity_text.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 

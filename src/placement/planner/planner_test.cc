@@ -1,3 +1,4 @@
+#include <base/quantity_text.h>
 #include <placement/planner.h>
 
 #include <algorithm>

@@ -4,13 +4,12 @@
 #include <utility>
 
 #include <base/json.h>
+#include <base/json_scanner.h>
 #include <base/text_encoding.h>
 #include <fmt/format.h>
 
 namespace dohle::rest {
 namespace {
-
-bool is_json_space(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
 
 // ASCII that stands for itself in a string.
 bool is_plain_character(char c) { return static_cast<signed char>(c) >= ' ' && c != '"' && c != '\\'; }

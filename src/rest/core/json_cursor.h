@@ -11,12 +11,6 @@
 
 namespace dohle::rest {
 
-inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-
-[[nodiscard]] inline std::string_view skip_byte_order_mark(std::string_view body) {
-  return body.substr(body.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
-}
-
 // Validates as it reads. After an error every call returns nothing, and finish() reports it.
 class JsonCursor {
  public:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/text_encoding.h>
 #include <fmt/format.h>
 
 #include "core/json_cursor.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <base/collections.h>
+#include <base/tokens.h>
 
 #include "memory_file.h"
 
@@ -14,16 +15,12 @@ namespace {
 
 std::vector<std::string> parts_of(const std::string& path) {
   std::vector<std::string> parts;
-  std::size_t at = 0;
-  while (at <= path.size()) {
-    const std::size_t slash = std::min(path.find('/', at), path.size());
-    std::string part = path.substr(at, slash - at);
+  for (const std::string_view part : split_fields(path, '/')) {
     if (part == "..") {
       if (!parts.empty()) parts.pop_back();
     } else if (!part.empty() && part != ".") {
-      parts.push_back(std::move(part));
+      parts.emplace_back(part);
     }
-    at = slash + 1;
   }
   return parts;
 }

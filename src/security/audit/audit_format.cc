@@ -1,12 +1,12 @@
 #include "audit/audit_format.h"
 
 #include <array>
-#include <chrono>
 #include <functional>
 #include <iterator>
 #include <utility>
 
 #include <base/text_encoding.h>
+#include <base/utc_time.h>
 #include <fmt/format.h>
 
 namespace dohle::security {
@@ -41,20 +41,8 @@ void append_audit_member(std::string& out, std::string_view name, std::string_vi
 }  // namespace
 
 void append_audit_text(std::string& out, std::string_view text) {
-  out += '"';
-  std::size_t at = 0;
-  while (at < text.size() && at < kMaxAuditTextBytes) {
-    const auto [code, bytes] = decode_utf8(text.substr(at));
-    const bool is_control = code < 0x20 || (code >= 0x7F && code < 0xA0) || code == 0x2028 || code == 0x2029;
-    if (is_control || code == 0xFFFD) {
-      fmt::format_to(std::back_inserter(out), "\\u{:04x}", code);
-    } else {
-      if (code == '"' || code == '\\') out += '\\';
-      out += text.substr(at, bytes);
-    }
-    at += bytes;
-  }
-  out += at < text.size() ? "...\"" : "\"";
+  append_quoted(out, truncate_utf8(text, kMaxAuditTextBytes), JsonEscapes::kInvisible);
+  if (text.size() > kMaxAuditTextBytes) out.insert(out.size() - 1, "...");
 }
 
 std::string audit_members(const AuditEvent& event) {
@@ -89,14 +77,8 @@ std::string audit_members(const AuditEvent& event) {
 
 std::string audit_line(std::int64_t time_ms, std::string_view source, std::uint64_t sequence,
                        std::string_view members) {
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(time_ms)};
-  const auto day = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date(day);
-  const std::chrono::hh_mm_ss clock(time - day);
-  return fmt::format(R"({{"version":1,"time":"{}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z",{},"sequence":{},{}}})",
-                     static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
-                     static_cast<unsigned>(date.day()), clock.hours().count(), clock.minutes().count(),
-                     clock.seconds().count(), clock.subseconds().count(), source, sequence, members);
+  return fmt::format(R"({{"version":1,"time":"{}.{:03}Z",{},"sequence":{},{}}})",
+                     utc_text(time_ms, "%Y-%m-%dT%H:%M:%S"), time_ms % 1000, source, sequence, members);
 }
 
 std::string ChangeSelector::select(std::span<const std::string> lines, std::int64_t now_ms) {

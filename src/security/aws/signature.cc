@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <cstdlib>
 #include <map>
 
@@ -17,16 +16,9 @@
 namespace dohle::security {
 namespace {
 
-std::string signing_date(const SigningScope& scope) {
-  const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(scope.now_ms / 86'400'000))};
-  return fmt::format("{:04}{:02}{:02}", static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
-                     static_cast<unsigned>(date.day()));
-}
+std::string signing_date(const SigningScope& scope) { return utc_text(scope.now_ms, "%Y%m%d"); }
 
-std::string signing_time(const SigningScope& scope) {
-  const std::int64_t seconds = scope.now_ms / 1000;
-  return fmt::format("{}T{:02}{:02}{:02}Z", signing_date(scope), seconds / 3600 % 24, seconds / 60 % 60, seconds % 60);
-}
+std::string signing_time(const SigningScope& scope) { return utc_text(scope.now_ms, "%Y%m%dT%H%M%SZ"); }
 
 std::string credential_scope(const SigningScope& scope) {
   return fmt::format("{}/{}/{}/aws4_request", signing_date(scope), scope.region, scope.service);

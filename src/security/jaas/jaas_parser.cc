@@ -233,8 +233,8 @@ class JaasParser {
 Result<JaasEntry> parse_jaas_setting(std::string_view text) { return JaasParser(text, nullptr).parse_setting(); }
 
 Result<JaasFile> parse_jaas_file(std::string_view text, const PropertyMap& properties) {
-  const std::string decoded = plain_text(text);
-  return JaasParser(decoded, &properties).parse_file();
+  DOHLE_ASSIGN(text, utf8_text(text));
+  return JaasParser(text, &properties).parse_file();
 }
 
 }  // namespace dohle::security

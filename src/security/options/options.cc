@@ -82,16 +82,7 @@ OptionFinding apply_option_row(const OptionRow& row, std::string option, std::st
 
 // Empty if no setting is within a few typing errors.
 std::string_view nearest_setting(const std::string& typed, Program program) {
-  std::string_view nearest;
-  std::size_t limit = 4;
-  for (const std::string_view known : setting_names(program)) {
-    if (typed.size() >= known.size() + limit) continue;
-    const std::size_t distance = edit_distance(typed, known);
-    if (distance >= limit) continue;
-    limit = distance;
-    nearest = known;
-  }
-  return nearest;
+  return closest_name(typed, setting_names(program), 3).value_or("");
 }
 
 class OptionReview {

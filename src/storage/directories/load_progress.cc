@@ -1,6 +1,7 @@
 // How far the logs are loaded, in words and as a bar.
 #include <algorithm>
 
+#include <base/quantity_text.h>
 #include <fmt/format.h>
 #include <storage/log_manager.h>
 
@@ -10,17 +11,10 @@ namespace {
 
 constexpr std::size_t kMinBar = 10;
 
-std::string duration_text(std::int64_t ms) {
-  const std::int64_t seconds = (ms + 999) / 1000;
-  if (seconds < 60) return fmt::format("{} s", seconds);
-  if (seconds < 3600) return fmt::format("{} min {} s", seconds / 60, seconds % 60);
-  return fmt::format("{} h {} min", seconds / 3600, seconds % 3600 / 60);
-}
-
 std::uint64_t mib(std::uint64_t bytes) { return bytes >> 20U; }
 
 std::string left_text(const LoadProgress& progress) {
-  return progress.left_ms < 0 ? std::string() : fmt::format(", {} left", duration_text(progress.left_ms));
+  return progress.left_ms < 0 ? std::string() : fmt::format(", {} left", duration_text(progress.left_ms + 999));
 }
 
 }  // namespace

@@ -14,11 +14,10 @@ namespace {
 constexpr std::size_t kDigits = 20;
 constexpr std::size_t kMaxName = 255;
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-bool is_hex(char c) { return is_digit(c) || (c >= 'a' && c <= 'f'); }
+bool is_hex(char c) { return is_ascii_digit(c) || (c >= 'a' && c <= 'f'); }
 
 std::optional<Offset> parse_digits(std::string_view digits) {
-  if (digits.size() != kDigits || !std::ranges::all_of(digits, is_digit)) return std::nullopt;
+  if (digits.size() != kDigits || !std::ranges::all_of(digits, is_ascii_digit)) return std::nullopt;
   const auto value = parse_number<std::int64_t>(digits);
   return value ? std::optional(Offset(*value)) : std::nullopt;
 }

@@ -28,7 +28,8 @@ def numbered(first, end):
 
 
 def copied_mib(output):
-    return float(re.search(r'([\d.]+) MiB new', output)[1])
+    amount, unit = re.search(r'([\d.]+) (\w+) new', output).groups()
+    return round(float(amount) / {'B': 2**20, 'KiB': 2**10, 'MiB': 1}[unit], 1)
 
 
 @pytest.mark.smoke

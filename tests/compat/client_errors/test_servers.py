@@ -49,7 +49,7 @@ def test_sink_fails_with_the_denied_topic(broker, stack):
 
 @pytest.mark.parametrize(
     ('server', 'prefix'),
-    [('registry', 'kafkastore.'), ('connect', 'admin.'), ('rest_proxy', 'client.'), ('console', '')],
+    [('registry', 'kafkastore.'), ('connect', 'admin.'), ('rest_proxy', 'client.')],
 )
 def test_server_warns_only_about_the_misspelt_setting(broker, stack, server, prefix):
     started = getattr(broker, f'start_{server}')({f'{prefix}retry.backof.ms': 50}, https=True)

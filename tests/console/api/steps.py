@@ -32,7 +32,7 @@ SASL = (
     'refresh.interval.ms=500',
 )
 DOHLE = os.environ['DOHLE']
-Console = functools.partial(console_process.Console, os.environ['CONSOLE_TIMEOUTS'])
+Console = functools.partial(console_process.Console, os.environ['TIMEOUTS_FILE'])
 HOSTILE = '<img src=x> /../%2F "한" \nINFO forged'
 
 

@@ -30,7 +30,7 @@ def start(broker, tmp_path_factory):
     return lambda text, encoding='utf-8': RunningConsole(directory, (common + text).encode(encoding), '--port', '0')
 
 
-@pytest.mark.parametrize('encoding', ['utf-8', 'latin-1'])
+@pytest.mark.parametrize('encoding', ['utf-8', 'utf-8-sig'])
 @pytest.mark.parametrize('topics', ['payments-*', 'payments-.*', '*-eu|*-cdc', 'payments-(?:eu|cdc)'])
 def test_ordinary_masks_hide_their_fields(start, topics, encoding):
     with start(

@@ -2,11 +2,14 @@
 
 import itertools
 import json
+import os
 import re
+import subprocess
 import unicodedata
 import uuid
 from typing import NamedTuple
 
+import dohle
 import pytest
 import requests
 from confluent_kafka import Producer
@@ -170,10 +173,7 @@ def nested_yaml(settings):
 READABLE = {
     'UTF-8': lambda settings: lines(settings).encode(),
     'Notepad': lambda settings: lines(settings, end='\r\n').encode('utf-8-sig'),
-    'PowerShell': lambda settings: lines(settings, end='\r\n').encode('utf-16'),
     'escapes': lambda settings: escaped(lines(settings)),
-    'Latin-1 comment': lambda settings: '# Größe\n'.encode('latin-1') + lines(settings).encode(),
-    'section': lambda settings: ('[default]\n' + lines(settings)).encode(),
     'spaces': lambda settings: lines(settings, '  {} = {} \t').rstrip('\n').encode(),
     'colons': lambda settings: lines(settings, '{}: {}', '\r').encode(),
 }
@@ -187,7 +187,8 @@ FOREIGN = {
     'XML': lambda settings: (
         '<properties>\n' + lines(settings, '<entry key="{}">{}</entry>') + '</properties>'
     ).encode(),
-    'UTF-16': lambda settings: lines(settings).encode('utf-16-le'),
+    'another encoding': lambda settings: '# Größe\n'.encode('latin-1') + lines(settings).encode(),
+    'UTF-16': lambda settings: lines(settings, end='\r\n').encode('utf-16'),
     'UTF-32': lambda settings: lines(settings).encode('utf-32'),
 }
 
@@ -279,7 +280,7 @@ def test_each_prefix_in_each_way_of_saving(site, name):
 )
 def test_trial_fails_without_its_setting(site, name):
     trial = site.trials()[name]
-    with site.start(trial, 'unrelated', READABLE['UTF-8']) as console:
+    with site.start(trial, '#', READABLE['UTF-8']) as console:
         assert not console.error
         assert not trial.is_protected(console)
 
@@ -296,3 +297,24 @@ def test_read_only_option_overrides_each_cluster(site):
     content = f'clusters=production\nproduction.read.only=false\nbootstrap.servers={site.broker.bootstrap_servers}\n'
     with RunningConsole(site.directory, content.encode(), '--read-only', '--port', '0') as console:
         assert console.request('DELETE', '/topics/absent').json()['error'] == 'READ_ONLY'
+
+
+def test_variables_and_overrides_are_checked_too(site):
+    command = [dohle.binary(), 'console', '--bootstrap-server', site.broker.bootstrap_servers, '--port', '0']
+    for options, variables in (['--override', 'readonly=true'], {}), ([], {'CONSOLE_READONLY': 'true'}):
+        result = subprocess.run(
+            command + options, env=os.environ | variables, capture_output=True, text=True, timeout=WAIT_S, check=False
+        )
+        assert 'readonly is not a setting of the console; did you mean read.only?' in result.stderr
+
+
+def test_a_client_file_is_latin_1_and_may_have_settings_of_other_programs(site):
+    client = site.directory / 'client.properties'
+    content, options = f'bootstrap.servers={site.broker.bootstrap_servers}\n'.encode(), ['--command-config', client]
+    client.write_bytes('# Größe\nspring.profiles=prod\n'.encode('latin-1'))
+    with RunningConsole(site.directory, content, *options, '--port', '0') as console:
+        assert not console.error
+    for key in 'mask.a.fields', 'readonly':
+        client.write_text(f'{key}=true\n')
+        with RunningConsole(site.directory, content, *options, '--port', '0') as console:
+            assert f"{key} belongs in the console's own file" in console.error

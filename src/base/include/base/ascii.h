@@ -9,6 +9,8 @@
 
 namespace dohle {
 
+[[nodiscard]] constexpr bool is_ascii_digit(char c) { return c >= '0' && c <= '9'; }
+
 // Converts the ASCII letters and leaves all other bytes unchanged.
 [[nodiscard]] inline std::string ascii_lower(std::string_view text) {
   std::string out(text);

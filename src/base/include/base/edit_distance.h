@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -21,6 +23,22 @@ namespace dohle {
     }
   }
   return row.back();
+}
+
+// The first of the nearest `names`. It is at most `max_edits` away, and keeps at least half of its letters.
+[[nodiscard]] inline std::optional<std::string_view> closest_name(std::string_view typed,
+                                                                  std::span<const std::string_view> names,
+                                                                  std::size_t max_edits) {
+  std::optional<std::string_view> closest;
+  for (const std::string_view name : names) {
+    if (typed.size() > 2 * name.size()) continue;
+    const std::size_t edits = edit_distance(typed, name);
+    if (edits == 0) return name;
+    if (edits > std::min(max_edits, name.size() / 2)) continue;
+    closest = name;
+    max_edits = edits - 1;
+  }
+  return closest;
 }
 
 }  // namespace dohle

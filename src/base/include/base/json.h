@@ -105,6 +105,14 @@ enum class RepeatedKeys : std::uint8_t { kKeepLast, kKeepAll };  // with kKeepAl
 [[nodiscard]] std::expected<Json, JsonError> read_json_tree(std::string_view text, JsonReadOptions options,
                                                             RepeatedKeys repeated = RepeatedKeys::kKeepLast);
 
-void append_quoted(std::string& out, std::string_view text);
+// What a string escapes besides quotes, backslashes and the characters below U+0020.
+enum class JsonEscapes : std::uint8_t {
+  kNone,
+  kSurrogatePairs,  // the characters above U+FFFF, as Jackson does
+  kInvisible,       // other control characters, line separators and the like, and invalid bytes as U+FFFD
+};
+
+// Appends `text` as a JSON string.
+void append_quoted(std::string& out, std::string_view text, JsonEscapes escapes = JsonEscapes::kNone);
 
 }  // namespace dohle

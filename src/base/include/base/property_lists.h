@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <base/properties.h>
+#include <base/tokens.h>
 #include <base/trim.h>
 
 namespace dohle {
@@ -18,24 +19,17 @@ namespace dohle {
 [[nodiscard]] inline std::vector<std::string> list_items(std::string_view list) {
   std::vector<std::string> items;
   while (!list.empty()) {
-    const std::string_view item = list.substr(0, list.find(','));
-    list.remove_prefix(std::min(item.size() + 1, list.size()));
-    if (!trimmed_setting(item).empty()) items.emplace_back(trimmed_setting(item));
+    const std::string_view item = trimmed_setting(take_until(list, ','));
+    if (!item.empty()) items.emplace_back(item);
   }
   return items;
 }
 
 // Like Java's String.split(","): items are not trimmed, and only the empty ones at the end are left out.
 [[nodiscard]] inline std::vector<std::string> split_at_commas(std::string_view text) {
-  std::vector<std::string> out;
-  while (true) {
-    const auto comma = text.find(',');
-    out.emplace_back(text.substr(0, comma));
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
-  }
-  while (out.size() > 1 && out.back().empty()) out.pop_back();
-  return out;
+  std::vector<std::string_view> items = split_fields(text, ',');
+  while (items.size() > 1 && items.back().empty()) items.pop_back();
+  return {items.begin(), items.end()};
 }
 
 // The settings whose names begin with `prefix`, without it.

@@ -1,4 +1,4 @@
-// The settings files of the console, Connect and the registry, and users files, as people save them. No I/O.
+// The settings files of the console, Connect and the registry, and users files. No I/O.
 // Kafka's own files are Latin-1, and are read with parse_java_properties().
 #pragma once
 
@@ -12,14 +12,10 @@
 
 namespace dohle {
 
-// Java's properties syntax in UTF-8, or in UTF-16 with a byte order mark. A line that is not valid UTF-8 is Latin-1.
-// Fails with kInvalidConfig, naming the line but not its text, if the file has another format or encoding.
-// `replaced` receives the keys whose value a later line has changed.
+// Java's properties syntax in UTF-8. Fails with kInvalidConfig, naming the line but not its text, if the file has
+// another format or encoding. `replaced` receives the keys whose value a later line has changed.
 [[nodiscard]] Result<PropertyMap> parse_settings_file(std::string_view bytes,
                                                       std::vector<std::string>* replaced = nullptr);
-
-// `bytes` if they are UTF-8, and otherwise their meaning in Latin-1.
-[[nodiscard]] std::string utf8_or_latin1(std::string_view bytes);
 
 // For one of Kafka's own files: a warning that names the settings whose text is UTF-8, which is read as Latin-1.
 [[nodiscard]] std::optional<std::string> misread_utf8_warning(std::string_view bytes);

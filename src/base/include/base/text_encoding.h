@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include <base/result.h>
+
 namespace dohle {
 
 struct Utf8Character {
@@ -39,14 +41,17 @@ void append_utf8(std::string& out, std::uint32_t code_point);
 // An unpaired surrogate becomes `replacement`. The default makes the result invalid UTF-8.
 [[nodiscard]] std::string utf8_of(std::u16string_view units, std::string_view replacement = "\xFF");
 
-// Whether each byte above 0x7f belongs to a sequence of UTF-8, which hardly any text in Latin-1 manages.
+// Whether each byte above 0x7f belongs to a complete sequence. It admits surrogates, which databases store.
 [[nodiscard]] bool looks_like_utf8(std::string_view bytes);
 
-// The mark is one of UTF-8 or of UTF-16.
-[[nodiscard]] bool has_byte_order_mark(std::string_view bytes);
+inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
-// The result is UTF-8 without a byte order mark. One of UTF-16 says how the rest is to be read; without any, the bytes
-// stay as they are.
-[[nodiscard]] std::string plain_text(std::string_view bytes);
+[[nodiscard]] inline std::string_view skip_byte_order_mark(std::string_view text) {
+  return text.substr(text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+}
+
+// The text of a file, without its byte order mark. Fails with kInvalidConfig unless it is valid UTF-8 without a zero
+// byte. The message names the line, but never its text.
+[[nodiscard]] Result<std::string_view> utf8_text(std::string_view bytes);
 
 }  // namespace dohle

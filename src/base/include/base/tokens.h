@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace dohle {
 
@@ -18,6 +19,14 @@ inline std::string_view take_until(std::string_view& text, char separator) {
   const std::string_view out = text.substr(0, text.find(separator));
   text.remove_prefix(std::min(text.size(), out.size() + 1));
   return out;
+}
+
+// Empty fields are kept, so there is at least one. The caller bounds the size of `text`.
+[[nodiscard]] inline std::vector<std::string_view> split_fields(std::string_view text, char separator) {
+  std::vector<std::string_view> fields;
+  while (text.contains(separator)) fields.push_back(take_until(text, separator));
+  fields.push_back(text);
+  return fields;
 }
 
 // "PreparingRebalance" becomes "Preparing_Rebalance".

@@ -18,9 +18,6 @@ namespace dohle::client {
 // A client's properties, as a .properties file or --command-property gives them.
 using Properties = std::map<std::string, std::string, std::less<>>;
 
-// Reads the text of a .properties file: `key=value` lines, # and ! comments, \ escapes and continued lines.
-[[nodiscard]] Properties parse_properties(std::string_view text);
-
 // "host:port,host:port", IPv6 in brackets. kInvalidConfig names what is wrong.
 [[nodiscard]] Result<std::vector<runtime::Endpoint>> parse_servers(std::string_view text);
 

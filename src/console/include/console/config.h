@@ -86,6 +86,11 @@ struct ConsoleConfig {
   [[nodiscard]] static Result<ConsoleConfig> from(const PropertyMap& settings);
 };
 
+// Fails with kInvalidConfig for an unknown or misplaced name, which may have been meant to restrict users. The names in
+// `client_settings` are exempt, because other programs share their file. A cluster that has its own bootstrap.servers
+// may be missing from `clusters`.
+[[nodiscard]] Result<> check_setting_names(const PropertyMap& settings, const PropertyMap& client_settings = {});
+
 // The rights that authorization.* and oidc.role.* give to a user. `names` are the values of the roles claim with OpenID
 // Connect, and otherwise the user's name.
 [[nodiscard]] security::Rights rights_in(const ClusterConfig& cluster, const std::vector<std::string>& names);

@@ -112,8 +112,6 @@ struct Cluster {
   void add_health(const std::vector<protocol::HealthReport>& reports);
 };
 
-// "1.2 GiB"
-[[nodiscard]] std::string size_text(std::int64_t bytes);
 // "orders-3"
 [[nodiscard]] std::string partition_name(const TopicPartition& id);
 

@@ -142,8 +142,9 @@ std::string basic_authorization(const std::string& id, const std::string& secret
 
 Result<std::string> read_oauth_file(const SaslRuntime& runtime, const std::string& path) {
   const auto content = runtime::read_file(runtime.shard->files(), path, kMaxOAuthResponseBytes);
-  if (content) return plain_text(*content);
-  return fail(Errc::kInvalidConfig, fmt::format("cannot read {}: {}", path, content.error().message));
+  const auto text = content ? utf8_text(*content) : fail(content.error());
+  if (text) return std::string(*text);
+  return fail(Errc::kInvalidConfig, fmt::format("cannot read {}: {}", path, text.error().message));
 }
 
 bool is_unavailable(const Error& error) { return error.code == Errc::kClosed || error.code == Errc::kTimedOut; }
