@@ -8,6 +8,9 @@ info:
     unknown. A body with an unknown field or a value of the wrong type gets 400.
     A request with a foreign Origin or Host, a change to a read-only cluster, or a request beyond the user's role gets 403.
     A request that a page repeats by itself has the header X-Idle-Ms, the time since its user's last input, and does not prolong the session.
+    Every change takes the header X-Preview, with which it changes nothing and returns a Preview, and the header X-Confirm with the id of a preview.
+    It then gets 409 PREVIEW_OUTDATED if the request or the cluster differs from that preview, and has no further effect if it is repeated.
+    Without X-Confirm, a change that has a harm gets 428 CONFIRMATION_REQUIRED. Both failures have the current preview.
 servers:
   - url: /api/v1/clusters/{cluster}
     variables: { cluster: { default: local } }
@@ -96,6 +99,11 @@ paths:
         '200':
           description: Success
           content: { application/json: { schema: { $ref: '#/components/schemas/BrokerDetail' } } }
+        default: { $ref: '#/components/responses/Failed' }
+    delete:
+      summary: Unregister a broker that is down and has no replicas.
+      responses:
+        '200': { $ref: '#/components/responses/Done' }
         default: { $ref: '#/components/responses/Failed' }
   /topics:
     get:
@@ -772,11 +780,37 @@ components:
     All: { type: string, enum: [all] }
     FieldFormat: { type: string, enum: [auto, text, hex, integer, float] }
     Failure:
-      description: The error is the name of a Kafka error, or LOGIN_REQUIRED, READ_ONLY, FORBIDDEN, SERVICE_ERROR.
+      description: The error is the name of a Kafka error, or LOGIN_REQUIRED, READ_ONLY, FORBIDDEN, SERVICE_ERROR, CONFIRMATION_REQUIRED, PREVIEW_OUTDATED.
       type: object
+      required: [error, message]
       properties:
         error: { type: string }
         message: { type: string }
+        preview: { $ref: '#/components/schemas/Preview' }
+    Preview:
+      description: It has no changes if nothing would be replaced or lost. Its id is valid for the same user and console process.
+      type: object
+      properties:
+        id: { type: string }
+        changes: { type: array, items: { $ref: '#/components/schemas/PlannedChange' } }
+    PlannedChange:
+      description: As in the JSON output of dohle apply.
+      type: object
+      properties:
+        resource: { type: string, description: 'Such as topic:orders.' }
+        action: { type: string, enum: [create, alter, delete] }
+        text: { type: string }
+        values:
+          type: array
+          items:
+            type: object
+            properties:
+              name: { type: string }
+              old: { type: [string, 'null'], description: Null if it is not set. }
+              new: { type: [string, 'null'] }
+        harm: { type: [string, 'null'], description: Why the change needs a confirmation. }
+        consequence: { type: [string, 'null'], description: What it does to the data that exists now. }
+        lost_records: { type: [integer, 'null'] }
     Cluster:
       type: object
       properties:

@@ -22,7 +22,7 @@ add_custom_command(
   WORKING_DIRECTORY ${work} COMMENT "Building the console's front end" VERBATIM)
 
 find_library(CSV_LIBRARY NAMES libcsv.a csv REQUIRED)
-dohle_module(NAME console NO_EXCEPTIONS DEPS base runtime http records protocol placement security client rebalance formats serde registry LIBS fmt::fmt PkgConfig::RE2 absl::time dohle_snappy ${CSV_LIBRARY}
+dohle_module(NAME console NO_EXCEPTIONS DEPS base runtime http records protocol placement security client rebalance mirror apply formats serde registry LIBS fmt::fmt PkgConfig::RE2 absl::time dohle_snappy ${CSV_LIBRARY}
              SOURCES ${work}/web_assets.cc)
 if(DOHLE_TESTS)
   target_link_libraries(console_fuzzing INTERFACE dohle_client_testing)

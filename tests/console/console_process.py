@@ -49,7 +49,11 @@ class Console:
         return response, content
 
     def call(self, method, path, **body):
-        response, content = self.request(method, '/api/v1/clusters/local' + path, json.dumps(body) if body else None)
+        """Confirms a loss."""
+        request = method, '/api/v1/clusters/local' + path, json.dumps(body) if body else None
+        response, content = self.request(*request)
+        if response.status == 428:
+            response, content = self.request(*request, {'X-Confirm': json.loads(content)['preview']['id']})
         if response.status >= 300:
             raise ApiError(response.status, json.loads(content))
         return json.loads(content)

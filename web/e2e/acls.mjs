@@ -6,7 +6,6 @@ import {
   button,
   choose,
   click,
-  confirm,
   eventually,
   fill,
   open,
@@ -80,7 +79,7 @@ await test('acls: they are created and deleted, and decide what the user sees', 
 
   await open('/security');
   await row('TOPICorders').getByText('Delete').click();
-  await confirm('User:ada');
+  await submit('Delete');
   await seeRows(1);
   await eventually(async () =>
     assert.deepEqual(

@@ -1,4 +1,4 @@
-import { click, fill, follow, open, row, screenshot, submit, tab, test } from './harness.mjs';
+import { click, confirm, fill, follow, open, row, screenshot, tab, test } from './harness.mjs';
 
 await test('brokers: list, quorum, disks, topics and settings', async () => {
   await open('/brokers');
@@ -16,13 +16,15 @@ await test('brokers: list, quorum, disks, topics and settings', async () => {
   await row(/^log.retention.bytes/)
     .getByText('Edit')
     .click();
-  await fill({ Value: '1073741824' });
-  await submit('Save');
+  await fill({ Value: '1 GiB' });
+  await click('Save');
+  await confirm('2', 'Save');
   await row(/1.0 GiB.*Broker/).waitFor();
 
   await open('/brokers/defaults');
   await click('Change settings');
-  await fill({ Settings: 'log.retention.bytes=2147483648' });
-  await submit('Save');
+  await fill({ Settings: 'log.retention.bytes=2GiB' });
+  await click('Save');
+  await confirm('cluster', 'Save');
   await row(/2.0 GiB.*Cluster default/).waitFor();
 });

@@ -64,6 +64,7 @@ await test('connect: create by form, pause, edit, offsets, delete', async () => 
   await fill({
     Offsets: (await field('Offsets').inputValue()).replace('"position": 8', '"position": 9007199254740993'),
   });
+  await click('Save');
   await confirm('lines', 'Save');
   await see('"position": 9007199254740993');
   await click('Reset offsets');

@@ -3,8 +3,11 @@ import { checkAccessibility, checkWidth } from './axe.mjs';
 import {
   api,
   awaitMetadata,
+  choose,
   click,
+  confirm,
   eventually,
+  fill,
   open,
   page,
   removeMocks,
@@ -56,6 +59,39 @@ await test('failures: a broker is killed while the page is open', async () => {
   await checkAccessibility();
   await open('/topics/orders/records');
   await seeRows(50);
+});
+
+await test('failures: a dead broker is not given replicas silently, and is unregistered once it has none', async () => {
+  const { brokers } = await api('GET', '/brokers');
+  const victim = brokers.find(({ alive }) => !alive).id;
+  const alive = brokers.map(({ id }) => id).filter((id) => id !== victim);
+  await api('POST', '/topics', { name: 'late', partitions: 1, replicationFactor: 1 });
+  await open('/reassignment/plan#late');
+  await choose('Goal', 'manual');
+  await click('Propose a plan');
+  await fill({ 'New replicas of late-0': String(victim) });
+  await click('Run the plan');
+  await see(`Broker ${victim} is down, so the move does not finish`);
+
+  await open(`/brokers/${victim}`);
+  await click('Unregister');
+  await see(/still has [\d,]+ replicas/);
+  const partitions = [];
+  for (const { name: topic } of (await api('GET', '/topics')).topics) {
+    const all = (await api('GET', `/topics/${topic}`)).partitions;
+    if (all.some(({ leader }) => leader === null)) await api('DELETE', `/topics/${topic}`);
+    else if (topic === 'strict') await api('DELETE', '/topics/strict');
+    else partitions.push(...all.map(({ partition }) => ({ topic, partition, replicas: alive })));
+  }
+  await api('POST', '/reassignments', { partitions, drainedBroker: victim });
+  await eventually(async () => assert.equal((await api('GET', `/brokers/${victim}`)).broker.replicas, 0));
+  await page.reload();
+  await see('This broker is marked as drained');
+  await click('Unregister');
+  await confirm(String(victim), 'Unregister');
+  await open('/');
+  await see('2 / 2');
+  assert.doesNotMatch(await page.locator('main').innerText(), /Brokers down/);
 });
 
 await test('failures: the console stops responding, and comes back', async () => {

@@ -33,7 +33,7 @@ await test('groups: lag, members and owners', async () => {
   await tab('Settings');
   await see('consumer.session.timeout.ms');
   await click('Reset offsets');
-  await see('Stop its consumers first');
+  await see('it has members');
 });
 
 await test('groups: reset with a preview, and delete, under a hostile name', async () => {
@@ -88,7 +88,7 @@ await test('groups: an offset outside the log is marked, and deleted', async () 
   await click('Delete offsets');
   await choose('Topic', 'payments');
   await screenshot('delete-offsets');
-  await confirm('payments');
+  await confirm('ahead');
   await row('payments').waitFor({ state: 'detached' });
   await row('customers').waitFor();
   await api('DELETE', '/groups/ahead');

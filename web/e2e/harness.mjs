@@ -60,13 +60,15 @@ export async function eventually(check) {
   }
 }
 
-export async function api(method, path, body) {
-  const headers = body && { 'Content-Type': 'application/json' };
+/** Confirms a loss. */
+export async function api(method, path, body, previewId) {
+  const headers = { ...(body && { 'Content-Type': 'application/json' }), ...(previewId && { 'X-Confirm': previewId }) };
   const response = await fetch(`${PAGE_URL}/api/v1/clusters/local${path}`, {
     method,
     headers,
     body: JSON.stringify(body),
   });
+  if (response.status === 428) return api(method, path, body, (await response.json()).preview.id);
   assert(response.ok, `${method} ${path}: ${response.status} ${await response.clone().text()}`);
   return response.json();
 }
@@ -118,6 +120,7 @@ export async function submit(label) {
 
 /** A destructive action stays disabled until its name has been typed. */
 export async function confirm(name, label = 'Delete') {
+  await front().getByLabel('to confirm').waitFor();
   assert(await button(label).isDisabled());
   await front().getByLabel('to confirm').fill(name);
   await submit(label);

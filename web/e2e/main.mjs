@@ -10,6 +10,7 @@ const ALL_SUITES = [
   'schemas',
   'connect',
   'security',
+  'changes',
   'acls',
   'shell',
   'accessibility',

@@ -29,7 +29,8 @@ await test('security: SCRAM users', async () => {
   await click('Cancel');
   await click('Change password');
   await fill({ Password: 'second secret' });
-  await submit('Save');
+  await click('Save');
+  await confirm('billing/app', 'Save');
   await row(/billing\/app.*SCRAM-SHA-512/).waitFor();
   await click('Delete');
   await confirm('billing/app');
@@ -40,12 +41,12 @@ await test('security: quotas', async () => {
   await open('/security/quotas');
   await click('Set quota');
   await choose('Applies to', 'user + client-id');
-  await fill({ user: 'ada', producer_byte_rate: '1048576' });
+  await fill({ user: 'ada', producer_byte_rate: '1 MiB' });
   await submit('Save');
   await awaitMetadata();
   await row(/user=ada.*1.0 MiB\/s/).waitFor();
   await click('Edit');
-  await fill({ producer_byte_rate: '', consumer_byte_rate: '2097152' });
+  await fill({ producer_byte_rate: '', consumer_byte_rate: '2MiB/s' });
   await submit('Save');
   await awaitMetadata();
   await row('2.0 MiB/s').waitFor();
@@ -53,7 +54,7 @@ await test('security: quotas', async () => {
     assert.deepEqual((await api('GET', '/quotas')).quotas[0].values, { consumer_byte_rate: '2097152' }),
   );
   await click('Delete');
-  await confirm('ada');
+  await submit('Delete');
   await see('No quotas yet');
 });
 

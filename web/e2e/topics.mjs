@@ -52,7 +52,7 @@ await test('topics: summary, partitions and groups', async () => {
 await test('topics: create, edit, add partitions, delete records, delete', async () => {
   await open('/topics');
   await click('Create topic');
-  await fill({ Name: 'orders', Partitions: '2', 'Other settings': 'max.message.bytes = 2097152' });
+  await fill({ Name: 'orders', Partitions: '2', 'Other settings': 'max.message.bytes = 2 MiB' });
   await choose('Retention', '30 days');
   await click('Create');
   await see('already exists');
@@ -71,22 +71,25 @@ await test('topics: create, edit, add partitions, delete records, delete', async
   await row(/^retention.ms.*30 days/)
     .getByText('Edit')
     .click();
-  await fill({ Value: '9007199254740993' });
+  await fill({ Value: '9007199254740993 ms' });
   await submit('Save');
   await awaitMetadata();
   await row(/^retention.ms9007199254740993/)
     .getByText('Reset')
     .click();
-  await submit('Reset');
+  await confirm('scratch', 'Reset');
   await row(/^retention.ms.*7 days/).waitFor();
 
   await click('Add partitions');
   await fill({ 'New total of partitions': '3' });
-  await submit('Save');
+  await click('Save');
+  await confirm('scratch', 'Save');
   produceOrders('scratch', 30);
   await click('Delete records');
   await field('All partitions').check();
   await field('All records').check();
+  await click('Delete');
+  await see('Deletes 30 of 30 records');
   await screenshot('delete-records');
   await confirm('scratch');
   await tab('Partitions');
@@ -109,11 +112,14 @@ await test('topics: bulk actions report each failure', async () => {
   await fill({ 'New total of partitions': '2' });
   await click('Save');
   await see(/1 of 2 failed:\s+bulk-b/);
-  await click('Cancel');
-  await row(/bulk-a2/).waitFor();
+  await fill({ 'New total of partitions': '4' });
+  await click('Save');
+  await confirm('bulk-a +1', 'Save');
+  await row(/bulk-a4/).waitFor();
   await click('Change settings');
-  await fill({ Settings: 'retention.ms=1234567' });
-  await submit('Save');
+  await fill({ Settings: 'retention.ms=1234567ms' });
+  await click('Save');
+  await confirm('bulk-a +1', 'Save');
   await eventually(async () => assert.match(JSON.stringify(await api('GET', '/topics/bulk-b/configs')), /1234567/));
   await click('Delete topic');
   await confirm('bulk-a +1');

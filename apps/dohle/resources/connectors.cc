@@ -99,12 +99,8 @@ Checked<Json> edited_connector_config(const Json& stored, const ParsedOptions& o
     if (std::erase_if(settings, [&key](const Json::Member& one) { return one.name == key; }) == 0)
       return complain(fmt::format("The connector has no setting {}.", key));
   }
-  for (const std::string& text : assignments) {
-    const auto equals = text.find('=');
-    if (equals == std::string::npos)
-      return complain(fmt::format("'{}' is not KEY=VALUE; pass a file with --file.", text));
-    settings.push_back({text.substr(0, equals), text.substr(equals + 1)});
-  }
+  DOHLE_ASSIGN(const PropertyMap assigned, parse_assignments(assignments));
+  for (const auto& [key, value] : assigned) settings.push_back({key, value});
   settings.push_back({"name", options.operands().front()});
   Json config = Json::object(std::move(settings));
   config.drop_repeated();

@@ -32,10 +32,19 @@ runtime::Task<client::Answer<>> observe_group(client::Admin& admin, const std::s
     group.logs = co_await read_log_ranges(admin, map_keys(group.offsets));
     co_return client::Answer<>{};
   }
-  for (const std::string& topic : reset->topics) {
+  std::set<std::string> named(reset->topics.begin(), reset->topics.end());
+  for (const auto& [partition, offset] : reset->offsets) named.insert(partition.topic);
+  for (const std::string& topic : named) {
     if (mirror::partition_count(admin, topic) > 0) continue;
     co_return client::failure(protocol::ErrorCode::kResourceNotFound,
                               fmt::format("{}: it does not exist, or you may not describe it", topic_owner(topic)));
+  }
+  if (!reset->offsets.empty()) {
+    group.logs = co_await read_log_ranges(admin, map_keys(reset->offsets));
+    for (auto& [partition, log] : group.logs) {
+      if (log) log->at_time = reset->offsets.at(partition);
+    }
+    co_return client::Answer<>{};
   }
   const auto topics = reset->topics.empty() ? topics_to_reset(name, group) : reset->topics;
   group.logs = co_await read_log_ranges(admin, mirror::partitions_of(admin.cluster(), topics), reset->timestamp);

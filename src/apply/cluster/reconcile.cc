@@ -21,6 +21,7 @@ struct Submission {
   bool validate_only = false;
   std::function<void(const Change&)> on_success = {};
   Messages rejections = {};
+  Answer<> first_rejection = {};
 };
 
 // Repeats `attempt` while it fails with a retriable error. Without brokers, there is no client that sets a time limit.
@@ -55,6 +56,7 @@ Task<Answer<>> submit_once(const Platform& platform, ChangeBatch& batch, Submiss
     } else if (results[i].error().is_retriable()) {
       batch.push_back(sent[i]);
     } else {
+      if (submission.rejections.empty()) submission.first_rejection = results[i];
       submission.rejections.push_back(describe_problem(submission.declared, *sent[i], results[i].error().message));
     }
   }
@@ -65,6 +67,14 @@ Task<Answer<>> submit(const Platform& platform, ChangeBatch batch, Submission& s
   const auto attempt = [&] { return submit_once(platform, batch, submission); };
   while (!batch.empty()) DOHLE_CO_TRY(co_await with_retries(platform, attempt));
   co_return Answer<>{};
+}
+
+Task<Answer<Submission>> submit_for_validation(const Platform& platform, const DeclaredState& declared,
+                                               const Plan& plan) {
+  Submission validation{.declared = declared, .validate_only = true};
+  for (ChangeBatch& batch : batch_changes(plan.changes))
+    DOHLE_CO_TRY(co_await submit(platform, std::move(batch), validation));
+  co_return validation;
 }
 
 // Brokers learn of a change after the controller has acknowledged it, so a difference is a retriable error.
@@ -90,18 +100,25 @@ Task<Answer<Plan>> prepare(const Platform& platform, const DeclaredState& declar
                     co_await check_password(platform.admin->cluster(), credential, *password.value));
   }
   Plan plan = make_plan(declared, observed, options);
-  for (Change& change : plan.changes) {
-    if (platform.admin != nullptr && !change.harm.empty())
-      co_await measure_consequence(*platform.admin, change, observed.may_hide_topics);
-  }
+  if (platform.admin != nullptr) co_await measure(*platform.admin, observed, plan);
   co_return plan;
 }
 
+Task<void> measure(client::Admin& admin, const ObservedState& observed, Plan& plan) {
+  for (Change& change : plan.changes) {
+    if (!change.harm.empty()) co_await measure_consequence(admin, change, observed.may_hide_topics);
+  }
+}
+
 Task<Answer<Messages>> validate(const Platform& platform, const DeclaredState& declared, const Plan& plan) {
-  Submission validation{.declared = declared, .validate_only = true};
-  for (ChangeBatch& batch : batch_changes(plan.changes))
-    DOHLE_CO_TRY(co_await submit(platform, std::move(batch), validation));
+  DOHLE_CO_ASSIGN(Submission validation, co_await submit_for_validation(platform, declared, plan));
   co_return std::move(validation.rejections);
+}
+
+Task<Answer<>> check(const Platform& platform, const DeclaredState& declared, const Plan& plan) {
+  DOHLE_CO_TRY(plan.outcome());
+  DOHLE_CO_ASSIGN(const Submission validation, co_await submit_for_validation(platform, declared, plan));
+  co_return validation.first_rejection;
 }
 
 Task<Answer<>> execute(const Platform& platform, const DeclaredState& declared, PlanOptions options, const Plan& plan,

@@ -47,11 +47,17 @@ Result<security::Acl> parse_acl_rule(std::string_view rule, std::string principa
     acl.name.pop_back();
     acl.pattern = security::AclPattern::kPrefixed;
   }
+  DOHLE_TRY(check_acl_name(acl));
+  return acl;
+}
+
+Result<> check_acl_name(const security::Acl& acl) {
+  if (acl.name == security::kWildcard && acl.pattern == security::AclPattern::kLiteral) return {};
   if (acl.name.empty() || acl.name.find_first_of("*,") != std::string::npos || trimmed(acl.name) != acl.name) {
     return fail(Errc::kInvalidConfig, "expected one name, a prefix with a final *, or only *");
   }
   if (acl.resource == security::AclResource::kTopic) DOHLE_TRY(validate_topic_name(acl.name));
-  return acl;
+  return {};
 }
 
 }  // namespace dohle::apply

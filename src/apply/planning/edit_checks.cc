@@ -45,9 +45,13 @@ void check_edit(Planner& planner) {
     const bool exists = existing_owners(observed, intent).contains(owner);
     if (exists != (intent == Edit::Intent::kCreate)) continue;
     const bool may_be_hidden = observed.may_hide_topics && owner.starts_with("topic:");
-    planner.reject(owner,
-                   exists ? "it already exists"
-                          : fmt::format("it does not exist{}", may_be_hidden ? ", or you may not describe it" : ""));
+    if (exists) {
+      planner.reject(owner, "it already exists", protocol::ErrorCode::kDuplicateResource);
+    } else {
+      planner.reject(
+          owner, fmt::format("it does not exist{}", may_be_hidden ? ", or you may not describe it" : ""),
+          owner.starts_with("group:") ? protocol::ErrorCode::kGroupIdNotFound : protocol::ErrorCode::kResourceNotFound);
+    }
   }
   check_removed_settings(planner, kClusterOwner, planner.declared.defaults, observed.defaults);
   for (const auto& [name, topic] : planner.declared.topics) {

@@ -39,11 +39,12 @@ void plan_group_reset(Planner& planner, const std::string& name, const ObservedG
   std::int64_t repeated = 0;
   for (const auto& [partition, log] : group.logs) {
     if (!log) {
-      return planner.reject(
-          owner, fmt::format("the offsets of {}-{} are not available", partition.topic, partition.partition));
+      return planner.reject(owner,
+                            fmt::format("the offsets of {}-{} are not available", partition.topic, partition.partition),
+                            protocol::ErrorCode::kLeaderNotAvailable);
     }
     if (find_or(group.offsets, partition, -1) == log->at_time) continue;
-    const std::int64_t distance = log->at_time - next_offset(group, partition, *log);
+    const std::int64_t distance = std::min(log->at_time, log->end) - next_offset(group, partition, *log);
     (distance > 0 ? skipped : repeated) += std::max(distance, -distance);
     action.offsets[partition].offset = log->at_time;
     values.push_back(offset_change(group, partition, std::to_string(log->at_time)));
@@ -97,7 +98,7 @@ void plan_group_deletion(Planner& planner, const std::string& name, const Observ
 void plan_groups(Planner& planner) {
   for (const auto& [name, group] : planner.observed.groups) {
     if (group.has_members) {
-      planner.reject(group_owner(name), "it has members; stop them first");
+      planner.reject(group_owner(name), "it has members; stop them first", protocol::ErrorCode::kNonEmptyGroup);
     } else if (planner.edit().deletes(group_owner(name))) {
       plan_group_deletion(planner, name, group);
     } else {

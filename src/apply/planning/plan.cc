@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include <fmt/ranges.h>
+
 #include "planning/access_plan.h"
 #include "planning/edit_checks.h"
 #include "planning/group_plan.h"
@@ -30,6 +32,11 @@ Plan make_plan(const DeclaredState& declared, const ObservedState& observed, con
   for (auto& [step, change] : by_step) planner.plan.changes.push_back(std::move(change));
   reject_lockouts(planner);
   return std::move(planner.plan);
+}
+
+client::Answer<> Plan::outcome() const {
+  if (errors.empty()) return {};
+  return client::failure(error_code, fmt::to_string(fmt::join(errors, "\n")));
 }
 
 Json change_json(const Change& change) {

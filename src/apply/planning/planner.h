@@ -20,7 +20,11 @@ struct Planner {
   [[nodiscard]] std::string message(const std::string& owner, std::string_view text) const {
     return located(find_or(declared.locations, owner), fmt::format("{}: {}", owner, text));
   }
-  void reject(const std::string& owner, std::string_view reason) { plan.errors.push_back(message(owner, reason)); }
+  void reject(const std::string& owner, std::string_view reason,
+              protocol::ErrorCode code = protocol::ErrorCode::kInvalidRequest) {
+    if (plan.errors.empty()) plan.error_code = code;
+    plan.errors.push_back(message(owner, reason));
+  }
 
   // Empty for files.
   [[nodiscard]] const Edit& edit() const {

@@ -86,10 +86,12 @@ void plan_schema_deletion(Planner& planner, const std::string& name, const Schem
     target += fmt::format("/versions/{}", chosen.value_or(0));
   }
   if (deletion.is_permanent && (versions.empty() || (deletion.version.empty() && !present.versions.empty())))
-    return planner.reject(owner, "only what has been deleted can be deleted permanently");
+    return planner.reject(owner, "only what has been deleted can be deleted permanently",
+                          protocol::ErrorCode::kResourceNotFound);
   if (versions.empty())
     return planner.reject(owner,
-                          deletion.version.empty() ? "it does not exist" : "it has no version " + deletion.version);
+                          deletion.version.empty() ? "it does not exist" : "it has no version " + deletion.version,
+                          protocol::ErrorCode::kResourceNotFound);
   Change change{Step::kDeleteSchemas,
                 CallService{kRegistry, {"DELETE", target + (deletion.is_permanent ? "?permanent=true" : "")}}, '-',
                 owner, fmt::format("delete version{} {}", versions.size() > 1 ? "s" : "", fmt::join(versions, ", "))};

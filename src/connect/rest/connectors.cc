@@ -16,12 +16,13 @@
 #include "runtime/jar_fallback.h"
 
 namespace dohle::connect {
-namespace {
 
 const ConfigKeys& keys_of(const PropertyMap& config) {
   const Plugin* plugin = plugin_of(config);
   return plugin == nullptr ? java_password_keys(config) : all_keys(*plugin);
 }
+
+namespace {
 
 // `config` is that of `connector`, or of one of its tasks.
 Value config_json(const ConnectorState& connector, const PropertyMap& config) {
@@ -92,6 +93,19 @@ std::optional<TargetState> target_of(std::string_view text) {
 }
 
 }  // namespace
+
+Result<> RestFace::restore_for_validation(const http::Request& request, PropertyMap& config) {
+  const std::string name = find_or(config, "name");
+  const auto stored = find(name);
+  // Another class may not take the same settings for secrets, and would return them.
+  if (!stored || find_or(stored->config, "connector.class") != find_or(config, "connector.class")) return {};
+  const security::Rights rights = [&] {
+    const auto hold = grants_lock_.enter();
+    return access_.rights_of(request);
+  }();
+  if (rights.role_on(security::kConnectorType, name) != security::Role::kAdministrator) return {};
+  return restore_hidden(keys_of(stored->config), stored->config, config);
+}
 
 Reply RestFace::list(const http::Request& request) {
   auto connectors = herder_.look([](const Herder::View& view) { return view.configs.connectors(); });

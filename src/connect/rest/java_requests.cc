@@ -11,6 +11,7 @@
 
 #include "java/java_host.h"
 #include "java/record_codec.h"
+#include "rest/rest_face.h"
 #include "runtime/java_connectors.h"
 
 namespace dohle::connect {
@@ -45,11 +46,12 @@ Value concealed_config_value(const Value& value, const PropertyMap& config, cons
   }
   const auto given = config.find(value.text_at("name"));
   const bool is_safe = given == config.end() || value.text_at("value") == kHidden;
-  return object({{"name", json_member(value, "name")},
-                 {"value", is_safe ? json_member(value, "value") : Value(given->second)},
-                 {"recommended_values", json_member(value, "recommended_values")},
-                 {"errors", std::move(errors)},
-                 {"visible", json_member(value, "visible")}});
+  return object(
+      {{"name", json_member(value, "name")},
+       {"value", is_safe ? json_member(value, "value") : Value(shown(keys_of(config), given->first, given->second))},
+       {"recommended_values", json_member(value, "recommended_values")},
+       {"errors", std::move(errors)},
+       {"visible", json_member(value, "visible")}});
 }
 
 Result<Value> validate_in_jvm(const PropertyMap& config, const ConfigLookup& look_up) {

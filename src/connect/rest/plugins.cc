@@ -124,6 +124,8 @@ Reply RestFace::validate_config(const http::Request& request) {
   if (const auto limited = check_provider_limits(*config, herder_.options().worker); !limited) {
     return refusal(400, limited.error().message);
   }
+  if (const auto restored = restore_for_validation(request, *config); !restored)
+    return refusal(400, restored.error().message);
   if (plugin != nullptr) fall_back_to_jar(*plugin, *config, herder_.options().look_up);
   const ConfigErrors inherited = check_inherited_settings(*config, herder_.options().worker);
   if (runs_in_java(*config, plugin)) {

@@ -94,6 +94,8 @@ class RestFace {
   [[nodiscard]] bool allows(const Plugin& plugin) const;
   [[nodiscard]] static std::string disabled_plugin_text(const Plugin& plugin);
   [[nodiscard]] std::optional<ConnectorState> find(const std::string& name) const;
+  // Replaces masks with the secrets of the connector that `config` names, if the caller may change that connector.
+  [[nodiscard]] Result<> restore_for_validation(const http::Request& request, PropertyMap& config);
   [[nodiscard]] Result<ConfigErrors> check(const Plugin& plugin, const PropertyMap& config);
 
   Herder& herder_;
@@ -126,6 +128,8 @@ struct ConnectorCreation {
 };
 // The body of POST /connectors. An error's message is that of the response.
 [[nodiscard]] Result<ConnectorCreation> read_creation(const std::string& body);
+// The settings of a connector's class, as far as they decide what is secret.
+[[nodiscard]] const ConfigKeys& keys_of(const PropertyMap& config);
 // The body of PATCH /connectors/{connector}/offsets: partitions with their offsets, where null deletes one.
 [[nodiscard]] Result<OffsetList> read_offsets(const std::string& body);
 // kMalformed if the offsets of this connector class have a known form, and these do not: it would start from the

@@ -167,7 +167,11 @@ std::optional<http::Response> reject_foreign(const ConsoleConfig& config, const 
 }
 
 Api::Api(http::Routes& routes, const ConsoleConfig& config, Sessions& sessions, security::AuditLog* audit_log)
-    : routes_(&routes), config_(&config), sessions_(&sessions), audit_log_(audit_log) {
+    : routes_(&routes),
+      config_(&config),
+      sessions_(&sessions),
+      audit_log_(audit_log),
+      previews_(random_token(sessions.random())) {
   route("GET", "", std::bind_front(&Api::list_clusters, this));
   route("POST", "/{cluster}/login", std::bind_front(&Api::log_in, this));
   route("POST", "/{cluster}/logout", std::bind_front(&Api::log_out, this));
@@ -186,10 +190,17 @@ void Api::route(const std::string& method, const std::string& path, http::Handle
 
 void Api::add(const std::string& method, const std::string& path, Effect effect, Handler handler,
               std::string_view shape) {
+  add_route(method, path, {effect, {}, std::move(handler), parse_json(shape).value()});
+}
+
+void Api::add(const std::string& method, const std::string& path, Previewer previewer, Handler handler,
+              std::string_view shape) {
+  add_route(method, path, {Effect::kChanges, std::move(previewer), std::move(handler), parse_json(shape).value()});
+}
+
+void Api::add_route(const std::string& method, const std::string& path, Route entry) {
   route(method, "/{cluster}" + path,
-        [this, effect, handler = std::move(handler), parsed = parse_json(shape).value()](const http::Request& request) {
-          return serve(request, effect, handler, parsed);
-        });
+        [this, entry = std::move(entry)](const http::Request& request) { return serve(entry, request); });
 }
 
 void Api::record(const http::Request& request, Effect effect, std::string_view user, int status,
@@ -217,8 +228,8 @@ void Api::record_call(const Call& call, Effect effect, std::string_view user, co
   record(call.request, effect, user, response.status, uses, is_partial);
 }
 
-Task<http::Response> Api::serve(const http::Request& request, Effect effect, const Handler& handler,
-                                const Json& shape) {
+Task<http::Response> Api::serve(const Route& route, const http::Request& request) {
+  const Effect effect = route.effect;
   const ClusterConfig* cluster = cluster_of(*config_, request);
   const auto access = co_await sessions_->access(*cluster, request, effect);
   if (!access) {
@@ -228,7 +239,7 @@ Task<http::Response> Api::serve(const http::Request& request, Effect effect, con
                             : response_of(std::unexpected(access.error()));
   }
   const auto& [user, rights] = access->identity;
-  auto body = read_body(request, shape);
+  auto body = read_body(request, route.shape);
   security::ResourceUses uses = request_uses(request, effect, body.value_or(Json()), nullptr);
   // The name may be in the body, and then the user should learn what is wrong with that.
   if (!body) uses.front().scope = security::ResourceUse::Scope::kAny;
@@ -243,8 +254,13 @@ Task<http::Response> Api::serve(const http::Request& request, Effect effect, con
   }
   if (!body) co_return std::move(body.error());
   const auto pass = access->monitor->enter();
-  Call call{.request = request, .monitor = *access->monitor, .body = std::move(*body), .rights = rights};
+  Call call{.request = request, .monitor = *access->monitor, .body = std::move(*body), .rights = rights, .user = user};
+  call.is_dry = effect == Effect::kChanges && request.find_header(kPreviewHeader) != nullptr;
+  const std::string resource = fmt::format("{} {}:{}", cluster->name, uses.front().type, uses.front().name);
+  const Handler handler =
+      effect == Effect::kReads ? route.handler : [&](Call& same) { return change(route, same, resource); };
   http::Response response = response_of(co_await handle_by_role(handler, call, effect));
+  if (call.is_dry && response.status != 403) co_return response;
   record_call(call, effect, user, response);
   if (effect == Effect::kChanges) {
     access->monitor->invalidate();

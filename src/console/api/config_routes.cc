@@ -2,14 +2,19 @@
 #include <algorithm>
 #include <array>
 #include <functional>
+#include <optional>
+#include <set>
 #include <utility>
 
+#include <apply/cluster_reader.h>
+#include <apply/reconcile.h>
 #include <base/collections.h>
 #include <console/secrets.h>
 #include <fmt/format.h>
 
 #include "api/api.h"
 #include "api/json_fields.h"
+#include "api/request_uses.h"
 #include "core/requests.h"
 
 namespace dohle::console {
@@ -55,20 +60,108 @@ Reply get_configs(const Target& target, Call& call) {
   co_return object({{"configs", Json::array(std::move(configs))}});
 }
 
-Reply change_configs(const Target& target, Call& call) {
-  const Json* configs = call.body.find("configs");
-  if (configs == nullptr || configs->members().empty()) co_return bad_request("configs must be an object of settings.");
-  protocol::IncrementalAlterConfigsRequest request;
-  for (const auto& [key, value] : configs->members()) {
+client::Answer<mirror::SettingChanges> read_changes(const Json& body) {
+  if (body.member("configs").members().empty()) return bad_request("configs must be an object of settings.");
+  mirror::SettingChanges changes;
+  for (const auto& [key, value] : body.member("configs").members()) {
     if ((!value.is_null() && !value.is_string()) || std::max(key.size(), value.as_string().size()) > INT16_MAX) {
-      co_return bad_request("Each setting must be a string of at most 32,767 bytes, or null for its default.");
+      return bad_request("Each setting must be a string of at most 32,767 bytes, or null for its default.");
     }
-    if (value.is_string()) DOHLE_CO_TRY(reject_mask(key, value.as_string()));
-    add_updates(request, target.type, find_or(call.request.parameters, target.parameter),
-                {{key, value.is_null() ? std::nullopt : std::optional(value.as_string())}});
+    if (value.is_string()) DOHLE_TRY(reject_mask(key, value.as_string()));
+    changes[key] = value.is_null() ? std::nullopt : std::optional(value.as_string());
+  }
+  return changes;
+}
+
+void declare_changes(const mirror::SettingChanges& changes, PropertyMap& set, std::set<std::string>& removed) {
+  for (const auto& [key, value] : changes) {
+    if (value) set[key] = *value;
+    if (!value) removed.insert(key);
+  }
+}
+
+// The planner knows only the defaults of all brokers, so it gets a broker's own settings in their place.
+runtime::Task<client::Answer<>> assess_retention(Call& call, mirror::SettingChanges changes, PropertyMap own,
+                                                 std::optional<PropertyMap> broker, apply::Change& change) {
+  std::erase_if(changes, [](const auto& entry) { return !entry.first.starts_with("log."); });
+  if (changes.empty()) co_return client::Answer<>{};
+  apply::DeclaredState declared;
+  declare_changes(changes, declared.defaults, declared.edit.emplace().removed_settings[apply::kClusterOwner]);
+  DOHLE_CO_ASSIGN(apply::ObservedState observed, co_await apply::observe(call.admin(), declared, {}));
+  observed.defaults = std::move(own);
+  if (broker) observed.broker = std::move(broker);
+  apply::PlanOptions options = plan_options(call);
+  for (const auto& [key, value] : changes) options.unlisted_broker_settings.insert(key);
+  apply::Plan plan = apply::make_plan(declared, observed, options);
+  DOHLE_CO_TRY(plan.outcome());
+  co_await apply::measure(call.admin(), observed, plan);
+  for (const apply::Change& planned : plan.changes) {
+    change.harm = planned.harm;
+    change.consequence = planned.consequence;
+  }
+  co_return client::Answer<>{};
+}
+
+// For the settings that files cannot declare: those of a broker, a group or a topic of the brokers, and secrets.
+PreviewTask preview_undeclared(const Target& target, Call& call) {
+  DOHLE_CO_ASSIGN(const auto changes, read_changes(call.body));
+  const std::string name = find_or(call.request.parameters, target.parameter);
+  const std::string source = name.empty() ? apply::kClusterOwner : target.parameter;
+  DOHLE_CO_ASSIGN(const Body described, co_await get_configs(target, call));
+  const Json listed = parse_json(described.text).value();
+  PropertyMap own;
+  PropertyMap effective;
+  std::set<std::string> readable;
+  for (const Json& config : listed.member("configs").items()) {
+    const std::string key = config.text_of("name");
+    const bool is_sensitive = flag(config, "sensitive");
+    if (!is_sensitive) readable.insert(key);
+    if (has(config, "value")) effective[key] = config.text_of("value");
+    if (config.text_of("source") == source)
+      own[key] = is_sensitive ? std::string(kHiddenSecret) : config.text_of("value");
+  }
+  apply::Change change{.owner = name.empty() ? source : fmt::format("{}:{}", source, name), .text = "change settings"};
+  for (const auto& [key, value] : changes) {
+    const auto before = own.contains(key) ? std::optional(own.at(key)) : std::nullopt;
+    // A setting of a broker that is not listed may be the secret of a plug-in.
+    const bool is_hidden = value && target.type == ConfigScope::kBroker && !readable.contains(key) &&
+                           !is_public_broker_setting(key, *value);
+    if (before != value) change.values.push_back({key, before, is_hidden ? std::string(kHiddenSecret) : value});
+  }
+  if (change.values.empty()) co_return Preview{};
+  if (target.type == ConfigScope::kTopic) change.harm = "the brokers keep their state in this topic";
+  if (target.type == ConfigScope::kBroker) {
+    auto broker = name.empty() ? std::nullopt : std::optional(std::move(effective));
+    DOHLE_CO_TRY(co_await assess_retention(call, changes, std::move(own), std::move(broker), change));
+  }
+  const bool is_readable =
+      std::ranges::none_of(change.values, [](const auto& value) { return value.after == kHiddenSecret; });
+  co_return Preview{.changes = {std::move(change)}, .can_be_read_back = is_readable};
+}
+
+PreviewTask preview_topic_configs(Call& call) {
+  DOHLE_CO_ASSIGN(const auto changes, read_changes(call.body));
+  const std::string& name = call.parameter("topic");
+  apply::DeclaredState declared;
+  declare_changes(changes, declared.topics[name].settings,
+                  declared.edit.emplace().removed_settings[apply::topic_owner(name)]);
+  co_return co_await preview_edit(call, std::move(declared));
+}
+
+PreviewTask preview_configs(const Target& target, Call& call) {
+  if (target.type != ConfigScope::kTopic || mirror::is_broker_topic(call.parameter("topic")))
+    return preview_undeclared(target, call);
+  return preview_on_topic(call, preview_topic_configs);
+}
+
+Reply change_configs(const Target& target, Call& call) {
+  DOHLE_CO_ASSIGN(const auto changes, read_changes(call.body));
+  protocol::IncrementalAlterConfigsRequest request;
+  for (const auto& [key, value] : changes) {
+    add_updates(request, target.type, find_or(call.request.parameters, target.parameter), {{key, value}});
     // Only brokers have settings that are secret.
-    const bool is_logged = target.type != ConfigScope::kBroker || value.is_null();
-    call.details += fmt::format("{}={} ", key, is_logged ? value.dump() : "...");
+    const bool is_logged = target.type != ConfigScope::kBroker || !value;
+    call.details += fmt::format("{}={} ", key, is_logged ? nullable(value).dump() : "...");
   }
   DOHLE_CO_TRY(co_await alter_configs(call.admin(), std::move(request)));
   co_return Json::object();
@@ -84,7 +177,8 @@ void add_config_routes(Api& api) {
        {"/groups/{group}/configs", {ConfigScope::kGroup, "group"}}}};
   for (const auto& [path, target] : routes) {
     api.add("GET", path, Effect::kReads, std::bind_front(get_configs, target));
-    api.add("PATCH", path, Effect::kChanges, std::bind_front(change_configs, target), R"({"configs":{}})");
+    api.add("PATCH", path, std::bind_front(preview_configs, target), std::bind_front(change_configs, target),
+            R"({"configs":{}})");
   }
 }
 

@@ -118,6 +118,21 @@ Reply get_group(Call& call) {
                                                    {"gaps", std::move(gaps)}})));
 }
 
+// The coordinator also deletes the offsets in topics that the user may not see.
+PreviewTask preview_group_deletion(Call& call) {
+  apply::DeclaredState declared;
+  declared.edit.emplace().owners[apply::group_owner(call.parameter("group"))] = apply::Edit::Intent::kDelete;
+  DOHLE_CO_ASSIGN(Preview preview, co_await preview_edit(call, std::move(declared)));
+  const auto is_hidden = [&call](const apply::ValueChange& offset) {
+    return !call.rights.may_see(security::kTopicType, offset.name.substr(0, offset.name.rfind('-')));
+  };
+  for (apply::Change& change : preview.changes) {
+    if (std::erase_if(change.values, is_hidden) > 0)
+      change.consequence = {"also drops offsets in topics that you may not see"};
+  }
+  co_return preview;
+}
+
 Reply delete_group(Call& call) {
   const std::string& id = call.parameter("group");
   const protocol::DeleteGroupsRequest request{.groups_names = {id}};
@@ -195,17 +210,33 @@ Reply preview_reset(Call& call) {
   co_return Body(rows.finish("offsets", object({{"members", std::ssize(group.members)}})));
 }
 
-// Commits exactly what the preview showed.
-Reply set_offsets(Call& call) {
-  DOHLE_CO_ASSIGN(const auto rows, read_array(call.body, "offsets"));
-  client::Offsets offsets;
+Answer<std::map<TopicPartition, std::int64_t>> read_new_offsets(const Json& body) {
+  DOHLE_ASSIGN(const auto rows, read_array(body, "offsets"));
+  if (rows.empty()) return bad_request("offsets is empty.");
+  std::map<TopicPartition, std::int64_t> offsets;
   for (const Json& row : rows) {
-    DOHLE_CO_ASSIGN(const TopicPartition partition, read_partition(row));
-    DOHLE_CO_ASSIGN(const auto offset, read_integer(row, "offset", 0, INT64_MAX));
+    DOHLE_ASSIGN(const TopicPartition partition, read_partition(row));
+    DOHLE_ASSIGN(offsets[partition], read_integer(row, "offset", 0, INT64_MAX));
+  }
+  return offsets;
+}
+
+PreviewTask preview_offsets(Call& call) {
+  const std::string& id = call.parameter("group");
+  apply::DeclaredState declared;
+  apply::Edit& edit = declared.edit.emplace();
+  edit.owners[apply::group_owner(id)] = apply::Edit::Intent::kAlter;
+  DOHLE_CO_ASSIGN(edit.resets[id].offsets, read_new_offsets(call.body));
+  co_return co_await preview_edit(call, std::move(declared));
+}
+
+Reply set_offsets(Call& call) {
+  DOHLE_CO_ASSIGN(const auto wanted, read_new_offsets(call.body));
+  client::Offsets offsets;
+  for (const auto& [partition, offset] : wanted) {
     offsets[partition].offset = offset;
     call.details += fmt::format("{}-{}={} ", partition.topic, partition.partition, offset);
   }
-  if (offsets.empty()) co_return bad_request("offsets is empty.");
   DOHLE_CO_ASSIGN(const auto results,
                   co_await call.admin().alter_group_offsets(call.parameter("group"), std::move(offsets)));
   for (const auto& [partition, result] : results) {
@@ -213,6 +244,27 @@ Reply set_offsets(Call& call) {
     co_return client::failure(ErrorCode::kNonEmptyGroup, "The group has members. Stop its consumers first.");
   }
   co_return partitions_response(call, results);
+}
+
+PreviewTask preview_offset_deletion(Call& call) {
+  DOHLE_CO_ASSIGN(const std::string topic, read_name(call.body, "topic"));
+  call.monitor.invalidate();
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.snapshot());
+  DOHLE_CO_ASSIGN(const GroupState group, find_group(*snapshot, call.parameter("group")));
+  apply::Change change{.owner = apply::group_owner(call.parameter("group")),
+                       .text = "delete the offsets for " + topic,
+                       .harm = "its clients start again where auto.offset.reset says"};
+  for (const auto& [partition, offset] : group.offsets) {
+    if (partition.topic != topic) continue;
+    change.values.push_back({fmt::format("{}-{}", topic, partition.partition), std::to_string(offset.committed), {}});
+  }
+  if (change.values.empty()) co_return Preview{};
+  // Its offsets keep moving, so no preview could be confirmed.
+  for (const GroupMemberState& member : group.members) {
+    if (std::ranges::count(member.partitions, topic, &TopicPartition::topic) > 0)
+      co_return client::failure(ErrorCode::kGroupSubscribedToTopic);
+  }
+  co_return Preview{{std::move(change)}};
 }
 
 Reply delete_offsets(Call& call) {
@@ -306,12 +358,12 @@ Reply get_topology(Call& call) {
 void add_group_routes(Api& api) {
   api.add("GET", "/groups", Effect::kReads, list_groups);
   api.add("GET", "/groups/{group}", Effect::kReads, get_group);
-  api.add("DELETE", "/groups/{group}", Effect::kChanges, delete_group);
+  api.add("DELETE", "/groups/{group}", preview_group_deletion, delete_group);
   api.add("POST", "/groups/{group}/offsets/preview", Effect::kReads, preview_reset,
           R"({"to":"","value":0,"topics":[""],"partitions":[0]})");
-  api.add("PUT", "/groups/{group}/offsets", Effect::kChanges, set_offsets,
+  api.add("PUT", "/groups/{group}/offsets", preview_offsets, set_offsets,
           R"({"offsets":[{"topic":"","partition":0,"offset":0}]})");
-  api.add("POST", "/groups/{group}/offsets/delete", Effect::kChanges, delete_offsets, R"({"topic":""})");
+  api.add("POST", "/groups/{group}/offsets/delete", preview_offset_deletion, delete_offsets, R"({"topic":""})");
   api.add("GET", "/groups/{group}/topology", Effect::kReads, get_topology);
 }
 

@@ -7,6 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include <apply/reconcile.h>
+#include <base/ascii.h>
+#include <base/trim.h>
 #include <console/secrets.h>
 #include <fmt/format.h>
 
@@ -26,7 +29,12 @@ struct Forwarded {
   std::string_view path;
   Effect effect;
   std::string_view shape = "{}";
+  PreviewTask (*previewer)(Call&) = nullptr;
 };
+
+PreviewTask preview_connector(Call& call);
+PreviewTask preview_connector_offsets(Call& call);
+PreviewTask preview_subject(Call& call);
 
 // The names of a connector's settings are the worker's to check.
 constexpr std::string_view kSettings = "null";
@@ -37,8 +45,8 @@ constexpr std::array kConnectRoutes{
     Forwarded{"GET", "/connectors", Effect::kReads},
     Forwarded{"POST", "/connectors", Effect::kChanges, R"({"name":"","config":{},"initial_state":""})"},
     Forwarded{"GET", "/connectors/{name}", Effect::kReads},
-    Forwarded{"DELETE", "/connectors/{name}", Effect::kChanges},
-    Forwarded{"PUT", "/connectors/{name}/config", Effect::kChanges, kSettings},
+    Forwarded{"DELETE", "/connectors/{name}", Effect::kChanges, "{}", preview_connector},
+    Forwarded{"PUT", "/connectors/{name}/config", Effect::kChanges, kSettings, preview_connector},
     Forwarded{"GET", "/connectors/{name}/status", Effect::kReads},
     Forwarded{"GET", "/connectors/{name}/topics", Effect::kReads},
     Forwarded{"PUT", "/connectors/{name}/pause", Effect::kChanges},
@@ -47,8 +55,9 @@ constexpr std::array kConnectRoutes{
     Forwarded{"POST", "/connectors/{name}/restart", Effect::kChanges},
     Forwarded{"POST", "/connectors/{name}/tasks/{task}/restart", Effect::kChanges},
     Forwarded{"GET", "/connectors/{name}/offsets", Effect::kReads},
-    Forwarded{"PATCH", "/connectors/{name}/offsets", Effect::kChanges, R"({"offsets":[{"partition":{},"offset":{}}]})"},
-    Forwarded{"DELETE", "/connectors/{name}/offsets", Effect::kChanges},
+    Forwarded{"PATCH", "/connectors/{name}/offsets", Effect::kChanges, R"({"offsets":[{"partition":{},"offset":{}}]})",
+              preview_connector_offsets},
+    Forwarded{"DELETE", "/connectors/{name}/offsets", Effect::kChanges, "{}", preview_connector_offsets},
     Forwarded{"GET", "/connector-plugins", Effect::kReads},
     Forwarded{"GET", "/connector-plugins/{plugin}/config", Effect::kReads},
     // Validation makes the worker connect to the addresses in the settings.
@@ -57,16 +66,16 @@ constexpr std::array kConnectRoutes{
 
 constexpr std::array kRegistryRoutes{
     Forwarded{"GET", "/subjects", Effect::kReads},
-    Forwarded{"DELETE", "/subjects/{subject}", Effect::kChanges},
+    Forwarded{"DELETE", "/subjects/{subject}", Effect::kChanges, "{}", preview_subject},
     Forwarded{"GET", "/subjects/{subject}/versions", Effect::kReads},
-    Forwarded{"POST", "/subjects/{subject}/versions", Effect::kChanges, kSchema},
+    Forwarded{"POST", "/subjects/{subject}/versions", Effect::kChanges, kSchema, preview_subject},
     Forwarded{"GET", "/subjects/{subject}/versions/{version}", Effect::kReads},
-    Forwarded{"DELETE", "/subjects/{subject}/versions/{version}", Effect::kChanges},
+    Forwarded{"DELETE", "/subjects/{subject}/versions/{version}", Effect::kChanges, "{}", preview_subject},
     Forwarded{"GET", "/schemas/ids/{id}/versions", Effect::kReads},
     Forwarded{"POST", "/compatibility/subjects/{subject}/versions", Effect::kReads, kSchema},
     Forwarded{"GET", "/config", Effect::kReads},
     Forwarded{"GET", "/config/{subject}", Effect::kReads},
-    Forwarded{"PUT", "/config/{subject}", Effect::kChanges, R"({"compatibility":""})"},
+    Forwarded{"PUT", "/config/{subject}", Effect::kChanges, R"({"compatibility":""})", preview_subject},
 };
 
 Answer<std::string> target_of(const Call& call, std::string_view path) {
@@ -196,6 +205,110 @@ Reply forward_to_connect(Forwarded route, Call& call) {
   co_return response;
 }
 
+Task<Answer<Json>> call_json(RestClient& service, std::string method, std::string target, Json body) {
+  using enum protocol::ErrorCode;
+  DOHLE_CO_ASSIGN(const Body response, co_await send(service, method.c_str(), std::move(target),
+                                                     body.is_null() ? "" : body.dump(), kRegistryTimeout));
+  Json json = parse_json(response.text).value_or(Json());
+  if (response.status == 200) co_return json;
+  const auto code = response.status == 502 ? kNetworkException : kInvalidRequest;
+  co_return client::failure(response.status == 404 ? kResourceNotFound : code,
+                            with_hidden_secrets(json).text_of("message"));
+}
+
+// A worker and a registry validate a change when they make it.
+PreviewTask preview_service_edit(Call& call, apply::DeclaredState declared) {
+  const apply::Platform platform{nullptr, std::bind_front(call_json, std::ref(call.monitor.registry_api())),
+                                 std::bind_front(call_json, std::ref(call.monitor.connect_api()))};
+  apply::PlanOptions options = plan_options(call);
+  options.checks_edit = true;
+  DOHLE_CO_ASSIGN(apply::Plan plan, co_await apply::prepare(platform, declared, options));
+  co_return preview_of_plan(std::move(plan));
+}
+
+PreviewTask preview_connector(Call& call) {
+  const bool is_deletion = call.request.method == "DELETE";
+  if (!is_deletion && !call.is_reviewed()) co_return Preview{};
+  DOHLE_CO_TRY(co_await check_service_rights(call, Effect::kChanges));
+  const std::string& name = call.parameter("name");
+  DOHLE_CO_ASSIGN(const Json stored, co_await stored_settings(call.monitor.connect_api(), name));
+  // A PUT would create it again.
+  if (stored.is_null()) {
+    co_return client::failure(protocol::ErrorCode::kResourceNotFound,
+                              "There is no such connector. Someone may have deleted it.");
+  }
+  apply::DeclaredState declared;
+  declared.edit.emplace().owners[apply::connector_owner(name)] =
+      is_deletion ? apply::Edit::Intent::kDelete : apply::Edit::Intent::kAlter;
+  if (!is_deletion) {
+    DOHLE_CO_ASSIGN(declared.connectors[name].config, resolve_masks(call.body, stored));
+  }
+  DOHLE_CO_ASSIGN(Preview preview, co_await preview_service_edit(call, std::move(declared)));
+  preview.basis = sorted(stored).dump();
+  co_return preview;
+}
+
+PreviewTask preview_connector_offsets(Call& call) {
+  DOHLE_CO_TRY(co_await check_service_rights(call, Effect::kChanges));
+  DOHLE_CO_ASSIGN(const std::string path, target_of(call, "/connectors/{name}"));
+  DOHLE_CO_ASSIGN(const Json offsets, co_await call_json(call.monitor.connect_api(), "GET", path + "/offsets", Json()));
+  const bool is_reset = call.request.method == "DELETE";
+  co_return Preview{
+      {{.owner = apply::connector_owner(call.parameter("name")),
+        .text = is_reset ? "reset the offsets" : "change the offsets",
+        .harm = is_reset ? "the connector copies everything again from the beginning"
+                         : "the connector skips data, or copies it again",
+        .values = {{"offsets", offsets.dump(), is_reset ? std::nullopt : std::optional(call.body.dump())}}}}};
+}
+
+PreviewTask preview_schema_deletion(Call& call, std::string subject) {
+  const std::string version = find_or(call.request.parameters, "version");
+  apply::DeclaredState declared;
+  declared.edit.emplace().removed_schemas[subject] = {
+      version == "-1" ? "latest" : version, ascii_lower(call.request.find_query("permanent").value_or("")) == "true"};
+  co_return co_await preview_service_edit(call, std::move(declared));
+}
+
+PreviewTask preview_compatibility(Call& call, std::string subject) {
+  apply::DeclaredState declared;
+  declared.edit.emplace();
+  declared.subjects[subject].compatibility = call.body.text_of("compatibility");
+  DOHLE_CO_ASSIGN(Preview preview, co_await preview_service_edit(call, std::move(declared)));
+  DOHLE_CO_ASSIGN(const Json config,
+                  co_await call_json(call.monitor.registry_api(), "GET",
+                                     apply::subject_config_path(subject) + "?defaultToGlobal=true", Json()));
+  for (apply::Change& change : preview.changes) change.values.front().before = config.text_of("compatibilityLevel");
+  co_return preview;
+}
+
+PreviewTask preview_schema(Call& call, std::string subject) {
+  // The same text with other metadata or rules is another version, which the planner cannot tell.
+  if (has(call.body, "metadata") || has(call.body, "ruleSet") || call.body.text_of("schema").empty())
+    co_return Preview{};
+  apply::DeclaredState declared;
+  declared.edit.emplace();
+  apply::Subject& wanted = declared.subjects[subject];
+  wanted = {.schema = call.body.text_of("schema"), .type = call.body.text_of("schemaType", "AVRO")};
+  if (has(call.body, "references")) wanted.references = call.body.member("references");
+  DOHLE_CO_ASSIGN(Preview preview, co_await preview_service_edit(call, std::move(declared)));
+  if (preview.changes.empty()) co_return bad_request("This schema is already the latest version.");
+  if (preview.changes.front().sign == '+' && trimmed(subject) != subject)
+    co_return bad_request("The name of a subject cannot begin or end with a space.");
+  co_return preview;
+}
+
+PreviewTask preview_subject(Call& call) {
+  const std::string& method = call.request.method;
+  if (method != "DELETE" && !call.is_reviewed()) co_return Preview{};
+  DOHLE_CO_TRY(co_await check_service_rights(call, Effect::kChanges));
+  DOHLE_CO_TRY(target_of(call, "/{subject}"));
+  const std::string& subject = call.parameter("subject");
+  if (method == "PUT") co_return co_await preview_compatibility(call, subject);
+  const Role role = request_uses(call.request, Effect::kChanges, call.body, nullptr).front().role;
+  DOHLE_CO_TRY(co_await check_alias_target(call, subject, role));
+  co_return co_await (method == "POST" ? preview_schema : preview_schema_deletion)(call, subject);
+}
+
 }  // namespace
 
 Task<Answer<>> check_service_rights(Call& call, Effect effect) {
@@ -220,14 +333,14 @@ Task<Answer<>> check_schema_rights(Call& call, std::int64_t id, std::string subj
 }
 
 void add_proxy_routes(Api& api) {
-  for (const Forwarded& route : kConnectRoutes) {
-    api.add(route.method, fmt::format("/connect{}", route.path), route.effect,
-            std::bind_front(forward_to_connect, route), route.shape);
-  }
-  for (const Forwarded& route : kRegistryRoutes) {
-    api.add(route.method, fmt::format("/registry{}", route.path), route.effect,
-            std::bind_front(forward_to_registry, route), route.shape);
-  }
+  const auto add = [&api](std::string_view service, const Forwarded& route, Reply (*forward)(Forwarded, Call&)) {
+    const std::string path = fmt::format("/{}{}", service, route.path);
+    if (route.previewer != nullptr)
+      return api.add(route.method, path, route.previewer, std::bind_front(forward, route), route.shape);
+    api.add(route.method, path, route.effect, std::bind_front(forward, route), route.shape);
+  };
+  for (const Forwarded& route : kConnectRoutes) add("connect", route, forward_to_connect);
+  for (const Forwarded& route : kRegistryRoutes) add("registry", route, forward_to_registry);
 }
 
 }  // namespace dohle::console

@@ -1,14 +1,17 @@
-// Reassignments: propose, run, follow, cancel; and preferred leader election.
+// Reassignments: propose, run, follow, cancel; preferred leader election; and unregistering a broker.
 #include <algorithm>
 #include <functional>
 #include <map>
 #include <set>
 #include <utility>
 
+#include <base/ascii.h>
+#include <base/collections.h>
 #include <client/replica_throttle.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <protocol/messages/elect_leaders_response.h>
+#include <protocol/messages/unregister_broker_request.h>
 #include <rebalance/balancer_client.h>
 #include <rebalance/cluster_reader.h>
 
@@ -178,6 +181,37 @@ Reply alter_reassignments(Call& call, Targets targets) {
   co_return partitions_response(call, results);
 }
 
+std::string replicas_text(const std::vector<std::int32_t>& replicas) {
+  return fmt::to_string(fmt::join(replicas, ", "));
+}
+
+PreviewTask preview_reassignment(Call& call) {
+  DOHLE_CO_ASSIGN(const auto drained, read_integer(call.body, "drainedBroker", 0, INT32_MAX, -1));
+  call.monitor.invalidate();
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  DOHLE_CO_ASSIGN(const Assignment plan, read_plan(call.body, *snapshot));
+  DOHLE_CO_ASSIGN(const Running running, co_await call.admin().list_reassignments());
+  const Assignment current = settled_assignment(*snapshot, running);
+  Preview preview;
+  if (drained >= 0) preview.changes.push_back({.owner = fmt::format("broker:{}", drained), .text = "drain"});
+  for (const auto& [partition, replicas] : plan) {
+    const std::string owner = apply::topic_owner(partition.topic);
+    if (preview.changes.empty() || preview.changes.back().owner != owner)
+      preview.changes.push_back({.owner = owner, .text = "move replicas"});
+    apply::Change& change = preview.changes.back();
+    const std::vector<std::int32_t>& before = current.at(partition);
+    change.values.push_back(
+        {fmt::format("{}-{}", partition.topic, partition.partition), replicas_text(before), replicas_text(replicas)});
+    for (const std::int32_t broker : replicas) {
+      if (!change.harm.empty() || snapshot->brokers.at(broker).is_alive || std::ranges::count(before, broker) > 0)
+        continue;
+      change.harm = fmt::format("broker {} is down, so the move does not finish until it returns", broker);
+    }
+    if (replicas.size() < before.size()) change.harm = "each record has fewer copies";
+  }
+  co_return preview;
+}
+
 // With a `throttle` and no partitions it changes the throttle of what is running.
 Reply start_reassignment(Call& call) {
   constexpr std::int64_t kMinThrottle = 1'024;
@@ -222,22 +256,88 @@ Reply start_reassignment(Call& call) {
       "The reassignment has started, but the broker is not marked as drained: " + marked.error().message);
 }
 
-Reply cancel_reassignment(Call& call) {
-  DOHLE_CO_ASSIGN(const bool is_all, selects_all(call.body, "partitions"));
-  call.details = call.body.dump();
+struct Cancellation {
   Targets targets;
+  placement::BrokerIds undrained;  // the drained brokers that no move leaves any more
+};
+
+runtime::Task<Answer<Cancellation>> read_cancellation(Call& call) {
+  DOHLE_CO_ASSIGN(const bool is_all, selects_all(call.body, "partitions"));
+  Cancellation out;
   for (const Json& row : call.body.find("partitions")->items()) {
     DOHLE_CO_TRY(check_shape(row, object({{"topic", ""}, {"partition", 0}})));
     DOHLE_CO_ASSIGN(const TopicPartition partition, read_partition(row));
-    targets[partition];
+    out.targets[partition];
   }
-  if (is_all) {
-    DOHLE_CO_ASSIGN(const Running running, co_await call.admin().list_reassignments());
-    for (const auto& [partition, move] : running) targets[partition];
+  DOHLE_CO_ASSIGN(const Running running, co_await call.admin().list_reassignments());
+  std::set<std::int32_t> staying;
+  std::set<std::int32_t> leaving;
+  for (const auto& [partition, move] : running) {
+    if (is_all) out.targets[partition];
+    (out.targets.contains(partition) ? staying : leaving).insert(move.removing.begin(), move.removing.end());
   }
-  Json rows = Json::array_of(targets, [](const auto& target) { return partition_row(target.first); });
+  // A user who may not read the setting cannot have set it, and may still cancel.
+  const auto configs = co_await rebalance::read_configs(call.admin(), {});
+  if (!configs && configs.error().code == ErrorCode::kClusterAuthorizationFailed) co_return out;
+  DOHLE_CO_TRY(configs);
+  for (const std::int32_t broker : placement::Settings::from({}, configs->cluster).drained_brokers) {
+    if (staying.contains(broker) && !leaving.contains(broker)) out.undrained.push_back(broker);
+  }
+  co_return out;
+}
+
+// It does not list the moves, because they finish by themselves.
+PreviewTask preview_cancellation(Call& call) {
+  DOHLE_CO_ASSIGN(const Cancellation cancellation, co_await read_cancellation(call));
+  Preview preview;
+  for (const std::int32_t broker : cancellation.undrained)
+    preview.changes.push_back({.owner = fmt::format("broker:{}", broker), .text = "end the drain"});
+  co_return preview;
+}
+
+Reply cancel_reassignment(Call& call) {
+  DOHLE_CO_ASSIGN(Cancellation cancellation, co_await read_cancellation(call));
+  call.details = call.body.dump();
+  Json rows = Json::array_of(cancellation.targets, [](const auto& target) { return partition_row(target.first); });
   call.result = object({{"partitions", std::move(rows)}});
-  co_return co_await alter_reassignments(call, std::move(targets));
+  // First, or the balancer could start the same moves again.
+  if (!cancellation.undrained.empty()) {
+    DOHLE_CO_TRY(co_await rebalance::mark_drained(call.admin(), cancellation.undrained, false));
+    call.details += fmt::format(" undrained={}", fmt::join(cancellation.undrained, ","));
+    call.has_changed = true;
+  }
+  co_return co_await alter_reassignments(call, std::move(cancellation.targets));
+}
+
+// The cluster would still report a broker that is in a list of replicas.
+PreviewTask preview_unregistration(Call& call) {
+  const std::int32_t id = parse_number<std::int32_t>(call.parameter("broker")).value_or(-1);
+  call.monitor.invalidate();
+  DOHLE_CO_ASSIGN(const auto snapshot, co_await call.monitor.snapshot());
+  const BrokerState* broker = find_or_null(snapshot->brokers, id);
+  if (broker == nullptr) co_return client::failure(ErrorCode::kResourceNotFound, "There is no such broker.");
+  if (broker->is_alive) co_return bad_request(fmt::format("Broker {} is up. Drain it and stop it first.", id));
+  const auto replicas = std::ranges::count_if(
+      settled_assignment(*snapshot, {}), [id](const auto& entry) { return std::ranges::count(entry.second, id) > 0; });
+  if (replicas > 0) {
+    co_return bad_request(
+        fmt::format("Broker {} still has {}. Drain it first.", id, apply::count_text(replicas, "replica")));
+  }
+  co_return Preview{{{.sign = '-',
+                      .owner = fmt::format("broker:{}", id),
+                      .text = "unregister",
+                      .harm = "the cluster forgets the broker, and no longer reports that it is down"}}};
+}
+
+Reply unregister_broker(Call& call) {
+  protocol::UnregisterBrokerRequest request;
+  request.broker_id = parse_number<std::int32_t>(call.parameter("broker")).value_or(-1);
+  // A new broker with the same id is an ordinary one. Apache Kafka lacks the setting.
+  const auto unmarked = co_await rebalance::mark_drained(call.admin(), {request.broker_id}, false);
+  if (!unmarked && unmarked.error().code != ErrorCode::kInvalidConfig) co_return std::unexpected(unmarked.error());
+  DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(request));
+  DOHLE_CO_TRY(outcome_of(*reply));
+  co_return Json::object();
 }
 
 // Empty for all topics.
@@ -308,9 +408,10 @@ void add_reassignment_routes(Api& api, runtime::IoThread& planner) {
   api.add("POST", "/reassignments/plan", Effect::kReads, std::bind_front(plan_reassignment, std::ref(planner)),
           R"({"goal":"","topics":[""],"brokers":[0],"broker":0,"replicationFactor":0})");
   api.add(
-      "POST", "/reassignments", Effect::kChanges, start_reassignment,
+      "POST", "/reassignments", preview_reassignment, start_reassignment,
       R"({"partitions":[{"topic":"","partition":0,"replicas":[0]}],"throttle":0,"additional":true,"drainedBroker":0})");
-  api.add("POST", "/reassignments/cancel", Effect::kChanges, cancel_reassignment, R"({"partitions":null})");
+  api.add("POST", "/reassignments/cancel", preview_cancellation, cancel_reassignment, R"({"partitions":null})");
+  api.add("DELETE", "/brokers/{broker}", preview_unregistration, unregister_broker);
   api.add("POST", "/leader-elections/preview", Effect::kReads, preview_election, R"({"topics":null})");
   api.add("POST", "/leader-elections", Effect::kChanges, elect_preferred_leaders, R"({"topics":null})");
 }

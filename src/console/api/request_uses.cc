@@ -78,15 +78,6 @@ std::vector<std::pair<std::string, Json>> partitions_by_topic(const Json& rows) 
   return lists;
 }
 
-// The console cannot tell which settings of a broker's plug-ins are secret.
-bool is_public_broker_setting(const std::string& name, const Json& value) {
-  static const re2::RE2 kPublicName(R"(^(advertised|balancer|compression|cordoned|listeners|log|max|metric)\b)");
-  static const re2::RE2 kPlainValue(R"(-?[\d.]+|true|false)");
-  const Json setting = Json::object({{name, value}});
-  return with_hidden_secrets(setting) == setting &&
-         (re2::RE2::PartialMatch(name, kPublicName) || re2::RE2::FullMatch(value.as_string(), kPlainValue));
-}
-
 class UseFinder {
  public:
   UseFinder(const http::Request& request, Effect effect, const Json& body, const Json* result)
@@ -109,6 +100,8 @@ class UseFinder {
       add_subject();
     } else if (path_.ends_with("/configs")) {
       add_configs(add_target("BROKER", parameter("broker")));
+    } else if (request_.parameters.contains("broker")) {
+      add_target("BROKER", parameter("broker"));
     } else if (request_.parameters.contains("user")) {
       add_target("USER", parameter("user"));
     } else if (is_change_ && path_ == "/quotas") {
@@ -253,6 +246,15 @@ class UseFinder {
 
 ResourceUses request_uses(const http::Request& request, Effect effect, const Json& body, const Json* result) {
   return UseFinder(request, effect, body, result).run();
+}
+
+// The console cannot tell which settings of a broker's plug-ins are secret.
+bool is_public_broker_setting(const std::string& name, const Json& value) {
+  static const re2::RE2 kPublicName(R"(^(advertised|balancer|compression|cordoned|listeners|log|max|metric)\b)");
+  static const re2::RE2 kPlainValue(R"(-?[\d.]+|true|false)");
+  const Json setting = Json::object({{name, value}});
+  return with_hidden_secrets(setting) == setting &&
+         (re2::RE2::PartialMatch(name, kPublicName) || re2::RE2::FullMatch(value.as_string(), kPlainValue));
 }
 
 std::string qualified_subject(const std::string& name, const std::string& subject) {

@@ -19,4 +19,7 @@ namespace dohle::console {
 // The full name of a reference or an alias of `subject`: without ":.context:", it is in the context of `subject`.
 [[nodiscard]] std::string qualified_subject(const std::string& name, const std::string& subject);
 
+// Whether the value is known not to be a secret.
+[[nodiscard]] bool is_public_broker_setting(const std::string& name, const Json& value);
+
 }  // namespace dohle::console

@@ -3,7 +3,9 @@
 #include <array>
 #include <utility>
 
+#include <apply/acl_pattern.h>
 #include <base/ascii.h>
+#include <base/trim.h>
 #include <console/secrets.h>
 #include <fmt/format.h>
 #include <protocol/messages/alter_client_quotas_request.h>
@@ -88,6 +90,35 @@ Answer<protocol::CreateAclsRequest> read_acls(Call& call) {
   return request;
 }
 
+// Rejects an ACL that would match nothing.
+Answer<> check_acl_spelling(const security::Acl& acl) {
+  if (const auto checked = apply::check_acl_name(acl); !checked)
+    return bad_request(fmt::format("'{}': {}", acl.name, checked.error().message));
+  const auto [type, name] = security::split_principal(acl.principal);
+  if (trimmed(type) != type || trimmed(name) != name || (type != "User" && ascii_lower(type) == "user"))
+    return bad_request(fmt::format("'{}' matches nobody. Write a principal as User:name.", acl.principal));
+  return {};
+}
+
+PreviewTask preview_acls(Call& call) {
+  DOHLE_CO_ASSIGN(const auto given, read_acls(call));
+  const bool is_deletion = call.request.route.ends_with("/delete");
+  apply::DeclaredState declared;
+  apply::Edit& edit = declared.edit.emplace();
+  for (const auto& row : given.creations) {
+    const security::Acl acl{security::AclResource{row.resource_type},
+                            row.resource_name.str(),
+                            security::AclPattern{row.resource_pattern_type},
+                            row.principal.str(),
+                            row.host.str(),
+                            security::AclOperation{row.operation},
+                            security::AclPermission{row.permission_type}};
+    if (!is_deletion && call.is_reviewed()) DOHLE_CO_TRY(check_acl_spelling(acl));
+    (is_deletion ? edit.removed_acls : declared.acls).insert(acl);
+  }
+  co_return co_await preview_edit(call, std::move(declared));
+}
+
 Reply create_acls(Call& call) {
   DOHLE_CO_ASSIGN(auto request, read_acls(call));
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
@@ -135,7 +166,7 @@ Reply alter_users(Call& call, protocol::AlterUserScramCredentialsRequest request
   co_return Json::object();
 }
 
-runtime::Task<Answer<>> reject_existing_credential(Call& call, std::string user, std::int8_t mechanism) {
+runtime::Task<Answer<bool>> has_credential(Call& call, std::string user, std::int8_t mechanism) {
   protocol::DescribeUserScramCredentialsRequest request;
   request.users.emplace().emplace_back().name = user;
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
@@ -143,15 +174,37 @@ runtime::Task<Answer<>> reject_existing_credential(Call& call, std::string user,
   for (const auto& result : reply->results) {
     if (result.error_code == protocol::number(protocol::ErrorCode::kResourceNotFound)) continue;
     DOHLE_CO_TRY(outcome_of(result));
-    if (std::ranges::any_of(result.credential_infos, [&](const auto& one) { return one.mechanism == mechanism; })) {
-      co_return client::failure(protocol::ErrorCode::kDuplicateResource,
-                                fmt::format("The user {} exists already. Change its password instead.", user));
-    }
+    if (std::ranges::any_of(result.credential_infos, [&](const auto& one) { return one.mechanism == mechanism; }))
+      co_return true;
   }
-  co_return Answer<>{};
+  co_return false;
 }
 
-// With `create`, an existing password is kept.
+// The planner is shown only this credential, so it leaves the user's other mechanism, ACLs and quotas alone. With
+// `create`, an existing password is kept.
+PreviewTask preview_credential(Call& call) {
+  const apply::Credential credential{call.parameter("user"), call.parameter("mechanism")};
+  const std::string& user = credential.first;
+  DOHLE_CO_ASSIGN(const std::int8_t mechanism, mechanism_number(credential.second));
+  DOHLE_CO_ASSIGN(const bool exists, co_await has_credential(call, user, mechanism));
+  apply::ObservedState observed;
+  if (exists) observed.credentials.insert(credential);
+  apply::DeclaredState declared;
+  apply::Edit& edit = declared.edit.emplace();
+  if (call.request.method == "DELETE") {
+    edit.owners[apply::user_owner(user)] = apply::Edit::Intent::kDelete;
+  } else if (exists && flag(call.body, "create")) {
+    co_return client::failure(protocol::ErrorCode::kDuplicateResource,
+                              fmt::format("The user {} exists already. Change its password instead.", user));
+  } else if (!exists && call.is_reviewed() && trimmed(user) != user) {
+    co_return bad_request("The name of a user cannot begin or end with a space.");
+  } else {
+    declared.credentials.insert(credential);
+    declared.passwords[user] = {.value = "", .is_generated = true};
+  }
+  co_return preview_of_plan(apply::make_plan(declared, observed, plan_options(call)));
+}
+
 Reply set_password(Call& call) {
   constexpr std::int64_t kMinIterations = 4'096;
   constexpr std::int64_t kMaxIterations = 16'384;
@@ -161,9 +214,6 @@ Reply set_password(Call& call) {
   DOHLE_CO_ASSIGN(user.mechanism, mechanism_number(call.parameter("mechanism")));
   DOHLE_CO_ASSIGN(const std::string password, read_name(call.body, "password"));
   DOHLE_CO_TRY(reject_mask("password", password));
-  if (flag(call.body, "create")) {
-    DOHLE_CO_TRY(co_await reject_existing_credential(call, call.parameter("user"), user.mechanism));
-  }
   DOHLE_CO_ASSIGN(const auto iterations,
                   read_integer(call.body, "iterations", kMinIterations, kMaxIterations, 2 * kMinIterations));
   user.iterations = static_cast<std::int32_t>(iterations);
@@ -198,22 +248,40 @@ Reply list_quotas(Call& call) {
 }
 
 // A value of null removes the quota.
+Answer<apply::AlterQuotas> read_quotas(const Json& body) {
+  if (!has(body, "entity") || !has(body, "values")) return bad_request("Give an entity and its values.");
+  apply::AlterQuotas quotas;
+  for (const auto& [type, name] : body.member("entity").members()) {
+    quotas.entity[type] = std::nullopt;
+    if (name.is_null()) continue;
+    DOHLE_ASSIGN(quotas.entity[type], read_name(body.member("entity"), type));
+  }
+  for (const auto& [key, value] : body.member("values").members()) {
+    const auto number = parse_number<double>(value.is_string() ? value.as_string() : value.dump());
+    if (!number && !value.is_null()) return bad_request(fmt::format("{} must be a number.", key));
+    quotas.changes[key] = number;
+  }
+  return quotas;
+}
+
+PreviewTask preview_quotas(Call& call) {
+  DOHLE_CO_ASSIGN(const auto quotas, read_quotas(call.body));
+  apply::DeclaredState declared;
+  apply::Edit& edit = declared.edit.emplace();
+  for (const auto& [key, value] : quotas.changes) {
+    if (value) declared.quotas[{quotas.entity, key}] = *value;
+    if (!value) edit.removed_quotas.emplace(quotas.entity, key);
+  }
+  co_return co_await preview_edit(call, std::move(declared));
+}
+
 Reply set_quotas(Call& call) {
-  if (!has(call.body, "entity") || !has(call.body, "values")) co_return bad_request("Give an entity and its values.");
+  DOHLE_CO_ASSIGN(const auto quotas, read_quotas(call.body));
   call.details = call.body.dump();
   protocol::AlterClientQuotasRequest request;
   auto& entry = request.entries.emplace_back();
-  const Json& entity = *call.body.find("entity");
-  for (const auto& [type, name] : entity.members()) {
-    entry.entity.push_back({type, std::nullopt});
-    if (name.is_null()) continue;
-    DOHLE_CO_ASSIGN(entry.entity.back().entity_name, read_name(entity, type));
-  }
-  for (const auto& [key, value] : call.body.find("values")->members()) {
-    const auto number = parse_number<double>(value.is_string() ? value.as_string() : value.dump());
-    if (!number && !value.is_null()) co_return bad_request(fmt::format("{} must be a number.", key));
-    entry.ops.push_back({key, number.value_or(0), value.is_null()});
-  }
+  for (const auto& [type, name] : quotas.entity) entry.entity.push_back({type, name});
+  for (const auto& [key, value] : quotas.changes) entry.ops.push_back({key, value.value_or(0), !value});
   DOHLE_CO_ASSIGN(const auto reply, co_await call.admin().call(std::move(request)));
   for (const auto& result : reply->entries) DOHLE_CO_TRY(outcome_of(result));
   co_return Json::object();
@@ -225,14 +293,14 @@ void add_security_routes(Api& api) {
   constexpr std::string_view kAcls = R"({"acls":[{"resourceType":"","resourceName":"","patternType":"",
                                                   "principal":"","host":"","operation":"","permission":""}]})";
   api.add("GET", "/acls", Effect::kReads, list_acls);
-  api.add("POST", "/acls", Effect::kChanges, create_acls, kAcls);
-  api.add("POST", "/acls/delete", Effect::kChanges, delete_acls, kAcls);
+  api.add("POST", "/acls", preview_acls, create_acls, kAcls);
+  api.add("POST", "/acls/delete", preview_acls, delete_acls, kAcls);
   api.add("GET", "/users", Effect::kReads, list_users);
-  api.add("PUT", "/users/{user}/{mechanism}", Effect::kChanges, set_password,
+  api.add("PUT", "/users/{user}/{mechanism}", preview_credential, set_password,
           R"({"password":"","iterations":0,"create":true})");
-  api.add("DELETE", "/users/{user}/{mechanism}", Effect::kChanges, delete_user);
+  api.add("DELETE", "/users/{user}/{mechanism}", preview_credential, delete_user);
   api.add("GET", "/quotas", Effect::kReads, list_quotas);
-  api.add("PUT", "/quotas", Effect::kChanges, set_quotas, R"({"entity":{},"values":{}})");
+  api.add("PUT", "/quotas", preview_quotas, set_quotas, R"({"entity":{},"values":{}})");
 }
 
 }  // namespace dohle::console

@@ -6,9 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include <apply/log_ranges.h>
 #include <base/collections.h>
 #include <console/secrets.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <protocol/messages/create_partitions_request.h>
 #include <protocol/messages/create_topics_request.h>
 #include <protocol/messages/delete_topics_request.h>
@@ -235,6 +237,15 @@ Reply create_topic(Call& call) {
   co_return Body("{}", 201);
 }
 
+PreviewTask preview_topic_deletion(Call& call) {
+  const std::string owner = apply::topic_owner(call.parameter("topic"));
+  if (mirror::is_broker_topic(call.parameter("topic")))
+    co_return Preview{{{.sign = '-', .owner = owner, .text = "delete", .harm = "the brokers lose the state in it"}}};
+  apply::DeclaredState declared;
+  declared.edit.emplace().owners[owner] = apply::Edit::Intent::kDelete;
+  co_return co_await preview_edit(call, std::move(declared));
+}
+
 Reply delete_topic(Call& call) {
   const std::string& name = call.parameter("topic");
   protocol::DeleteTopicsRequest request{.topics = {{.name = name}}, .timeout_ms = call.controller_timeout_ms()};
@@ -243,6 +254,18 @@ Reply delete_topic(Call& call) {
   const Uuid id = reply->responses.empty() ? Uuid() : reply->responses.front().topic_id;
   co_await await_on_all_brokers(call.monitor.cluster(), {name, 0, id});
   co_return Json::object();
+}
+
+// It does not read the topic's settings, for which adding partitions needs no permission.
+PreviewTask preview_partitions(Call& call) {
+  DOHLE_CO_ASSIGN(const auto count, read_integer(call.body, "count", 1, INT32_MAX));
+  const std::string& name = call.parameter("topic");
+  apply::DeclaredState declared;
+  declared.edit.emplace();
+  declared.topics[name].partitions = static_cast<std::int32_t>(count);
+  apply::ObservedState observed;
+  observed.topics[name].partitions = mirror::partition_count(call.admin(), name);
+  co_return preview_of_plan(apply::make_plan(declared, observed, plan_options(call)));
 }
 
 Reply add_partitions(Call& call) {
@@ -274,11 +297,11 @@ runtime::Task<client::Answer<>> check_deletion(Call& call, const std::map<TopicP
   co_return client::Answer<>{};
 }
 
+constexpr std::int64_t kHighWatermark = -1;
+
 // `partitions` is an array or "all", and `before` an offset or "end".
-Reply delete_records(Call& call) {
-  constexpr std::int64_t kHighWatermark = -1;
+runtime::Task<client::Answer<std::map<TopicPartition, std::int64_t>>> read_deletion(Call& call) {
   const std::string& name = call.parameter("topic");
-  call.details = call.body.dump();
   const auto before =
       call.body.text_of("before") == "end" ? kHighWatermark : read_integer(call.body, "before", 0, INT64_MAX);
   if (!before) co_return bad_request(R"(before must be an offset or "end".)");
@@ -292,6 +315,36 @@ Reply delete_records(Call& call) {
     offsets[{name, index}] = *before;
   }
   DOHLE_CO_TRY(co_await check_deletion(call, offsets));
+  co_return offsets;
+}
+
+// It shows no old start offsets, which retention moves all the time.
+PreviewTask preview_record_deletion(Call& call) {
+  DOHLE_CO_ASSIGN(const auto offsets, co_await read_deletion(call));
+  std::int64_t total = 0;
+  std::int64_t deleted = 0;
+  const std::int64_t before = offsets.begin()->second;
+  for (const auto& [partition, log] : co_await apply::read_log_ranges(call.admin(), map_keys(offsets))) {
+    if (!log) co_return client::failure(protocol::ErrorCode::kLeaderNotAvailable);
+    total += log->end - log->start;
+    deleted += std::max<std::int64_t>((before == kHighWatermark ? log->end : before) - log->start, 0);
+  }
+  const auto indexes = to_vector(map_keys(offsets), &TopicPartition::partition);
+  co_return Preview{
+      {{.owner = apply::topic_owner(call.parameter("topic")),
+        .text = fmt::format("delete the records before {} in partition{} {}",
+                            before == kHighWatermark ? "the end" : fmt::format("offset {}", before),
+                            indexes.size() > 1 ? "s" : "", fmt::join(indexes, ", ")),
+        .harm = "deleted records cannot be restored",
+        .consequence = {
+            fmt::format("deletes {} of {}{}", apply::count_text(deleted), apply::count_text(total, "record"),
+                        before == kHighWatermark ? ", and those that arrive until you confirm" : ""),
+            deleted}}}};
+}
+
+Reply delete_records(Call& call) {
+  call.details = call.body.dump();
+  DOHLE_CO_ASSIGN(auto offsets, co_await read_deletion(call));
   client::PerPartition<void> results;
   for (const auto& [partition, result] : co_await call.admin().delete_records(std::move(offsets))) {
     results[partition] = result ? client::Answer<>() : std::unexpected(result.error());
@@ -313,14 +366,25 @@ runtime::Task<client::Answer<std::int32_t>> count_partitions(Call& call, std::st
   co_return client::failure(has_cause ? info->error : protocol::ErrorCode::kUnknownTopicOrPartition);
 }
 
+PreviewTask preview_on_topic(Call& call, Previewer previewer) {
+  DOHLE_CO_TRY(co_await count_partitions(call, call.parameter("topic")));
+  const Uuid id = call.monitor.cluster().metadata().topic(call.parameter("topic"))->id;
+  DOHLE_CO_ASSIGN(Preview preview, co_await previewer(call));
+  preview.basis = id.to_string();
+  co_return preview;
+}
+
 void add_topic_routes(Api& api) {
+  const auto on_topic = [](Previewer previewer) {
+    return [previewer = std::move(previewer)](Call& call) { return preview_on_topic(call, previewer); };
+  };
   api.add("GET", "/topics", Effect::kReads, list_topics);
   api.add("POST", "/topics", Effect::kChanges, create_topic,
           R"({"name":"","partitions":0,"replicationFactor":0,"configs":{}})");
   api.add("GET", "/topics/{topic}", Effect::kReads, get_topic);
-  api.add("DELETE", "/topics/{topic}", Effect::kChanges, delete_topic);
-  api.add("POST", "/topics/{topic}/partitions", Effect::kChanges, add_partitions, R"({"count":0})");
-  api.add("POST", "/topics/{topic}/delete-records", Effect::kChanges, delete_records,
+  api.add("DELETE", "/topics/{topic}", on_topic(preview_topic_deletion), delete_topic);
+  api.add("POST", "/topics/{topic}/partitions", on_topic(preview_partitions), add_partitions, R"({"count":0})");
+  api.add("POST", "/topics/{topic}/delete-records", on_topic(preview_record_deletion), delete_records,
           R"({"partitions":null,"before":0})");
 }
 

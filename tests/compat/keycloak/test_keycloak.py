@@ -291,7 +291,7 @@ def test_groups_give_roles_in_the_console(broker, log_in):
     assert [person('DELETE', '/topics/payments-ledger').status_code for person in (anna, otto, jimin)] == [
         403,
         403,
-        200,
+        428,  # allowed, once it is confirmed
     ]
 
 

@@ -24,13 +24,17 @@ GRANT_SETTINGS = {
 }
 
 
+def confirmation(response):
+    return {'X-Confirm': response.json()['preview']['id']}
+
+
 class Server:
     def __init__(self, process, prefix=''):
         self.process = process
         self.prefix = prefix
         self._sessions = {}
 
-    def request(self, user, method, path, body=None):
+    def request(self, user, method, path, body=None, headers=None):
         """A body that is a string is sent as it is."""
         if user not in self._sessions:
             session = self._sessions[user] = requests.Session()
@@ -39,13 +43,15 @@ class Server:
                 assert self.request(user, 'POST', '/login', {'user': user, 'password': PASSWORDS[user]}).ok
             else:
                 session.auth = user, PASSWORDS[user]
-        content = (
-            {'data': body, 'headers': {'Content-Type': 'application/json'}} if isinstance(body, str) else {'json': body}
-        )
-        return self._sessions[user].request(method, self.process.url + self.prefix + path, **content, timeout=WAIT_S)
+        content = {'data': body} if isinstance(body, str) else {'json': body}
+        headers = {**({'Content-Type': 'application/json'} if isinstance(body, str) else {}), **(headers or {})}
+        url = self.process.url + self.prefix + path
+        return self._sessions[user].request(method, url, **content, headers=headers, timeout=WAIT_S)
 
     def call(self, user, method, path, body=None):
         response = self.request(user, method, path, body)
+        if response.status_code == 428:
+            response = self.request(user, method, path, body, confirmation(response))
         assert response.ok, f'{user}: {method} {path}: {response.text}'
         return response.json() if response.content else None
 
@@ -69,10 +75,13 @@ class Server:
             if event['category'] != 'login' and 'marker-' not in event.get('resource', {}).get('name', '')
         ]
 
-    def audited(self, user, method, path, body=None):
-        """The response, and the events that the request has caused."""
+    def audited(self, user, method, path, body=None, headers=None):
+        """The response, and the events that the request has caused. A loss is confirmed."""
         before = len(self.events())
-        return self.request(user, method, path, body), self.events()[before:]
+        response = self.request(user, method, path, body, headers)
+        if response.status_code == 428:
+            return self.audited(user, method, path, body, confirmation(response))
+        return response, self.events()[before:]
 
 
 @pytest.fixture(scope='package')

@@ -279,7 +279,14 @@ def test_each_changing_route_has_a_case(name):
         for method, path in ROUTES[name]
         if method != 'GET' and not (route := f'{method} {path}').endswith(QUERIES)
     }
-    assert changing == {case.route for case in CASES[name]}
+    # The only broker cannot be unregistered; see the next test.
+    assert changing - {'DELETE /brokers/{broker}'} == {case.route for case in CASES[name]}
+
+
+def test_unregistering_needs_an_administrator_and_a_broker_that_is_down(servers):
+    for user, status, outcome in [('on-call', 403, 'denied'), ('administrator', 403, 'denied'), ('root', 400, 'failure')]:
+        response, [event] = servers['console'].audited(user, 'DELETE', '/brokers/0')
+        assert (response.status_code, event['outcome'], resource_of(event)) == (status, outcome, 'BROKER:0')
 
 
 @pytest.fixture(scope='module', autouse=True)
@@ -303,7 +310,14 @@ def test_a_change_needs_its_role_and_can_be_reconstructed(servers, name):
                 ('change', action, 'denied', f'User:{user}')
             }
             assert set(case.resources.split()) <= set(map(resource_of, events)), (user, case.route)
+            if name == 'console':
+                assert server.request(user, *request, {'X-Preview': 'true'}).status_code == 403, (user, case.route)
 
+        if name == 'console':
+            response, events = server.audited(case.user, *request, {'X-Preview': 'true'})
+            assert (response.status_code, events) == (200, []), (case.route, response.text)
+            # A schema is shown to those who may register it.
+            assert 'SECRET' not in response.text or case.body is SCHEMA, case.route
         response, events = server.audited(case.user, *request)
         assert response.ok, (case.route, response.text)
         assert sorted(map(resource_of, events)) == sorted(case.resources.split()), case.route
@@ -327,6 +341,29 @@ def test_routine_requests_are_not_changes(servers):
     ]:
         response, events = servers[name].audited('administrator', *request)
         assert (response.status_code, events) == (200, []), request
+
+
+def test_a_validation_uses_stored_secrets_only_for_an_administrator_of_the_connector(servers):
+    worker = servers['connect']
+    stored = SINK | {'name': 'pay-stored', 'connection.url': 'jdbc:postgresql://first/db'}
+    worker.call('root', 'POST', '/connectors', {'name': 'pay-stored', 'config': stored, 'initial_state': 'STOPPED'})
+    path = '/connector-plugins/FileStreamSink/config/validate'
+    masked = stored | {'connection.password': '[hidden]'}
+    assert 'SECRET' not in json.dumps(worker.call('administrator', 'PUT', path, masked))
+    moved = masked | {'connection.url': 'jdbc:postgresql://second/db'}
+    assert 'stored secret' in worker.request('administrator', 'PUT', path, moved).text
+    assert worker.request('outsider', 'PUT', path, moved).ok
+    worker.call('root', 'DELETE', '/connectors/pay-stored')
+
+
+def test_the_preview_of_a_group_leaves_out_hidden_topics(cluster, servers):
+    console = servers['console']
+    cluster.run('topics', '--create', '--topic', 'private', '--partitions', 1)
+    offsets = [{'topic': topic, 'partition': 0, 'offset': 0} for topic in ('private', 'pay-in')]
+    console.call('root', 'PUT', '/groups/pay-mixed/offsets', {'offsets': offsets})
+    response = console.request('operator', 'DELETE', '/groups/pay-mixed')
+    assert response.status_code == 428 and 'pay-in-0' in response.text and 'private' not in response.text
+    console.call('root', 'DELETE', '/groups/pay-mixed')
 
 
 def test_a_rejected_value_is_not_recorded(servers):

@@ -107,6 +107,68 @@ def fields_are_read_and_searched_as_they_are_shown(api):
     assert values(valueFormat='text')[2] == '?\ufffd\ufffd\ufffd' and values(valueFormat='hex')[3].startswith('7b22')
 
 
+def a_loss_needs_its_current_preview(api):
+    def send(method, path, body=None, **headers):
+        named = {f'X-{name.title()}': value for name, value in headers.items()}
+        response, content = api.request(method, '/api/v1/clusters/local' + path, body and json.dumps(body), named)
+        return response.status, json.loads(content)
+
+    api.call('POST', '/topics', name='busy', partitions=1, configs={'retention.ms': '-1'})
+    produce('busy', ['a|1'])
+    for configs in ({'retention.ms': '7'}, {'retention.ms': None}, {'cleanup.policy': 'compact'}):
+        status, body = send('PATCH', '/topics/busy/configs', {'configs': configs})
+        assert (status, body['error']) == (428, 'CONFIRMATION_REQUIRED') and 'X-Confirm' in body['message'], body
+    assert send('PATCH', '/brokers/1/configs', {'configs': {'log.retention.ms': '7'}})[0] == 428
+    assert send('PATCH', '/topics/busy/configs', {'configs': {'segment.ms': '9000000'}})[0] == 200
+
+    # Records that arrive do not outdate a preview, and of several editors only one passes.
+    edits = [('PATCH', '/topics/busy/configs', {'configs': {'retention.ms': f'{n}00000000'}}) for n in range(1, 7)]
+    previews = [send(*edit, preview='true')[1]['id'] for edit in edits]
+    produce('busy', ['b|2'])
+    assert send(*edits[0], confirm=previews[1])[1]['error'] == 'PREVIEW_OUTDATED'
+    with concurrent.futures.ThreadPoolExecutor(len(edits)) as pool:
+        statuses = list(pool.map(lambda edit, name: send(*edit, confirm=name)[0], edits, previews))
+    assert sorted(statuses) == [200] + [409] * 5, statuses
+
+    # A harmless change becomes a loss.
+    longer = 'PATCH', '/topics/busy/configs', {'configs': {'retention.ms': '900000000'}}
+    preview = send(*longer, preview='true')[1]
+    assert preview['changes'][0]['harm'] is None
+    api.call('PATCH', '/topics/busy/configs', configs={'retention.ms': '-1'})
+    await_metadata(api)
+    status, body = send(*longer, confirm=preview['id'])
+    assert status == 409 and body['preview']['changes'][0]['harm'], body
+
+    deletion = 'POST', '/topics/busy/delete-records', {'partitions': 'all', 'before': 'end'}
+    preview = send(*deletion)[1]['preview']
+    assert preview['changes'][0]['lost_records'] == 2
+    produce('busy', ['c|3'])
+    assert send(*deletion, confirm=preview['id'])[0] == 200 and consumed('busy') == []
+
+    acl = {'resourceType': 'TOPIC', 'resourceName': 'a', 'patternType': 'LITERAL', 'principal': 'User:erin'}
+    acl |= {'host': '*', 'operation': 'READ', 'permission': 'ALLOW'}
+    for wrong in ('a, b', 'a ', 'a*', 'user:erin'):
+        row = acl | {'principal' if ':' in wrong else 'resourceName': wrong}
+        assert wrong in send('POST', '/acls', {'acls': [row]}, preview='true')[1]['message']
+    assert send('PUT', '/users/erin%20/SCRAM-SHA-512', {'password': 'p'}, preview='true')[0] == 400
+
+    def drained():
+        configs = api.get('/broker-defaults/configs')['configs']
+        return next((one['value'] for one in configs if one['name'] == 'balancer.drained.brokers'), '')
+
+    api.call('POST', '/topics', name='drained', partitions=1, replicationFactor=1)
+    produce('drained', [f'{n}|{os.urandom(2000).hex()}' for n in range(1000)])
+    [broker] = api.get('/topics/drained')['partitions'][0]['replicas']
+    move = {'topic': 'drained', 'partition': 0, 'replicas': [broker % 3 + 1]}
+    api.call('POST', '/reassignments', partitions=[move], throttle=1024, drainedBroker=broker)
+    await_metadata(api)
+    assert drained() == str(broker)
+    api.call('POST', '/reassignments/cancel', partitions='all')
+    eventually(lambda: not drained() and api.get('/reassignments')['throttle'] is None)
+    for topic in ('busy', 'drained'):
+        api.call('DELETE', f'/topics/{topic}')
+
+
 def topics_are_created_changed_and_deleted(api):
     api.call(
         'POST',
@@ -634,6 +696,7 @@ def main():
         for case in (
             topics_are_created_changed_and_deleted,
             records_are_deleted_only_as_specified,
+            a_loss_needs_its_current_preview,
             every_route_rejects_unknown_fields_and_missing_targets,
             fields_are_read_and_searched_as_they_are_shown,
             searches_find_what_a_consumer_reads,

@@ -409,7 +409,8 @@ def console():
         .split(';')[0]
     }
     assert rest(server, 'PUT', f'{api}/users/v/SCRAM-SHA-256', {'password': 'SECRET'}, headers=cookie).status == 200
-    assert rest(server, 'DELETE', f'{api}/topics/t', headers=cookie).status == 200
+    preview = json.load(rest(server, 'DELETE', f'{api}/topics/t', headers={**cookie, 'X-Preview': 'true'}))
+    assert rest(server, 'DELETE', f'{api}/topics/t', headers={**cookie, 'X-Confirm': preview['id']}).status == 200
     assert (
         rest(
             server, 'POST', f'{api}/topics', {'name': 'made', 'partitions': 1, 'replicationFactor': 1}, headers=cookie

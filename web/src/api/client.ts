@@ -1,12 +1,14 @@
 import createClient, { type Middleware } from 'openapi-fetch';
 import { t } from '../i18n';
-import type { Failure, paths } from './types';
+import type { Failure, paths, Preview } from './types';
 
 export class ApiError extends Error {
   constructor(
     readonly status: number,
     readonly code: string,
     message: string,
+    /** The current one, if the request has named an outdated preview. */
+    readonly preview?: Preview,
   ) {
     super(message);
   }
@@ -16,7 +18,12 @@ const throwFailures: Middleware = {
   async onResponse({ response }) {
     if (response.ok) return;
     const failure = (await response.json().catch(() => ({}))) as Partial<Failure>;
-    throw new ApiError(response.status, failure.error ?? '', failure.message ?? `HTTP ${response.status}`);
+    throw new ApiError(
+      response.status,
+      failure.error ?? '',
+      failure.message ?? `HTTP ${response.status}`,
+      failure.preview,
+    );
   },
   onError: ({ request }) =>
     request.signal.aborted ? undefined : new ApiError(0, 'UNREACHABLE', t('The console does not respond.')),

@@ -1,4 +1,12 @@
-import { MutationCache, QueryCache, QueryClient, useMutation, useQuery } from '@tanstack/react-query';
+import {
+  type keepPreviousData,
+  MutationCache,
+  QueryCache,
+  QueryClient,
+  useMutation,
+  useQuery,
+} from '@tanstack/react-query';
+import { useRef } from 'react';
 import { api, ApiError, at, body } from './client';
 
 const REFRESH_MS = 5000;
@@ -23,7 +31,7 @@ export const queryClient: QueryClient = new QueryClient({
 export function useApi<T>(
   queryKey: unknown[],
   request: () => Promise<{ data?: T }>,
-  options: { refetchInterval?: number | false; enabled?: boolean } = {},
+  options: { refetchInterval?: number | false; enabled?: boolean; placeholderData?: typeof keepPreviousData } = {},
 ) {
   const { refetchInterval = REFRESH_MS } = options;
   return useQuery({
@@ -35,9 +43,25 @@ export function useApi<T>(
   });
 }
 
-/** A change to the cluster. A failed one may have been applied in part, so the page always reads again. */
+/**
+ * A change to the cluster. A failed one may have been applied in part, so the page always reads again. A second click
+ * may arrive before the button is disabled, and is ignored.
+ */
 export function useChange<Result, Input = void>(change: (input: Input) => Promise<Result>) {
-  return useMutation({ mutationFn: change, onSettled: () => void queryClient.invalidateQueries() });
+  const isRunning = useRef(false);
+  const mutation = useMutation({
+    mutationFn: change,
+    onSettled() {
+      isRunning.current = false;
+      void queryClient.invalidateQueries();
+    },
+  });
+  const mutate: typeof mutation.mutate = (...input) => {
+    if (isRunning.current) return;
+    isRunning.current = true;
+    mutation.mutate(...input);
+  };
+  return { ...mutation, mutate };
 }
 
 export const useOverview = () => useApi(['overview'], () => api.GET('/overview'));

@@ -1,14 +1,16 @@
 // The settings of a topic, a broker, all brokers or a group.
 import { useMemo, useState } from 'react';
+import { change, type ChangeRequest } from '../api/changes';
 import { api, at } from '../api/client';
 import { useApi } from '../api/queries';
 import type { Config, ConfigChanges, ConfigList, Right } from '../api/types';
 import { t, type Text } from '../i18n';
-import { formatBytes, UNKNOWN } from '../lib/format';
+import { UNKNOWN } from '../lib/format';
 import { parseSettings } from '../lib/properties';
-import { formatDuration } from '../lib/time';
+import { readable, unitHint, withoutUnit, withUnit } from '../lib/units';
 import { Badge } from './Badge';
-import { Action, FormDialog } from './Dialog';
+import { ChangeDialog } from './ChangeDialog';
+import { Action } from './Dialog';
 import { FilterBar, FlagFilter, NoMatch, useFiltered, useFlag } from './Filter';
 import { Input, Select, TextArea } from './Inputs';
 import { Card } from './Page';
@@ -20,25 +22,25 @@ type Kind = 'topic' | 'broker' | 'cluster' | 'group';
 
 interface Resource {
   read: () => Promise<{ data?: ConfigList }>;
-  write: (body: ConfigChanges) => Promise<unknown>;
+  write: (body: ConfigChanges) => ChangeRequest;
 }
 
 const RESOURCES: Record<Kind, (name: string) => Resource> = {
   topic: (topic) => ({
     read: () => api.GET('/topics/{topic}/configs', at({ topic })),
-    write: (body) => api.PATCH('/topics/{topic}/configs', { ...at({ topic }), body }),
+    write: (body) => change.PATCH('/topics/{topic}/configs', { ...at({ topic }), body }),
   }),
   broker: (broker) => ({
     read: () => api.GET('/brokers/{broker}/configs', at({ broker })),
-    write: (body) => api.PATCH('/brokers/{broker}/configs', { ...at({ broker }), body }),
+    write: (body) => change.PATCH('/brokers/{broker}/configs', { ...at({ broker }), body }),
   }),
   cluster: () => ({
     read: () => api.GET('/broker-defaults/configs'),
-    write: (body) => api.PATCH('/broker-defaults/configs', { body }),
+    write: (body) => change.PATCH('/broker-defaults/configs', { body }),
   }),
   group: (group) => ({
     read: () => api.GET('/groups/{group}/configs', at({ group })),
-    write: (body) => api.PATCH('/groups/{group}/configs', { ...at({ group }), body }),
+    write: (body) => change.PATCH('/groups/{group}/configs', { ...at({ group }), body }),
   }),
 };
 
@@ -59,22 +61,20 @@ const SOURCES: Record<string, Text> = {
 };
 const sourceLabel = (source: string) => (SOURCES[source] ? t(SOURCES[source]) : source);
 
-/** "7 days" for 604800000. */
-function readable(name: string, value: string | null): string | undefined {
-  if (value === '9223372036854775807' || (value === '-1' && name.includes('retention'))) return t('unlimited');
-  if (!/^\d{4,}$/.test(value ?? '')) return undefined;
-  if (name.endsWith('.ms')) return formatDuration(Number(value));
-  return name.includes('bytes') ? formatBytes(Number(value)) : undefined;
-}
-
 /** Apache Kafka's descriptions contain HTML tags. */
 const descriptionOf = ({ documentation }: Config) => documentation?.replace(/<\/?[a-z][^>]*>/g, '');
 
-function EditDialog({ config, resource }: { config: Config; resource: Resource }) {
-  const [value, setValue] = useState(config.value ?? '');
-  const input = { label: t('Value'), value, onChange: setValue, hint: readable(config.name, value) };
+/** The value that is set on the resource itself, as a preview shows it. */
+const ownValue = ({ name, value, source, sensitive }: Config, kind: Kind) => ({
+  [name]: source !== kind ? null : sensitive ? '[hidden]' : value,
+});
+
+function EditDialog({ config, kind, resource }: { config: Config; kind: Kind; resource: Resource }) {
+  const [value, setValue] = useState(withUnit(config.name, config.value ?? ''));
+  const input = { label: t('Value'), value, onChange: setValue, hint: unitHint(config.name) };
+  const requests = () => [resource.write({ configs: { [config.name]: withoutUnit(config.name, value) } })];
   return (
-    <FormDialog title={config.name} onSubmit={() => resource.write({ configs: { [config.name]: value } })}>
+    <ChangeDialog title={config.name} requests={requests} seen={ownValue(config, kind)}>
       {config.documentation && <p className="muted">{descriptionOf(config)}</p>}
       {config.type === 'boolean' ? (
         <Select {...input} options={['true', 'false']} />
@@ -91,22 +91,22 @@ function EditDialog({ config, resource }: { config: Config; resource: Resource }
           {sourceLabel(source)}: <code>{`${name}=${value ?? ''}`}</code>
         </small>
       ))}
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
 function AddDialog({ resource }: { resource: Resource }) {
   const [text, setText] = useState('');
   return (
-    <FormDialog title={t('Change settings')} onSubmit={() => resource.write({ configs: parseSettings(text) })}>
+    <ChangeDialog title={t('Change settings')} requests={() => [resource.write({ configs: parseSettings(text) })]}>
       <TextArea
         label={t('Settings')}
-        hint={t('One name=value on each line')}
+        hint={t('One name=value on each line, such as retention.ms=7d')}
         value={text}
         onChange={setText}
         required
       />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
@@ -166,18 +166,19 @@ function ConfigTable({ configs, kind, resource }: { configs: Config[]; kind: Kin
             <>
               {config.source === kind && (
                 <Action right={RIGHTS[kind]} label={t('Reset')} className="link">
-                  <FormDialog
+                  <ChangeDialog
                     title={config.name}
                     submitLabel={t('Reset')}
-                    onSubmit={() => resource.write({ configs: { [config.name]: null } })}
+                    requests={() => [resource.write({ configs: { [config.name]: null } })]}
+                    previewAtOnce
                   >
                     <p>{t('The value is removed, and the default applies again.')}</p>
-                  </FormDialog>
+                  </ChangeDialog>
                 </Action>
               )}
               {!config.readOnly && (
                 <Action right={RIGHTS[kind]} label={t('Edit')} className="link">
-                  <EditDialog config={config} resource={resource} />
+                  <EditDialog config={config} kind={kind} resource={resource} />
                 </Action>
               )}
             </>

@@ -5,7 +5,7 @@ import type { Right } from '../api/types';
 import { useRight } from '../app/rights';
 import { t } from '../i18n';
 import { Icon } from './Icon';
-import { Form, Input } from './Inputs';
+import { Form } from './Inputs';
 import { ErrorNotice } from './States';
 import { toast } from './Toasts';
 
@@ -15,7 +15,8 @@ export const CloseContext = createContext<() => void>(() => undefined);
 type Size = 'normal' | 'wide' | 'drawer';
 
 /** The browser's modal dialog traps the focus, closes on Escape and gives the focus back. */
-export function Dialog({ title, size = 'normal', children }: { title: string; size?: Size; children: ReactNode }) {
+export function Dialog(props: { title: string; size?: Size; isLocked?: boolean; children: ReactNode }) {
+  const { title, size = 'normal', isLocked, children } = props;
   const close = useContext(CloseContext);
   const ref = useRef<HTMLDialogElement>(null);
   const titleId = useId();
@@ -30,11 +31,13 @@ export function Dialog({ title, size = 'normal', children }: { title: string; si
       ref={ref}
       className={size}
       aria-labelledby={titleId}
-      onClose={(event) => event.target === ref.current && close()}
+      onCancel={(event) => isLocked && event.preventDefault()}
+      // A second Escape cannot be prevented.
+      onClose={(event) => event.target === ref.current && (isLocked ? ref.current.showModal() : close())}
     >
       <header className="row spread">
         <h2 id={titleId}>{title}</h2>
-        <button type="button" className="quiet" aria-label={t('Close')} onClick={close}>
+        <button type="button" className="quiet" aria-label={t('Close')} disabled={isLocked} onClick={close}>
           <Icon name="close" />
         </button>
       </header>
@@ -44,45 +47,46 @@ export function Dialog({ title, size = 'normal', children }: { title: string; si
   );
 }
 
-interface FormDialogProps {
+/** What `onSubmit` returns if the user has more to do. */
+export const STAY_OPEN = Symbol();
+
+export interface FormDialogProps {
   title: string;
   submitLabel?: string;
-  /** Makes the change, and may return what to report about it. */
+  /** May return what to report. */
   onSubmit: () => Promise<unknown>;
-  /** For a destructive action: the name that the user has to type. */
-  confirm?: string;
+  /** A change that has been sent cannot be cancelled, so the dialog stays until its result is known. */
+  isChange?: boolean;
+  isDangerous?: boolean;
+  /** The state of the form. An error is shown only as long as the state that has caused it. */
+  form?: string;
   disabled?: boolean;
   size?: Size;
   children?: ReactNode;
 }
 
-export function FormDialog({ title, submitLabel, onSubmit, confirm, disabled, size, children }: FormDialogProps) {
+/** Use ChangeDialog for anything that changes the cluster. */
+export function FormDialog(props: FormDialogProps) {
+  const { title, submitLabel, onSubmit, isChange, isDangerous, form, disabled, size, children } = props;
   const close = useContext(CloseContext);
-  const [typed, setTyped] = useState('');
-  const change = useChange(async () => {
+  const submit = useChange<void, string | undefined>(async () => {
     const result = await onSubmit();
+    if (result === STAY_OPEN) return;
     toast(typeof result === 'string' ? result : t('Done: {action}', { action: title }));
     close();
   });
-  // An input cannot hold line breaks, which the name of a group can.
-  const isConfirmed = confirm === undefined || typed.replace(/\s/g, '') === confirm.replace(/\s/g, '');
+  const isLocked = isChange && submit.isPending;
   return (
-    <Dialog title={title} size={size}>
-      <Form className="stack" onSubmit={() => change.mutate()}>
+    <Dialog title={title} size={size} isLocked={isLocked}>
+      <Form className="stack" onSubmit={() => submit.mutate(form)}>
         {children}
-        {confirm !== undefined && (
-          <Input label={t('Type {name} to confirm', { name: confirm })} value={typed} onChange={setTyped} />
-        )}
-        <ErrorNotice error={change.error} />
+        <ErrorNotice error={submit.variables === form ? submit.error : null} />
         <footer className="row end">
-          <button type="button" onClick={close}>
+          <button type="button" disabled={isLocked} onClick={close}>
             {t('Cancel')}
           </button>
-          <button
-            className={confirm === undefined ? 'primary' : 'primary danger'}
-            disabled={disabled || !isConfirmed || change.isPending}
-          >
-            {change.isPending ? t('Working…') : (submitLabel ?? t('Save'))}
+          <button className={isDangerous ? 'primary danger' : 'primary'} disabled={disabled || submit.isPending}>
+            {submit.isPending ? t('Working…') : (submitLabel ?? t('Save'))}
           </button>
         </footer>
       </Form>
@@ -113,19 +117,6 @@ export function Action(props: {
     </Writable>
   );
 }
-
-/** Applies a change to each name in turn, and then throws one error that lists every failure. */
-export async function forEachName(names: string[], change: (name: string) => Promise<unknown>) {
-  const failures: string[] = [];
-  for (const name of names) await change(name).catch((error: Error) => failures.push(`${name}: ${error.message}`));
-  if (failures.length === 0) return;
-  const summary = t('{failed} of {all} failed:', { failed: failures.length, all: names.length });
-  throw new Error([...(names.length > 1 ? [summary] : []), ...failures].join('\n'));
-}
-
-/** What the user types to confirm an action on these names. */
-export const confirmationFor = (names: string[]) =>
-  names.length === 1 ? names.join() : `${names[0]} +${names.length - 1}`;
 
 export function NameList({ names }: { names: string[] }) {
   return <div className="names">{names.join(', ')}</div>;

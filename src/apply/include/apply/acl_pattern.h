@@ -14,4 +14,7 @@ namespace dohle::apply {
 [[nodiscard]] Result<security::Acl> parse_acl_rule(std::string_view rule, std::string principal,
                                                    security::AclPermission permission);
 
+// Fails for a resource name that would match nothing, such as a list.
+[[nodiscard]] Result<> check_acl_name(const security::Acl& acl);
+
 }  // namespace dohle::apply

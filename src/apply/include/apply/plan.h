@@ -187,6 +187,10 @@ struct Change {
 struct Plan : Diagnostics {
   std::vector<Change> changes;  // by step; they must not be made if there is an error
   Messages kept;                // differences of declared owners that the scope does not allow to remove
+  protocol::ErrorCode error_code = protocol::ErrorCode::kInvalidRequest;  // of the first error
+
+  // Fails with the errors, one on each line.
+  [[nodiscard]] client::Answer<> outcome() const;
 };
 
 [[nodiscard]] Plan make_plan(const DeclaredState& declared, const ObservedState& observed, const PlanOptions& options);

@@ -91,6 +91,7 @@ struct Subject {
 struct GroupReset {
   std::int64_t timestamp = client::kEarliestTimestamp;  // or kLatestTimestamp, or milliseconds since 1970
   std::vector<std::string> topics = {};                 // empty: the input topics that the group has offsets for
+  std::map<TopicPartition, std::int64_t> offsets = {};  // if there are any, they replace the other members
 };
 
 struct SchemaDeletion {

@@ -1,18 +1,21 @@
 import { Link } from 'wouter';
+import { change } from '../../api/changes';
 import { api, at } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { BrokerDetail, BrokerTopic, LogDir } from '../../api/types';
+import { useRight } from '../../app/rights';
 import { Badge } from '../../components/Badge';
 import { Configs } from '../../components/Configs';
-import { Writable } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action, Writable } from '../../components/Dialog';
 import { FilterBar, useFiltered } from '../../components/Filter';
 import { Card, NameLink, Page, Stat, Stats, Tabs } from '../../components/Page';
-import { Gaps, Loaded } from '../../components/States';
+import { Gaps, Loaded, Notice } from '../../components/States';
 import { numberColumn, Table } from '../../components/Table';
 import { Charts, RatesCard } from '../../components/Traffic';
 import { t } from '../../i18n';
-import { formatBytes, formatCount, formatSkew, UNKNOWN } from '../../lib/format';
-import { href } from '../../lib/location';
+import { formatBytes, formatCount, formatSkew, parseIds, UNKNOWN } from '../../lib/format';
+import { goTo, href } from '../../lib/location';
 import { BrokerBadges, DiskUse, usedShare } from './BrokerTable';
 import { shareColumns } from './shareColumns';
 
@@ -81,6 +84,30 @@ function Topics({ topics }: { topics: BrokerTopic[] }) {
   );
 }
 
+const DRAINED = 'balancer.drained.brokers';
+
+/** A drained broker gets no replicas, also after its moves have finished. */
+function Drained({ id }: { id: string }) {
+  const enabled = useRight('configureCluster');
+  const { data } = useApi(['configs', 'cluster', ''], () => api.GET('/broker-defaults/configs'), { enabled });
+  const drained = data?.configs.find(({ name }) => name === DRAINED)?.value;
+  const ids = parseIds(drained ?? '') ?? [];
+  if (!ids.includes(Number(id))) return null;
+  const configs = { [DRAINED]: ids.filter((other) => other !== Number(id)).join() || null };
+  return (
+    <Notice>
+      {t('This broker is marked as drained, and gets no replicas.')}{' '}
+      <Action right="configureCluster" label={t('End the drain')} className="link">
+        <ChangeDialog
+          title={t('End the drain')}
+          requests={() => [change.PATCH('/broker-defaults/configs', { body: { configs } })]}
+          previewAtOnce
+        />
+      </Action>
+    </Notice>
+  );
+}
+
 export function BrokerScreen({ id, tab }: { id: string; tab: string }) {
   const query = useApi(['broker', id], () => api.GET('/brokers/{broker}', at({ broker: id })));
   return (
@@ -89,17 +116,31 @@ export function BrokerScreen({ id, tab }: { id: string; tab: string }) {
       parent={['brokers', t('Brokers')]}
       badges={query.data && <BrokerBadges broker={query.data.broker} />}
       actions={
-        <Writable right="reassign">
-          <Link className="button" href={href(['reassignment', 'plan'], { drain: id })}>
-            {t('Drain')}
-          </Link>
-        </Writable>
+        <>
+          <Writable right="reassign">
+            <Link className="button" href={href(['reassignment', 'plan'], { drain: id })}>
+              {t('Drain')}
+            </Link>
+          </Writable>
+          {query.data?.broker.alive === false && (
+            <Action label={t('Unregister')} className="danger">
+              <ChangeDialog
+                title={t('Unregister broker {id}', { id })}
+                submitLabel={t('Unregister')}
+                requests={() => [change.DELETE('/brokers/{broker}', at({ broker: id }))]}
+                previewAtOnce
+                onDone={() => goTo(href(['brokers']))}
+              />
+            </Action>
+          )}
+        </>
       }
     >
       <Loaded query={query}>
         {(detail) => (
           <>
             <Gaps gaps={detail.gaps.filter(({ broker }) => broker === null || broker === detail.broker.id)} />
+            <Drained id={id} />
             <Tabs
               base={['brokers', id]}
               current={tab}

@@ -1,8 +1,9 @@
 import { useState } from 'react';
+import { change } from '../../api/changes';
 import { api, at, body } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { ConnectorInfo, Settings } from '../../api/types';
-import { FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
 import { Checkbox, Input, Select, TextArea } from '../../components/Inputs';
 import { ErrorNotice } from '../../components/States';
 import { t } from '../../i18n';
@@ -51,27 +52,31 @@ export function ConnectorDialog({ existing }: { existing?: ConnectorInfo }) {
     setJson(text);
     setConfig(parseJsonSettings(text) ?? config);
   };
-  const save = async () => {
-    if (existing && name && name !== existing.name) throw new Error(t('The name of a connector cannot be changed.'));
-    const wanted = { ...config, name: existing?.name ?? name };
+  const wanted = { ...config, name: existing?.name ?? name };
+  const requests = () => {
+    if (!existing) return [change.POST('/connect/connectors', { body: { name, config: wanted } })];
+    if (name && name !== existing.name) throw new Error(t('The name of a connector cannot be changed.'));
+    return [change.PUT('/connect/connectors/{name}/config', { ...at({ name: existing.name }), body: wanted })];
+  };
+  const check = async () => {
     const found = await validate(wanted);
     setErrors(found);
     const messages = Object.entries(found).map(([setting, message]) => `${setting}: ${message}`);
     if (messages.length > 0) throw new Error(messages.join('\n'));
-    if (existing) return api.PUT('/connect/connectors/{name}/config', { ...at({ name: existing.name }), body: wanted });
-    await api.POST('/connect/connectors', { body: { name, config: wanted } });
-    goTo(href(['connect', name]));
   };
   const choices = Object.fromEntries(
     (plugins.data ?? []).map((one) => [one.class, `${shortClassName(one.class)} (${one.class})`]),
   );
 
   return (
-    <FormDialog
+    <ChangeDialog
       title={existing ? t('Edit connector') : t('Create connector')}
       size="wide"
       disabled={!plugin || !isJsonValid}
-      onSubmit={save}
+      requests={requests}
+      seen={existing?.config}
+      check={check}
+      onDone={() => (existing ? undefined : goTo(href(['connect', name])))}
     >
       <ErrorNotice error={plugins.error} />
       {json === undefined ? (
@@ -109,6 +114,6 @@ export function ConnectorDialog({ existing }: { existing?: ConnectorInfo }) {
         value={json !== undefined}
         onChange={(isOn) => setJson(isOn ? JSON.stringify(config, null, 2) : undefined)}
       />
-    </FormDialog>
+    </ChangeDialog>
   );
 }

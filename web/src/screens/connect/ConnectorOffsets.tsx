@@ -1,24 +1,29 @@
 // Offsets may hold 64-bit integers, so they stay JSON text from the response to the request.
 import { useState } from 'react';
+import { change } from '../../api/changes';
 import { api, at } from '../../api/client';
 import { useApi } from '../../api/queries';
 import { Code } from '../../components/Code';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { TextArea } from '../../components/Inputs';
 import { Card } from '../../components/Page';
 import { Loaded } from '../../components/States';
 import { t } from '../../i18n';
-import { prettyJson } from '../../lib/json';
+import { isJson, prettyJson } from '../../lib/json';
 
 const ROUTE = '/connect/connectors/{name}/offsets';
 
 function EditDialog({ name, offsets }: { name: string; offsets: string }) {
   const [text, setText] = useState(() => prettyJson(offsets));
-  const save = () => api.PATCH(ROUTE, { ...at({ name }), body: { offsets: [] }, bodySerializer: () => text });
+  const requests = () => {
+    if (!isJson(text)) throw new Error(t('The offsets are not valid JSON.'));
+    return [change.PATCH(ROUTE, { ...at({ name }), body: text as never, bodySerializer: String })];
+  };
   return (
-    <FormDialog title={t('Edit offsets')} size="wide" confirm={name} onSubmit={save}>
+    <ChangeDialog title={t('Edit offsets')} size="wide" requests={requests} seen={{ offsets }}>
       <TextArea label={t('Offsets')} rows={16} value={text} onChange={setText} required />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
@@ -30,14 +35,12 @@ export function ConnectorOffsets({ name, isStopped }: { name: string; isStopped:
         <EditDialog name={name} offsets={offsets} />
       </Action>
       <Action right="administerServices" label={t('Reset offsets')} className="danger" disabled={!isStopped}>
-        <FormDialog
+        <ChangeDialog
           title={t('Reset offsets')}
           submitLabel={t('Reset')}
-          confirm={name}
-          onSubmit={() => api.DELETE(ROUTE, at({ name }))}
-        >
-          <p>{t('The connector will copy everything again from the beginning.')}</p>
-        </FormDialog>
+          requests={() => [change.DELETE(ROUTE, at({ name }))]}
+          previewAtOnce
+        />
       </Action>
     </>
   );

@@ -1,10 +1,12 @@
 import type { ReactNode } from 'react';
+import { change } from '../../api/changes';
 import { api, at } from '../../api/client';
 import { useApi, useChange } from '../../api/queries';
 import type { ConnectState, ConnectorInfo, ConnectorStatus, Settings } from '../../api/types';
 import { Badge, StateBadge } from '../../components/Badge';
 import { Code } from '../../components/Code';
-import { Action, FormDialog, Writable } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action, Writable } from '../../components/Dialog';
 import { Card, NameLinks, Page, Tabs } from '../../components/Page';
 import { Empty, ErrorNotice, Loaded, Notice } from '../../components/States';
 import { actionsColumn, numberColumn, Table, textColumn } from '../../components/Table';
@@ -124,10 +126,6 @@ function ConnectorActions({
   const { state } = status.connector;
   const restart = () =>
     api.POST('/connect/connectors/{name}/restart', { params: { ...path.params, query: { includeTasks: true } } });
-  const remove = async () => {
-    await api.DELETE('/connect/connectors/{name}', path);
-    goTo(href(['connect']));
-  };
   return (
     <>
       {state === 'PAUSED' || state === 'STOPPED'
@@ -139,9 +137,15 @@ function ConnectorActions({
         <ConnectorDialog existing={info} />
       </Action>
       <Action right="administerServices" label={t('Delete connector')} className="danger">
-        <FormDialog title={t('Delete connector')} submitLabel={t('Delete')} confirm={status.name} onSubmit={remove}>
+        <ChangeDialog
+          title={t('Delete connector')}
+          submitLabel={t('Delete')}
+          requests={() => [change.DELETE('/connect/connectors/{name}', path)]}
+          previewAtOnce
+          onDone={() => goTo(href(['connect']))}
+        >
           <p>{t('Its topics and offsets are kept.')}</p>
-        </FormDialog>
+        </ChangeDialog>
       </Action>
     </>
   );
@@ -152,13 +156,13 @@ export function ConnectorScreen({ name, tab }: { name: string; tab: string }) {
     refetchInterval: 2000,
   });
   const info = useApi(['connector', name], () => api.GET('/connect/connectors/{name}', at({ name })));
-  const change = useChange((request: () => Promise<unknown>) => request());
+  const control = useChange((request: () => Promise<unknown>) => request());
   const command: Command = (label, request, className) => (
     <Writable right="operateServices">
       <button
         className={className}
-        disabled={change.isPending}
-        onClick={() => change.mutate(request, { onSuccess: () => toast(t('Done: {action}', { action: label })) })}
+        disabled={control.isPending}
+        onClick={() => control.mutate(request, { onSuccess: () => toast(t('Done: {action}', { action: label })) })}
       >
         {label}
       </button>
@@ -179,7 +183,7 @@ export function ConnectorScreen({ name, tab }: { name: string; tab: string }) {
       }
       actions={status && <ConnectorActions status={status} info={info.data} command={command} />}
     >
-      <ErrorNotice error={change.error} />
+      <ErrorNotice error={control.error} />
       <Loaded query={query}>
         {(status) => (
           <Tabs

@@ -1,10 +1,12 @@
 import { Link } from 'wouter';
+import { change } from '../../api/changes';
 import { api, at } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { GroupDetail, GroupMember, GroupOffset, TopicPartition } from '../../api/types';
 import { Badge, StateBadge } from '../../components/Badge';
 import { Configs } from '../../components/Configs';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { Card, NameLink, Page, Stat, Stats, Tabs } from '../../components/Page';
 import { Empty, Gaps, Loaded } from '../../components/States';
 import { numberColumn, Table, textColumn } from '../../components/Table';
@@ -132,10 +134,6 @@ function Members({ members, isStreams }: { members: GroupMember[]; isStreams: bo
 }
 
 function GroupActions({ detail: { group, offsets } }: { detail: GroupDetail }) {
-  const remove = async () => {
-    await api.DELETE('/groups/{group}', at({ group: group.id }));
-    goTo(href(['groups']));
-  };
   return (
     <>
       {group.type !== 'share' && (
@@ -147,9 +145,13 @@ function GroupActions({ detail: { group, offsets } }: { detail: GroupDetail }) {
         <DeleteOffsetsDialog group={group.id} offsets={offsets} />
       </Action>
       <Action right="deleteGroups" label={t('Delete group')} className="danger">
-        <FormDialog title={t('Delete group')} submitLabel={t('Delete')} confirm={group.id} onSubmit={remove}>
-          <p>{t('Its committed offsets are deleted too. The group must have no members.')}</p>
-        </FormDialog>
+        <ChangeDialog
+          title={t('Delete group')}
+          submitLabel={t('Delete')}
+          requests={() => [change.DELETE('/groups/{group}', at({ group: group.id }))]}
+          previewAtOnce
+          onDone={() => goTo(href(['groups']))}
+        />
       </Action>
     </>
   );

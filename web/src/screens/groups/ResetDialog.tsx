@@ -1,36 +1,13 @@
 import { useQuery } from '@tanstack/react-query';
+import { change } from '../../api/changes';
 import { api, at, body } from '../../api/client';
-import type { Group, OffsetPreview, OffsetReset, PreviewedOffset } from '../../api/types';
-import { FormDialog } from '../../components/Dialog';
+import type { Group, OffsetReset } from '../../api/types';
+import { ChangeDialog } from '../../components/ChangeDialog';
 import { Input, IntegerInput, Select, TimeInput } from '../../components/Inputs';
-import { Card } from '../../components/Page';
-import { Loaded, Notice } from '../../components/States';
-import { numberColumn, Table } from '../../components/Table';
+import { ErrorNotice } from '../../components/States';
 import { t } from '../../i18n';
-import { big, ID_LIST_PATTERN, parseIds, parseNames } from '../../lib/format';
+import { formatCount, ID_LIST_PATTERN, parseIds, parseNames } from '../../lib/format';
 import { useFields } from '../../lib/useFields';
-
-function Preview({ preview: { offsets, members } }: { preview: OffsetPreview }) {
-  return (
-    <>
-      {members > 0 && <Notice>{t('The group has members. Stop its consumers first.')}</Notice>}
-      <Card title={t('Preview')}>
-        <Table<PreviewedOffset>
-          rows={offsets}
-          rowId={({ topic, partition }) => `${topic} ${partition}`}
-          pageSize={8}
-          columns={[
-            { title: t('Topic'), kind: 'fill', value: ({ topic }) => topic },
-            numberColumn(t('Partition'), ({ partition }) => partition),
-            numberColumn(t('Committed'), ({ committed }) => big(committed)),
-            numberColumn(t('New offset'), ({ offset }) => big(offset)),
-            numberColumn(t('New lag'), ({ lag }) => big(lag)),
-          ]}
-        />
-      </Card>
-    </>
-  );
-}
 
 export function ResetDialog({ group }: { group: Group }) {
   const path = at({ group: group.id });
@@ -56,16 +33,20 @@ export function ResetDialog({ group }: { group: Group }) {
     refetchInterval: false,
     refetchOnWindowFocus: false,
     gcTime: 0,
+    enabled: reset.value === undefined || /^-?\d+$/.test(reset.value),
+    staleTime: 'static',
   });
   const offsets = preview.data?.offsets.map(({ topic, partition, offset }) => ({ topic, partition, offset })) ?? [];
+  const lag = preview.data?.offsets.reduce((total, one) => total + BigInt(one.lag ?? 0), 0n);
   return (
-    <FormDialog
+    <ChangeDialog
       title={t('Reset offsets')}
       submitLabel={t('Reset')}
       size="wide"
-      confirm={group.id}
-      disabled={offsets.length === 0}
-      onSubmit={() => api.PUT('/groups/{group}/offsets', { ...path, body: { offsets } })}
+      requests={() =>
+        offsets.length > 0 ? [change.PUT('/groups/{group}/offsets', { ...path, body: { offsets } })] : []
+      }
+      previewAtOnce
     >
       <div className="row bottom">
         <Select
@@ -93,7 +74,8 @@ export function ResetDialog({ group }: { group: Group }) {
           {...field('partitions')}
         />
       </div>
-      <Loaded query={preview}>{(data) => <Preview preview={data} />}</Loaded>
-    </FormDialog>
+      <ErrorNotice error={preview.error} />
+      {preview.data && <p>{t('Lag in these partitions afterwards: {count}', { count: formatCount(lag) })}</p>}
+    </ChangeDialog>
   );
 }

@@ -22,7 +22,7 @@ const ADVICE: Record<Problem['kind'], Advice> = {
   },
   broker_down: {
     title: 'Brokers down: {count}',
-    nextStep: 'Start the broker again. If it is gone for good, drain it under Reassignment.',
+    nextStep: 'Start the broker again. If it is gone for good, drain it and unregister it on its page.',
     section: 'brokers',
   },
   broker_unresponsive: {

@@ -1,8 +1,10 @@
+import { change } from '../../api/changes';
 import { api } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { BalancerBroker, BalancerCommand, BalancerLoad, BalancerMove, BalancerStatus } from '../../api/types';
 import { Badge, Meter, type Tone } from '../../components/Badge';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { Card, NameLink, Stat, Stats } from '../../components/Page';
 import { Replicas } from '../../components/Replicas';
 import { Empty, Loaded, Notice } from '../../components/States';
@@ -25,9 +27,13 @@ function Command(props: { command: BalancerCommand['command']; label: string; cl
   const { command, label, className, children } = props;
   return (
     <Action right="configureCluster" label={label} className={className}>
-      <FormDialog title={label} submitLabel={label} onSubmit={() => api.POST('/balancer', { body: { command } })}>
+      <ChangeDialog
+        title={label}
+        submitLabel={label}
+        requests={() => [change.POST('/balancer', { body: { command } })]}
+      >
         <p>{children}</p>
-      </FormDialog>
+      </ChangeDialog>
     </Action>
   );
 }

@@ -1,7 +1,8 @@
 import { useState } from 'react';
-import { api } from '../../api/client';
+import { change } from '../../api/changes';
 import type { Broker, PlannedMove } from '../../api/types';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { Checkbox } from '../../components/Inputs';
 import { Card, NameLink, Stat, Stats } from '../../components/Page';
 import { Replicas } from '../../components/Replicas';
@@ -35,22 +36,27 @@ function busiestBytes(moves: PlannedMove[]): number {
 function RunDialog({ moves, drainedBroker }: { moves: PlannedMove[]; drainedBroker?: number }) {
   const [form, field] = useFields({ throttle: '50', additional: false });
   const isBusy = Boolean(useReassignments().data?.partitions.length);
-  const run = async () => {
-    const request = { partitions: placements(moves), throttle: throttleOf(form.throttle), additional: form.additional };
-    await api.POST('/reassignments', { body: { ...request, drainedBroker } });
-    goTo(href(['reassignment']));
-  };
+  const request = { partitions: placements(moves), throttle: throttleOf(form.throttle), additional: form.additional };
   const totals = { count: formatCount(moves.length), bytes: formatBytes(sum(moves, bytesToCopy)) };
   const durationMs = (1000 * busiestBytes(moves)) / Number(throttleOf(form.throttle));
   return (
-    <FormDialog title={t('Run the plan')} submitLabel={t('Run')} onSubmit={run}>
+    <ChangeDialog
+      title={drainedBroker === undefined ? t('Run the plan') : t('Drain broker {id}', { id: drainedBroker })}
+      submitLabel={t('Run')}
+      requests={() =>
+        request.throttle === 'NaN' ? [] : [change.POST('/reassignments', { body: { ...request, drainedBroker } })]
+      }
+      previewAtOnce
+      seen={Object.fromEntries(moves.map((move) => [idOf(move), move.current.join(', ')]))}
+      onDone={() => goTo(href(['reassignment']))}
+    >
       <p>{t('Partitions that change: {count}. Data to copy: {bytes}.', totals)}</p>
       <ThrottleInput {...field('throttle')} />
       {Number.isFinite(durationMs) && (
         <p>{t('At this throttle the copy takes about {time}.', { time: formatDuration(durationMs) })}</p>
       )}
       {isBusy && <Checkbox label={t('Add to the reassignment that is running')} {...field('additional')} />}
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 

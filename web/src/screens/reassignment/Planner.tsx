@@ -12,6 +12,12 @@ import { useQueryParam } from '../../lib/location';
 import { useFields } from '../../lib/useFields';
 import { PlanEditor } from './PlanEditor';
 
+interface Proposal {
+  partitions: PlannedMove[];
+  issues: string[];
+  drainedBroker?: number;
+}
+
 /** A plan that moves nothing yet, to be edited by hand. */
 async function currentPlacement(topics: string[]): Promise<PlannedMove[]> {
   const moves: PlannedMove[] = [];
@@ -37,11 +43,12 @@ function GoalForm({ brokers }: { brokers: Broker[] }) {
   const { goal } = form;
   const candidates = brokers.filter(({ id, alive }) => alive && (goal !== 'drain' || String(id) !== form.broker));
   const targets = candidates.map(({ id }) => id).filter((id) => !excluded.includes(id));
-  const plan = useMutation({
+  const asked = JSON.stringify([form, excluded]);
+  const proposal = useMutation<Proposal, Error, string>({
     async mutationFn() {
       const topics = goal === 'drain' ? undefined : parseNames(form.topics);
       if (goal === 'manual') {
-        return { partitions: await currentPlacement([...new Set(topics)]), issues: [], drainedBroker: undefined };
+        return { partitions: await currentPlacement([...new Set(topics)]), issues: [] };
       }
       const request = {
         goal,
@@ -54,6 +61,8 @@ function GoalForm({ brokers }: { brokers: Broker[] }) {
       return { ...proposed, drainedBroker: goal === 'drain' ? request.broker : undefined };
     },
   });
+  // A plan belongs to the form that it was proposed for.
+  const plan = proposal.variables === asked ? proposal : { data: undefined, error: null };
   const goals = {
     balance: t('Balance the brokers'),
     drain: t('Drain a broker'),
@@ -63,7 +72,7 @@ function GoalForm({ brokers }: { brokers: Broker[] }) {
   const needsTopics = goal === 'manual' || goal === 'replicationFactor';
   return (
     <>
-      <Form className="card padded stack" onSubmit={() => plan.mutate()}>
+      <Form className="card padded stack" onSubmit={() => proposal.mutate(asked)}>
         <div className="row bottom">
           <Select label={t('Goal')} options={goals} {...field('goal')} />
           {goal === 'drain' && (
@@ -82,7 +91,7 @@ function GoalForm({ brokers }: { brokers: Broker[] }) {
               />
             </div>
           )}
-          <button className="primary" disabled={plan.isPending || targets.length === 0}>
+          <button className="primary" disabled={proposal.isPending || targets.length === 0}>
             {t('Propose a plan')}
           </button>
         </div>
@@ -108,7 +117,7 @@ function GoalForm({ brokers }: { brokers: Broker[] }) {
       ))}
       {plan.data?.partitions.length ? (
         <PlanEditor
-          key={plan.submittedAt}
+          key={proposal.submittedAt}
           proposed={plan.data.partitions}
           brokers={brokers}
           drainedBroker={plan.data.drainedBroker}

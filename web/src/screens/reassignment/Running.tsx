@@ -1,10 +1,12 @@
 import { useState } from 'react';
 import { Link } from 'wouter';
+import { change } from '../../api/changes';
 import { api } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { Reassignments, RunningMove } from '../../api/types';
 import { Meter } from '../../components/Badge';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { Card, NameLink, Stat, Stats } from '../../components/Page';
 import { Replicas } from '../../components/Replicas';
 import { Empty, Gaps, Loaded } from '../../components/States';
@@ -19,27 +21,29 @@ export const useReassignments = () =>
   useApi(['reassignments'], () => api.GET('/reassignments'), { refetchInterval: 2000 });
 
 function CancelDialog({ moves }: { moves: RunningMove[] }) {
-  const partitions = moves.map(({ topic, partition }) => ({ topic, partition }));
+  // Moves that start while the dialog is open are not cancelled.
+  const [partitions] = useState(moves.map(({ topic, partition }) => ({ topic, partition })));
   return (
-    <FormDialog
+    <ChangeDialog
       title={t('Cancel reassignment')}
       submitLabel={t('Cancel reassignment')}
-      onSubmit={() => api.POST('/reassignments/cancel', { body: { partitions } })}
+      requests={() => [change.POST('/reassignments/cancel', { body: { partitions } })]}
+      previewAtOnce
     >
-      <p>{t('Partitions that go back to their old replicas: {count}', { count: moves.length })}</p>
-    </FormDialog>
+      <p>{t('Partitions that go back to their old replicas: {count}', { count: partitions.length })}</p>
+    </ChangeDialog>
   );
 }
 
 function ThrottleDialog({ current }: { current: number | null }) {
   const [throttle, setThrottle] = useState(current ? String(Number((current / MIB).toFixed(3))) : '');
   return (
-    <FormDialog
+    <ChangeDialog
       title={t('Change throttle')}
-      onSubmit={() => api.POST('/reassignments', { body: { throttle: throttleOf(throttle) } })}
+      requests={() => [change.POST('/reassignments', { body: { throttle: throttleOf(throttle) } })]}
     >
       <ThrottleInput value={throttle} onChange={setThrottle} required />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 

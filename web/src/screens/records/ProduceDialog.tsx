@@ -1,9 +1,10 @@
 import { useState } from 'react';
-import { api, at, body } from '../../api/client';
+import { change } from '../../api/changes';
+import { api, at } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { KafkaRecord, RecordPosition } from '../../api/types';
 import { useCluster } from '../../app/cluster';
-import { FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
 import { Icon } from '../../components/Icon';
 import { Input, IntegerInput, Select, TextArea } from '../../components/Inputs';
 import { Notice } from '../../components/States';
@@ -86,18 +87,21 @@ function FieldEditor({ label, rows, draft, onChange }: EditorProps & { label: st
 
 function HeadersEditor({ headers, onChange }: { headers: HeaderDraft[]; onChange: (headers: HeaderDraft[]) => void }) {
   return headers.map((header, index) => {
-    const change = (changes: Partial<HeaderDraft>) => onChange(headers.with(index, { ...header, ...changes }));
+    const edit = (changes: Partial<HeaderDraft>) => onChange(headers.with(index, { ...header, ...changes }));
     const { format, text, truncated } = header.value;
     return (
       <div key={index} className="row bottom">
-        <Input label={t('Header key')} value={header.key} onChange={(key) => change({ key })} />
+        <Input label={t('Header key')} value={header.key} onChange={(key) => edit({ key })} />
         <div className="grow">
-          <Input
+          <TextArea
+            rows={Math.min(text.split('\n').length, 4)}
             label={format === 'hex' ? `${t('Header value')} (hex)` : t('Header value')}
             placeholder={format === 'null' ? 'null' : undefined}
             disabled={truncated}
             value={text}
-            onChange={(text) => change({ value: { format: format === 'hex' ? 'hex' : 'text', text } })}
+            onChange={(typed) =>
+              edit({ value: { format: format === 'hex' ? 'hex' : 'text', text: withLineEndsOf(text, typed) } })
+            }
           />
         </div>
         <button
@@ -126,8 +130,7 @@ function SchemaWarning({ schema, draft }: { schema: ReturnType<typeof useTopicSc
 }
 
 /** With a `source`, it edits and resends that record. */
-export function ProduceDialog(props: { topic: string; source?: KafkaRecord; onProduced?: () => void }) {
-  const { topic, source, onProduced } = props;
+export function ProduceDialog({ topic, source }: { topic: string; source?: KafkaRecord }) {
   const [initial] = useState(() => recordDraft(topic, source));
   const [draft, setDraft] = useState(initial);
   const [chosenPartition, setPartition] = useState('');
@@ -144,7 +147,7 @@ export function ProduceDialog(props: { topic: string; source?: KafkaRecord; onPr
     if (source) {
       const path = at({ topic, partition: source.partition, offset: source.offset });
       const edits = { partition, ...editsOf(initial, draft) };
-      return api.POST('/topics/{topic}/records/{partition}/{offset}/resend', { ...path, body: edits });
+      return change.POST('/topics/{topic}/records/{partition}/{offset}/resend', { ...path, body: edits });
     }
     const record = {
       partition,
@@ -152,20 +155,16 @@ export function ProduceDialog(props: { topic: string; source?: KafkaRecord; onPr
       value: fieldOf(value),
       headers: headers.map((header) => ({ key: header.key, value: fieldOf(header.value) })),
     };
-    return api.POST('/topics/{topic}/records', { ...at({ topic }), body: record });
-  };
-  const send = async () => {
-    const position = await body(request(parseIds(chosenPartition)?.[0]));
-    onProduced?.();
-    return describePosition(position);
+    return change.POST('/topics/{topic}/records', { ...at({ topic }), body: record });
   };
   return (
-    <FormDialog
+    <ChangeDialog
       title={t('Produce to {topic}', { topic })}
       submitLabel={t('Send')}
       size="wide"
       disabled={keySchema.isPending || valueSchema.isPending}
-      onSubmit={send}
+      requests={() => [request(parseIds(chosenPartition)?.[0])]}
+      onDone={describePosition}
     >
       {source && <p className="muted">{t('What you do not edit is sent unchanged.')}</p>}
       <FieldEditor label={t('Key')} rows={1} draft={key} onChange={(key) => setDraft({ ...draft, key })} />
@@ -192,6 +191,6 @@ export function ProduceDialog(props: { topic: string; source?: KafkaRecord; onPr
           {t('Add header')}
         </button>
       </div>
-    </FormDialog>
+    </ChangeDialog>
   );
 }

@@ -1,9 +1,11 @@
 import { useMutation } from '@tanstack/react-query';
 import { Link } from 'wouter';
-import { api, at, body } from '../../api/client';
+import { change } from '../../api/changes';
+import { at } from '../../api/client';
 import type { Field, KafkaRecord } from '../../api/types';
 import { Badge } from '../../components/Badge';
-import { Action, Dialog, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action, Dialog } from '../../components/Dialog';
 import { Input, IntegerInput } from '../../components/Inputs';
 import { Card, Stat, Stats } from '../../components/Page';
 import { ErrorNotice, Notice } from '../../components/States';
@@ -69,15 +71,13 @@ function Headers({ record: { headers, headerCount } }: { record: KafkaRecord }) 
 
 function ResendDialog({ topic, record: { partition, offset } }: RecordProps) {
   const [form, field] = useFields({ topic, partition: '' });
-  const resend = async () => {
-    const target = { topic: form.topic.trim(), partition: parseIds(form.partition)?.[0] };
-    const source = at({ topic, partition, offset });
-    return describePosition(
-      await body(api.POST('/topics/{topic}/records/{partition}/{offset}/resend', { ...source, body: target })),
-    );
-  };
+  const target = { topic: form.topic.trim(), partition: parseIds(form.partition)?.[0] };
+  const resend = change.POST('/topics/{topic}/records/{partition}/{offset}/resend', {
+    ...at({ topic, partition, offset }),
+    body: target,
+  });
   return (
-    <FormDialog title={t('Resend')} submitLabel={t('Send')} onSubmit={resend}>
+    <ChangeDialog title={t('Resend')} submitLabel={t('Send')} requests={() => [resend]} onDone={describePosition}>
       <p>{t('The key, value and headers are sent again, byte for byte.')}</p>
       <div className="fields">
         <Input label={t('Topic')} {...field('topic')} required />
@@ -87,7 +87,7 @@ function ResendDialog({ topic, record: { partition, offset } }: RecordProps) {
           {...field('partition')}
         />
       </div>
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 

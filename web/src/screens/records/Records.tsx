@@ -153,7 +153,7 @@ function NoRecords({ state, request }: { state: SearchState; request: RecordSear
   return <Empty title={t('No records')}>{t('Change the search or where it starts, or produce a record.')}</Empty>;
 }
 
-function Results({ topic, params, onProduced }: { topic: string; params: SearchParams; onProduced: () => void }) {
+function Results({ topic, params }: { topic: string; params: SearchParams }) {
   const [request] = useState(() => toRequest(params));
   const { state, stop, resume } = useRecordSearch(topic, request);
   const records = useMemo(() => displayOrder(state.records, request), [state.records, request]);
@@ -171,7 +171,7 @@ function Results({ topic, params, onProduced }: { topic: string; params: SearchP
             {canResume && isTail && <button onClick={resume}>{t('Resume')}</button>}
             {!isTail && <button onClick={() => setOpened('export')}>{t('Export')}</button>}
             <Action right="produce" label={t('Produce')}>
-              <ProduceDialog topic={topic} onProduced={isTail ? undefined : onProduced} />
+              <ProduceDialog topic={topic} />
             </Action>
           </span>
         </div>
@@ -206,7 +206,7 @@ export function Records({ topic }: { topic: string }) {
   return (
     <>
       <SearchForm params={params} onSearch={search} />
-      <Results key={`${runs} ${paramsKey}`} topic={topic} params={params} onProduced={runAgain} />
+      <Results key={`${runs} ${paramsKey}`} topic={topic} params={params} />
     </>
   );
 }

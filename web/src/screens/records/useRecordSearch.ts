@@ -1,4 +1,5 @@
 import { useCallback, useEffect, useRef, useState } from 'react';
+import { appliedChanges } from '../../api/changes';
 import type { KafkaRecord, RecordPage, RecordSearch } from '../../api/types';
 import { compareRecords, searchStep } from './search';
 
@@ -106,10 +107,14 @@ export function useRecordSearch(topic: string, request: RecordSearch) {
     [topic, request],
   );
 
+  // The search starts again after records have been sent or deleted. A tail finds new ones by itself.
+  const changes = appliedChanges.useValue();
+  const restarts = request.from === 'tail' ? 0 : changes;
   useEffect(() => {
+    setState(START);
     void run();
     return () => running.current?.abort();
-  }, [run]);
+  }, [run, restarts]);
 
   const stop = () => {
     running.current?.abort();

@@ -1,27 +1,36 @@
 import { useMutation } from '@tanstack/react-query';
+import { change } from '../../api/changes';
 import { api, at, body } from '../../api/client';
 import type { NewSchema, SchemaReference, SchemaVersion } from '../../api/types';
-import { FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
 import { Input, Select, TextArea } from '../../components/Inputs';
 import { ErrorNotice, Notice } from '../../components/States';
 import { t } from '../../i18n';
-import { prettyJson } from '../../lib/json';
+import { isJson, prettyJson } from '../../lib/json';
 import { goTo, href } from '../../lib/location';
 import { useFields } from '../../lib/useFields';
 
+function parseReferences(text: string): SchemaReference[] {
+  const references: unknown = isJson(text) && JSON.parse(text);
+  const isValid = (one: Partial<SchemaReference> | null) => one?.name && one.subject && Number.isInteger(one.version);
+  if (Array.isArray(references) && references.every(isValid)) return references as SchemaReference[];
+  throw new Error(t('References must be a JSON array of objects with a name, a subject and a version.'));
+}
+
 /** Registers a new subject, or a new version that starts as a copy of `base`. */
-export function RegisterDialog({ base }: { base?: SchemaVersion }) {
+export function RegisterDialog({ base, isLatest }: { base?: SchemaVersion; isLatest?: boolean }) {
   const [form, field] = useFields({
     subject: base?.subject ?? '',
     schemaType: base?.schemaType ?? 'AVRO',
     schema: prettyJson(base?.schema ?? ''),
     references: base?.references?.length ? JSON.stringify(base.references) : '',
   });
-  const path = at({ subject: form.subject });
+  const subject = base?.subject ?? form.subject.trim();
+  const path = at({ subject });
   const schemaOf = ({ schema, schemaType, references }: typeof form): NewSchema => ({
     schema,
     schemaType,
-    references: JSON.parse(references.trim() || '[]') as SchemaReference[],
+    references: parseReferences(references.trim() || '[]'),
   });
   const check = useMutation({
     mutationFn: async (checked: typeof form) =>
@@ -32,14 +41,21 @@ export function RegisterDialog({ base }: { base?: SchemaVersion }) {
         }),
       ),
   });
-  const register = async () => {
-    const { id } = await body(api.POST('/registry/subjects/{subject}/versions', { ...path, body: schemaOf(form) }));
-    goTo(href(['schemas', form.subject]));
+  const requests = () => [change.POST('/registry/subjects/{subject}/versions', { ...path, body: schemaOf(form) })];
+  const onDone = ({ id }: { id: number }) => {
+    goTo(href(['schemas', subject]));
     return t('Registered with id {id}', { id });
   };
   const result = check.variables === form ? check.data : undefined;
   return (
-    <FormDialog title={t('Register schema')} submitLabel={t('Register')} size="wide" onSubmit={register}>
+    <ChangeDialog
+      title={t('Register schema')}
+      submitLabel={t('Register')}
+      size="wide"
+      requests={requests}
+      onDone={onDone}
+      seen={base && !isLatest ? undefined : { schema: base?.schema }}
+    >
       <div className="fields">
         <Input label={t('Subject')} placeholder="orders-value" {...field('subject')} disabled={!!base} required />
         <Select label={t('Type')} options={['AVRO', 'JSON', 'PROTOBUF']} {...field('schemaType')} />
@@ -68,6 +84,6 @@ export function RegisterDialog({ base }: { base?: SchemaVersion }) {
           <div className="lines">{result.messages?.join('\n')}</div>
         </Notice>
       )}
-    </FormDialog>
+    </ChangeDialog>
   );
 }

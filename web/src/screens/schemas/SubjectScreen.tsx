@@ -1,14 +1,17 @@
+import { keepPreviousData } from '@tanstack/react-query';
 import { diffLines } from 'diff';
 import { useState } from 'react';
+import { change } from '../../api/changes';
 import { api, at } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { SchemaVersion } from '../../api/types';
 import { Badge } from '../../components/Badge';
 import { Code } from '../../components/Code';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { Select } from '../../components/Inputs';
 import { Card, NameLinks, Page } from '../../components/Page';
-import { Loaded } from '../../components/States';
+import { ErrorNotice, Loaded } from '../../components/States';
 import { t } from '../../i18n';
 import { prettyJson } from '../../lib/json';
 import { goTo, href, useQueryParam } from '../../lib/location';
@@ -20,6 +23,8 @@ const VERSION_ROUTE = '/registry/subjects/{subject}/versions/{version}';
 const useVersion = (subject: string, version: number) =>
   useApi(['schema', subject, version], () => api.GET(VERSION_ROUTE, at({ subject, version })), {
     refetchInterval: false,
+    // An open dialog stays when another client registers a version.
+    placeholderData: keepPreviousData,
   });
 
 /** In a long schema the first change may be far below the top. */
@@ -49,12 +54,24 @@ function Difference({ from, to }: { from: number; to: SchemaVersion }) {
   );
 }
 
+function DeleteVersionDialog({ schema, isOnly }: { schema: SchemaVersion; isOnly: boolean }) {
+  // The page moves on when another client registers a version.
+  const [{ subject, version }] = useState(schema);
+  return (
+    <ChangeDialog
+      title={t('Delete version')}
+      submitLabel={t('Delete')}
+      requests={() => [change.DELETE(VERSION_ROUTE, at({ subject, version }))]}
+      previewAtOnce
+      onDone={() => goTo(href(isOnly ? ['schemas'] : ['schemas', subject]))}
+    >
+      <p>{t('Existing records can still be decoded.')}</p>
+    </ChangeDialog>
+  );
+}
+
 function Version({ subject, version, versions }: { subject: string; version: number; versions: number[] }) {
   const [compared, setCompared] = useQueryParam('compare');
-  const remove = async () => {
-    await api.DELETE(VERSION_ROUTE, at({ subject, version }));
-    goTo(href(versions.length > 1 ? ['schemas', subject] : ['schemas']));
-  };
   return (
     <Loaded query={useVersion(subject, version)}>
       {(schema) => (
@@ -77,12 +94,10 @@ function Version({ subject, version, versions }: { subject: string; version: num
               <Badge>{schema.schemaType ?? 'AVRO'}</Badge>
               <Badge>{t('Schema id {id}', { id: schema.id })}</Badge>
               <Action right="operateServices" label={t('New version')} className="primary">
-                <RegisterDialog base={schema} />
+                <RegisterDialog base={schema} isLatest={schema.version === Math.max(...versions)} />
               </Action>
               <Action right="administerServices" label={t('Delete version')} className="danger">
-                <FormDialog title={t('Delete version')} submitLabel={t('Delete')} confirm={subject} onSubmit={remove}>
-                  <p>{t('Existing records can still be decoded.')}</p>
-                </FormDialog>
+                <DeleteVersionDialog schema={schema} isOnly={versions.length === 1} />
               </Action>
             </span>
           </div>
@@ -95,32 +110,35 @@ function Version({ subject, version, versions }: { subject: string; version: num
 
 function CompatibilityDialog({ subject, current }: { subject: string; current: string }) {
   const [compatibility, setCompatibility] = useState(current);
-  const save = () => api.PUT('/registry/config/{subject}', { ...at({ subject }), body: { compatibility } });
+  const save = change.PUT('/registry/config/{subject}', { ...at({ subject }), body: { compatibility } });
   return (
-    <FormDialog title={t('Change compatibility')} onSubmit={save}>
+    <ChangeDialog title={t('Change compatibility')} requests={() => [save]} seen={{ compatibility: current }}>
       <Select label={t('Compatibility level')} options={LEVELS} value={compatibility} onChange={setCompatibility} />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
 export function SubjectScreen({ subject, version }: { subject: string; version: string }) {
   const query = useApi(['versions', subject], () => api.GET('/registry/subjects/{subject}/versions', at({ subject })));
-  const level = useApi(['compatibility', subject], () =>
+  const config = useApi(['compatibility', subject], () =>
     api.GET('/registry/config/{subject}', { params: { path: { subject }, query: { defaultToGlobal: true } } }),
-  ).data?.compatibilityLevel;
-  const remove = async () => {
-    await api.DELETE('/registry/subjects/{subject}', at({ subject }));
-    goTo(href(['schemas']));
-  };
+  );
+  const level = config.data?.compatibilityLevel;
   const actions = (
     <>
-      <Action right="administerServices" label={t('Change compatibility')}>
-        <CompatibilityDialog subject={subject} current={level ?? 'BACKWARD'} />
+      <Action right="administerServices" label={t('Change compatibility')} disabled={!level}>
+        {level && <CompatibilityDialog subject={subject} current={level} />}
       </Action>
       <Action right="administerServices" label={t('Delete subject')} className="danger">
-        <FormDialog title={t('Delete subject')} submitLabel={t('Delete')} confirm={subject} onSubmit={remove}>
+        <ChangeDialog
+          title={t('Delete subject')}
+          submitLabel={t('Delete')}
+          requests={() => [change.DELETE('/registry/subjects/{subject}', at({ subject }))]}
+          previewAtOnce
+          onDone={() => goTo(href(['schemas']))}
+        >
           <p>{t('Existing records can still be decoded.')}</p>
-        </FormDialog>
+        </ChangeDialog>
       </Action>
     </>
   );
@@ -131,6 +149,7 @@ export function SubjectScreen({ subject, version }: { subject: string; version: 
       badges={level && <Badge>{level}</Badge>}
       actions={query.data && actions}
     >
+      {!query.error && <ErrorNotice error={config.error} />}
       <Loaded query={query}>
         {(versions) => (
           <Version subject={subject} version={Number(version) || Math.max(...versions)} versions={versions} />

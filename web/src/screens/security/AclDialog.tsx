@@ -1,7 +1,7 @@
-import { api } from '../../api/client';
+import { change } from '../../api/changes';
 import type { Acl } from '../../api/types';
 import { Code } from '../../components/Code';
-import { FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
 import { Input, Select } from '../../components/Inputs';
 import { t } from '../../i18n';
 import { parseNames } from '../../lib/format';
@@ -41,30 +41,37 @@ function aclsOf({
   operation,
   permission,
 }: typeof BLANK): Acl[] {
-  const acl = (resourceType: string, resourceName: string, operation: string, pattern = patternType): Acl => ({
-    principal: principal.trim(),
-    host: host.trim(),
-    permission: role === 'custom' ? permission : 'ALLOW',
-    resourceType,
-    resourceName,
-    patternType: pattern,
-    operation,
-  });
+  const acl = (resourceType: string, typed: string, operation: string, pattern = patternType): Acl => {
+    const name = typed.trim();
+    const isPrefix = name.length > 1 && name.endsWith('*');
+    return {
+      principal: principal.trim().replace(/^user\s*:\s*/i, 'User:'),
+      host: host.trim(),
+      permission: role === 'custom' ? permission : 'ALLOW',
+      resourceType,
+      resourceName: isPrefix ? name.slice(0, -1) : name,
+      patternType: isPrefix ? 'PREFIXED' : name === '*' ? 'LITERAL' : pattern,
+      operation,
+    };
+  };
+  const topics = (list: string, operation: string) =>
+    (parseNames(list) ?? ['']).map((topic) => acl('TOPIC', topic, operation));
   switch (role) {
     case 'consumer':
-      return [acl('TOPIC', name, 'READ'), acl('GROUP', id, 'READ')];
+      return [...topics(name, 'READ'), acl('GROUP', id, 'READ')];
     case 'producer':
-      return [acl('TOPIC', name, 'WRITE'), ...(id ? [acl('TRANSACTIONAL_ID', id, 'WRITE')] : [])];
+      return [...topics(name, 'WRITE'), ...(id ? [acl('TRANSACTIONAL_ID', id, 'WRITE')] : [])];
     case 'streams':
       // Internal topics and transactional ids begin with the application id and a hyphen.
       return [
-        ...(parseNames(name) ?? []).map((topic) => acl('TOPIC', topic, 'READ')),
-        ...(parseNames(outputs) ?? []).map((topic) => acl('TOPIC', topic, 'WRITE')),
-        acl('TOPIC', `${id}-`, 'ALL', 'PREFIXED'),
+        ...topics(name, 'READ'),
+        ...(outputs.trim() ? topics(outputs, 'WRITE') : []),
+        acl('TOPIC', `${id.trim()}-`, 'ALL', 'PREFIXED'),
         acl('GROUP', id, 'ALL', 'LITERAL'),
-        acl('TRANSACTIONAL_ID', `${id}-`, 'WRITE', 'PREFIXED'),
+        acl('TRANSACTIONAL_ID', `${id.trim()}-`, 'WRITE', 'PREFIXED'),
       ];
     case 'custom':
+      if (resourceType === 'TOPIC') return topics(name, operation);
       return [
         resourceType === 'CLUSTER'
           ? acl('CLUSTER', 'kafka-cluster', operation, 'LITERAL')
@@ -85,11 +92,11 @@ export function AclDialog() {
   };
   const idLabels = { consumer: t('Group'), producer: 'transactional.id', streams: 'application.id' };
   return (
-    <FormDialog
+    <ChangeDialog
       title={t('Create ACLs')}
       submitLabel={t('Create')}
       size="wide"
-      onSubmit={() => api.POST('/acls', { body: { acls } })}
+      requests={() => [change.POST('/acls', { body: { acls } })]}
     >
       <div className="fields">
         <Select label={t('Role')} options={roles} {...field('role')} />
@@ -116,6 +123,6 @@ export function AclDialog() {
         </div>
       )}
       <Code text={acls.map(describeAcl).join('\n')} />
-    </FormDialog>
+    </ChangeDialog>
   );
 }

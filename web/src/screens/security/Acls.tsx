@@ -1,8 +1,10 @@
+import { change } from '../../api/changes';
 import { api } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { Acl } from '../../api/types';
 import { Badge } from '../../components/Badge';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { FilterBar, NoMatch, useFiltered } from '../../components/Filter';
 import { Card } from '../../components/Page';
 import { Empty, Loaded } from '../../components/States';
@@ -11,12 +13,8 @@ import { t } from '../../i18n';
 import { AclDialog, describeAcl } from './AclDialog';
 
 function DeleteDialog({ acl }: { acl: Acl }) {
-  const remove = () => api.POST('/acls/delete', { body: { acls: [acl] } });
-  return (
-    <FormDialog title={t('Delete ACL')} submitLabel={t('Delete')} confirm={acl.principal} onSubmit={remove}>
-      <code>{describeAcl(acl)}</code>
-    </FormDialog>
-  );
+  const requests = () => [change.POST('/acls/delete', { body: { acls: [acl] } })];
+  return <ChangeDialog title={t('Delete ACL')} submitLabel={t('Delete')} requests={requests} previewAtOnce />;
 }
 
 function AclTable({ acls }: { acls: Acl[] }) {

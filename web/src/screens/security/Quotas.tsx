@@ -1,14 +1,16 @@
 import { useState } from 'react';
+import { change } from '../../api/changes';
 import { api } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { Quota } from '../../api/types';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { Input, Select } from '../../components/Inputs';
 import { Card } from '../../components/Page';
 import { Empty, Loaded } from '../../components/States';
 import { actionsColumn, Table, textColumn } from '../../components/Table';
 import { t } from '../../i18n';
-import { formatByteRate } from '../../lib/format';
+import { readable, unitHint, withoutUnit, withUnit } from '../../lib/units';
 
 const CLIENT_QUOTAS = ['producer_byte_rate', 'consumer_byte_rate', 'request_percentage', 'controller_mutation_rate'];
 const IP_QUOTAS = ['connection_creation_rate'];
@@ -18,25 +20,28 @@ const describeEntity = ({ entity }: Quota) =>
   Object.entries(entity)
     .map(([type, name]) => `${type}=${name ?? '<default>'}`)
     .join(', ');
-const readable = (key: string, value?: string | null) =>
-  value && key.endsWith('byte_rate') ? formatByteRate(Number(value)) : undefined;
 const mapKeys = (keys: string[], value: (key: string) => string | null) =>
   Object.fromEntries(keys.map((key) => [key, value(key)]));
 
 function QuotaDialog({ existing }: { existing?: Quota }) {
   const [kind, setKind] = useState('user');
   const [names, setNames] = useState<Quota['entity']>({});
-  const [values, setValues] = useState(existing?.values ?? {});
-  const entity = existing?.entity ?? mapKeys(kind.split(' + '), (type) => names[type] || null);
+  const [initial] = useState(() =>
+    mapKeys(Object.keys(existing?.values ?? {}), (key) => withUnit(key, existing?.values[key] ?? '')),
+  );
+  const [values, setValues] = useState(initial);
+  const entity = existing?.entity ?? mapKeys(kind.split(' + '), (type) => names[type]?.trim() || null);
   const keys = 'ip' in entity ? IP_QUOTAS : CLIENT_QUOTAS;
-  // A new entry must not remove quotas that the entity already has.
-  const changed = keys.filter((key) => values[key] || existing?.values[key]);
-  const save = () => api.PUT('/quotas', { body: { entity, values: mapKeys(changed, (key) => values[key] || null) } });
+  // Only what was edited, so that the entity's other quotas stay as they are.
+  const changed = keys.filter((key) => (values[key] ?? '') !== (initial[key] ?? ''));
+  const valueOf = (key: string) => (values[key]?.trim() ? withoutUnit(key, values[key].trim()) : null);
+  const requests = () => [change.PUT('/quotas', { body: { entity, values: mapKeys(changed, valueOf) } })];
   return (
-    <FormDialog
+    <ChangeDialog
       title={existing ? describeEntity(existing) : t('Set quota')}
       disabled={changed.length === 0}
-      onSubmit={save}
+      requests={requests}
+      seen={existing?.values ?? {}}
     >
       {!existing && (
         <div className="fields">
@@ -57,27 +62,26 @@ function QuotaDialog({ existing }: { existing?: Quota }) {
           key={key}
           label={key}
           placeholder={t('unlimited')}
-          inputMode="decimal"
-          hint={readable(key, values[key])}
+          hint={unitHint(key)}
           value={values[key] ?? ''}
-          onChange={(value) => setValues({ ...values, [key]: value.trim() })}
+          onChange={(value) => setValues({ ...values, [key]: value })}
         />
       ))}
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
 function QuotaActions({ quota }: { quota: Quota }) {
-  const remove = () =>
-    api.PUT('/quotas', { body: { entity: quota.entity, values: mapKeys(Object.keys(quota.values), () => null) } });
-  const name = Object.values(quota.entity).find(Boolean) ?? '<default>';
+  const remove = change.PUT('/quotas', {
+    body: { entity: quota.entity, values: mapKeys(Object.keys(quota.values), () => null) },
+  });
   return (
     <>
       <Action right="configureCluster" label={t('Edit')} className="link">
         <QuotaDialog existing={quota} />
       </Action>
       <Action right="configureCluster" label={t('Delete')} className="link danger">
-        <FormDialog title={describeEntity(quota)} submitLabel={t('Delete')} confirm={name} onSubmit={remove} />
+        <ChangeDialog title={describeEntity(quota)} submitLabel={t('Delete')} requests={() => [remove]} previewAtOnce />
       </Action>
     </>
   );

@@ -1,7 +1,9 @@
+import { change } from '../../api/changes';
 import { api, at } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { ScramUser } from '../../api/types';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { FilterBar, NoMatch, useFiltered } from '../../components/Filter';
 import { Input, Select } from '../../components/Inputs';
 import { Card } from '../../components/Page';
@@ -20,13 +22,12 @@ function PasswordDialog({ existing }: { existing?: ScramUser }) {
     password: '',
     ...existing,
   });
-  const save = () =>
-    api.PUT(ROUTE, {
-      ...at({ user, mechanism }),
-      body: { password, iterations: existing?.iterations, create: !existing },
-    });
+  const save = change.PUT(ROUTE, {
+    ...at({ user: existing ? user : user.trim(), mechanism }),
+    body: { password, iterations: existing?.iterations, create: !existing },
+  });
   return (
-    <FormDialog title={existing ? t('Change password') : t('Create user')} onSubmit={save}>
+    <ChangeDialog title={existing ? t('Change password') : t('Create user')} requests={() => [save]}>
       <div className="fields">
         <Input label={t('User')} {...field('user')} disabled={!!existing} required />
         <Select
@@ -36,7 +37,7 @@ function PasswordDialog({ existing }: { existing?: ScramUser }) {
         />
       </div>
       <Input label={t('Password')} type="password" autoComplete="new-password" {...field('password')} required />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
@@ -48,14 +49,14 @@ function UserActions({ credential }: { credential: ScramUser }) {
         <PasswordDialog existing={credential} />
       </Action>
       <Action label={t('Delete')} className="link danger">
-        <FormDialog
+        <ChangeDialog
           title={t('Delete user')}
           submitLabel={t('Delete')}
-          confirm={user}
-          onSubmit={() => api.DELETE(ROUTE, at({ user, mechanism }))}
+          requests={() => [change.DELETE(ROUTE, at({ user, mechanism }))]}
+          previewAtOnce
         >
           <p>{t('The user can no longer log in with {mechanism}. Its ACLs are kept.', { mechanism })}</p>
-        </FormDialog>
+        </ChangeDialog>
       </Action>
     </>
   );

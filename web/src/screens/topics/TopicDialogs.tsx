@@ -1,7 +1,9 @@
 import { useState } from 'react';
 import { Link } from 'wouter';
-import { api, at } from '../../api/client';
-import { Action, confirmationFor, forEachName, FormDialog, NameList, Writable } from '../../components/Dialog';
+import { change } from '../../api/changes';
+import { at } from '../../api/client';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action, NameList, Writable } from '../../components/Dialog';
 import { Checkbox, Input, IntegerInput, Select, TextArea } from '../../components/Inputs';
 import { Notice } from '../../components/States';
 import { t } from '../../i18n';
@@ -18,22 +20,26 @@ const optionalNumber = (text: string) => (text === '' ? undefined : Number(text)
 
 export function CreateTopicDialog() {
   const [form, field] = useFields({ name: '', partitions: '', factor: '', cleanup: '', retention: '', settings: '' });
-  const create = async () => {
-    const name = form.name.trim();
+  const name = form.name.trim();
+  const requests = () => {
     const configs = {
       ...(form.cleanup && { 'cleanup.policy': form.cleanup }),
       ...(form.retention && { 'retention.ms': form.retention }),
       ...parseSettings(form.settings),
     };
     const sizes = { partitions: optionalNumber(form.partitions), replicationFactor: optionalNumber(form.factor) };
-    await api.POST('/topics', { body: { name, ...sizes, configs } });
-    goTo(href(['topics', name]));
+    return [change.POST('/topics', { body: { name, ...sizes, configs } })];
   };
   const retentions = Object.fromEntries(
     [1, 7, 30, 365].map((days) => [`${days * DAY_MS}`, formatDuration(days * DAY_MS)]),
   );
   return (
-    <FormDialog title={t('Create topic')} submitLabel={t('Create')} onSubmit={create}>
+    <ChangeDialog
+      title={t('Create topic')}
+      submitLabel={t('Create')}
+      requests={requests}
+      onDone={() => goTo(href(['topics', name]))}
+    >
       <Input label={t('Name')} {...field('name')} required />
       <div className="fields">
         <IntegerInput label={t('Partitions')} placeholder={t('Cluster default')} {...field('partitions')} />
@@ -56,8 +62,13 @@ export function CreateTopicDialog() {
           {...field('retention')}
         />
       </div>
-      <TextArea label={t('Other settings')} hint={t('One name=value on each line')} rows={3} {...field('settings')} />
-    </FormDialog>
+      <TextArea
+        label={t('Other settings')}
+        hint={t('One name=value on each line, such as retention.ms=7d')}
+        rows={3}
+        {...field('settings')}
+      />
+    </ChangeDialog>
   );
 }
 
@@ -67,34 +78,34 @@ interface Topics {
 
 function SettingsDialog({ names }: Topics) {
   const [text, setText] = useState('');
-  const save = () => {
+  const requests = () => {
     const body = { configs: parseSettings(text) };
-    return forEachName(names, (topic) => api.PATCH('/topics/{topic}/configs', { ...at({ topic }), body }));
+    return names.map((topic) => change.PATCH('/topics/{topic}/configs', { ...at({ topic }), body }));
   };
   return (
-    <FormDialog title={t('Change settings')} onSubmit={save}>
+    <ChangeDialog title={t('Change settings')} requests={requests}>
       <NameList names={names} />
       <TextArea
         label={t('Settings')}
-        hint={t('One name=value on each line')}
+        hint={t('One name=value on each line, such as retention.ms=7d')}
         value={text}
         onChange={setText}
         required
       />
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
 function AddPartitionsDialog({ names }: Topics) {
   const [count, setCount] = useState('');
   const add = (topic: string) =>
-    api.POST('/topics/{topic}/partitions', { ...at({ topic }), body: { count: Number(count) } });
+    change.POST('/topics/{topic}/partitions', { ...at({ topic }), body: { count: Number(count) } });
   return (
-    <FormDialog title={t('Add partitions')} onSubmit={() => forEachName(names, add)}>
+    <ChangeDialog title={t('Add partitions')} requests={() => names.map(add)}>
       <NameList names={names} />
       <IntegerInput label={t('New total of partitions')} value={count} onChange={setCount} required />
-      <Notice>{t('Partitions cannot be removed again, and new records of a key may go to another partition.')}</Notice>
-    </FormDialog>
+      <p>{t('Partitions cannot be removed again.')}</p>
+    </ChangeDialog>
   );
 }
 
@@ -123,14 +134,13 @@ function DeleteRecordsDialog({ names }: Topics) {
     partitions: form.allPartitions ? ('all' as const) : (parseIds(form.partitions) ?? []),
     before: form.allRecords ? 'end' : form.before,
   };
-  const remove = (topic: string) => api.POST('/topics/{topic}/delete-records', { ...at({ topic }), body });
+  const remove = (topic: string) => change.POST('/topics/{topic}/delete-records', { ...at({ topic }), body });
   return (
-    <FormDialog
+    <ChangeDialog
       title={t('Delete records')}
       submitLabel={t('Delete')}
-      confirm={confirmationFor(names)}
       disabled={!mayDelete}
-      onSubmit={() => forEachName(names, remove)}
+      requests={() => names.map(remove)}
     >
       <NameList names={names} />
       {warning}
@@ -148,30 +158,24 @@ function DeleteRecordsDialog({ names }: Topics) {
         <Checkbox label={t('All partitions')} {...field('allPartitions')} />
         <Checkbox label={t('All records')} {...field('allRecords')} />
       </div>
-      <p>{t('This cannot be undone.')}</p>
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
 function DeleteTopicsDialog({ names, isBulk }: Topics & { isBulk?: boolean }) {
   const [mayDelete, warning] = useInternalWarning(names);
-  const remove = async () => {
-    await forEachName(names, (topic) => api.DELETE('/topics/{topic}', at({ topic })));
-    if (!isBulk) goTo(href(['topics']));
-  };
   return (
-    <FormDialog
+    <ChangeDialog
       title={t('Delete topic')}
       submitLabel={t('Delete')}
-      confirm={confirmationFor(names)}
       disabled={!mayDelete}
-      onSubmit={remove}
+      requests={() => names.map((topic) => change.DELETE('/topics/{topic}', at({ topic })))}
+      previewAtOnce
+      onDone={() => (isBulk ? undefined : goTo(href(['topics'])))}
     >
-      <NameList names={names} />
       {warning}
       <LastUsers names={names} />
-      <p>{t('All records are deleted too. This cannot be undone.')}</p>
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 

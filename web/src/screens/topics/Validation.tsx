@@ -1,9 +1,11 @@
 // A topic's schema validation settings.
 import { useState } from 'react';
+import { change } from '../../api/changes';
 import { api, at } from '../../api/client';
 import { useApi } from '../../api/queries';
 import type { Config } from '../../api/types';
-import { Action, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action } from '../../components/Dialog';
 import { Select } from '../../components/Inputs';
 import { Card, Stat } from '../../components/Page';
 import { Loaded } from '../../components/States';
@@ -27,16 +29,28 @@ function validationSettings(configs: Config[]) {
     ['confluent.key.subject.name.strategy', t('Subject of keys'), strategies],
   ];
   return settings.map(([name, label, options]) => {
-    const value = configs.find((config) => config.name === name)?.value ?? Object.keys(options)[0] ?? '';
-    return { name, label, value, options: { [value]: value, ...options } };
+    const config = configs.find((config) => config.name === name);
+    const value = config?.value ?? Object.keys(options)[0] ?? '';
+    return {
+      name,
+      label,
+      value,
+      own: config?.source === 'topic' ? config.value : null,
+      options: { [value]: value, ...options },
+    };
   });
 }
 
 function ValidationDialog({ topic, settings }: { topic: string; settings: ReturnType<typeof validationSettings> }) {
   const [configs, setConfigs] = useState<Record<string, string>>({});
-  const save = () => api.PATCH('/topics/{topic}/configs', { ...at({ topic }), body: { configs } });
+  const requests = () => [change.PATCH('/topics/{topic}/configs', { ...at({ topic }), body: { configs } })];
   return (
-    <FormDialog title={t('Change validation')} disabled={Object.keys(configs).length === 0} onSubmit={save}>
+    <ChangeDialog
+      title={t('Change validation')}
+      disabled={Object.keys(configs).length === 0}
+      requests={requests}
+      seen={Object.fromEntries(settings.map(({ name, own }) => [name, own]))}
+    >
       {settings.map(({ name, label, value, options }) => (
         <Select
           key={name}
@@ -47,7 +61,7 @@ function ValidationDialog({ topic, settings }: { topic: string; settings: Return
           onChange={(chosen) => setConfigs({ ...configs, [name]: chosen })}
         />
       ))}
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
@@ -56,13 +70,13 @@ export function Validation({ topic }: { topic: string }) {
     <Loaded query={useApi(['validation', topic], () => api.GET('/topics/{topic}/configs', at({ topic })))}>
       {({ configs }) => {
         const settings = validationSettings(configs);
-        const change = (
+        const action = (
           <Action right="configureTopics" label={t('Change validation')}>
             <ValidationDialog topic={topic} settings={settings} />
           </Action>
         );
         return (
-          <Card title={t('Schema validation')} actions={change}>
+          <Card title={t('Schema validation')} actions={action}>
             <dl className="stats">
               {settings.map(({ name, label, value, options }) => (
                 <Stat key={name} label={label} hint={name}>
