@@ -286,11 +286,14 @@ async function tryKind(kind, name) {
   } else {
     await kind.enter?.(wanted);
   }
+  // The first click may only fetch the preview.
   await eventually(async () => {
+    if (sent.length > 0) return;
     await reply();
-    if (sent.length === 0 && (await button(label).count())) await button(label).evaluate((one) => one.click());
-    assert(sent[0]?.status);
+    await dialog().locator('footer .primary').evaluate((element) => element.click());
+    assert.fail('Nothing has been confirmed yet');
   });
+  await eventually(() => assert(sent[0].status));
   assert.deepEqual([sent[0].status, await kind.read(name)], [409, others]);
 
   await see('the preview was out of date');

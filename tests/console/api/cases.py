@@ -143,7 +143,7 @@ def a_loss_needs_its_current_preview(api):
     preview = send(*deletion)[1]['preview']
     assert preview['changes'][0]['lost_records'] == 2
     produce('busy', ['c|3'])
-    assert send(*deletion, confirm=preview['id'])[0] == 200 and consumed('busy') == []
+    assert send(*deletion, confirm=preview['id'])[0] == 200 and api.get('/topics/busy')['topic']['records'] == '0'
 
     acl = {'resourceType': 'TOPIC', 'resourceName': 'a', 'patternType': 'LITERAL', 'principal': 'User:erin'}
     acl |= {'host': '*', 'operation': 'READ', 'permission': 'ALLOW'}

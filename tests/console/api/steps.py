@@ -150,7 +150,10 @@ def problems(api):
 
 
 def rejection(api, method, path, **body):
-    """The message of a request that must get 400."""
-    response, content = api.request(method, '/api/v1/clusters/local' + path, json.dumps(body))
-    assert response.status == 400, (method, path, body, response.status, content)
-    return json.loads(content)['message']
+    """The message of a request that must get 400, also if it is confirmed."""
+    try:
+        response = api.call(method, path, **body)
+    except ApiError as error:
+        assert error.status == 400, (method, path, body, error)
+        return error.body['message']
+    raise AssertionError((method, path, body, response))
