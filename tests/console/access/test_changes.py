@@ -284,7 +284,11 @@ def test_each_changing_route_has_a_case(name):
 
 
 def test_unregistering_needs_an_administrator_and_a_broker_that_is_down(servers):
-    for user, status, outcome in [('on-call', 403, 'denied'), ('administrator', 403, 'denied'), ('root', 400, 'failure')]:
+    for user, status, outcome in [
+        ('on-call', 403, 'denied'),
+        ('administrator', 403, 'denied'),
+        ('root', 400, 'failure'),
+    ]:
         response, [event] = servers['console'].audited(user, 'DELETE', '/brokers/0')
         assert (response.status_code, event['outcome'], resource_of(event)) == (status, outcome, 'BROKER:0')
 

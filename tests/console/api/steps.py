@@ -1,7 +1,6 @@
 """The arguments of cases.py, and the steps that its cases share."""
 
 import functools
-import json
 import os
 import pathlib
 import socket
