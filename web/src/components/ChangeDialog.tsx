@@ -1,5 +1,5 @@
 // The dialog of every change: preview, confirm, apply.
-import { useEffect, useEffectEvent, useState, type ReactNode } from 'react';
+import { useEffect, useRef, useState, type ReactNode } from 'react';
 import { appliedChanges, applyChange, previewChange, type ChangeRequest } from '../api/changes';
 import { ApiError } from '../api/client';
 import type { PlannedChange, Preview } from '../api/types';
@@ -123,12 +123,15 @@ export function ChangeDialog<Data>({ requests, previewAtOnce, check, onDone, chi
     const loaded = { form, previews, hasConflict, isShown: false };
     return { ...loaded, isShown: previewAtOnce || !isConfirmed(loaded) };
   };
-  const loadAtOnce = useEffectEvent(loadReview);
+  const loadLatest = useRef(loadReview);
+  useEffect(() => {
+    loadLatest.current = loadReview;
+  });
   useEffect(() => {
     if (!previewAtOnce) return;
     let isCurrent = true;
     const load = () =>
-      loadAtOnce().then(
+      loadLatest.current().then(
         (loaded) => isCurrent && setReview(loaded),
         (error: Error) => isCurrent && setFailure({ form, error }),
       );
