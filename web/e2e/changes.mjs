@@ -247,7 +247,11 @@ async function watchConfirmations(interfere) {
 }
 
 const repeat = (request) =>
-  page.request.fetch(request.url(), { method: request.method(), headers: request.headers(), data: request.postData() });
+  page.request.fetch(request.url(), {
+    method: request.method(),
+    headers: request.headers(),
+    data: request.postData() ?? undefined,
+  });
 
 async function reply() {
   if (await field('Make this change anyway').count()) await field('Make this change anyway').check();
@@ -290,7 +294,9 @@ async function tryKind(kind, name) {
   await eventually(async () => {
     if (sent.length > 0) return;
     await reply();
-    await dialog().locator('footer .primary').evaluate((element) => element.click());
+    await dialog()
+      .locator('footer .primary')
+      .evaluate((element) => element.click());
     assert.fail('Nothing has been confirmed yet');
   });
   await eventually(() => assert(sent[0].status));
