@@ -163,7 +163,7 @@ function NoRecords({ state, request }: { state: SearchState; request: RecordSear
   return <Empty title={t('No records')}>{hintFor(state, request)}</Empty>;
 }
 
-function Results({ topic, params, onProduced }: { topic: string; params: SearchParams; onProduced: () => void }) {
+function Results({ topic, params }: { topic: string; params: SearchParams }) {
   const [request] = useState(() => toRequest(params));
   const { state, stop, resume } = useRecordSearch(topic, request);
   const records = useMemo(() => displayOrder(state.records, request), [state.records, request]);
@@ -180,7 +180,7 @@ function Results({ topic, params, onProduced }: { topic: string; params: SearchP
             {state.isRunning && <button onClick={stop}>{t('Stop')}</button>}
             {canResume && isTail && <button onClick={resume}>{t('Resume')}</button>}
             <Action right="produce" label={t('Produce')}>
-              <ProduceDialog topic={topic} onProduced={isTail ? undefined : onProduced} />
+              <ProduceDialog topic={topic} />
             </Action>
           </span>
         </div>
@@ -214,7 +214,7 @@ export function Records({ topic }: { topic: string }) {
   return (
     <>
       <SearchForm topic={topic} params={params} onSearch={search} />
-      <Results key={`${runs} ${paramsKey}`} topic={topic} params={params} onProduced={runAgain} />
+      <Results key={`${runs} ${paramsKey}`} topic={topic} params={params} />
     </>
   );
 }
