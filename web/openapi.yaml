@@ -8,6 +8,9 @@ info:
     unknown. A body with an unknown field or a value of the wrong type gets 400.
     A request with a foreign Origin or Host, a change to a read-only cluster, or a request beyond the user's role gets 403.
     A request that a page repeats by itself has the header X-Idle-Ms, the time since its user's last input, and does not prolong the session.
+    Every change takes the header X-Preview, with which it changes nothing and returns a Preview, and the header X-Confirm with the id of a preview.
+    It then gets 409 PREVIEW_OUTDATED if the request or the cluster differs from that preview, and has no further effect if it is repeated.
+    Without X-Confirm, a change that has a harm gets 428 CONFIRMATION_REQUIRED. Both failures have the current preview.
 servers:
   - url: /api/v1/clusters/{cluster}
     variables: { cluster: { default: local } }
@@ -96,6 +99,11 @@ paths:
         '200':
           description: Success
           content: { application/json: { schema: { $ref: '#/components/schemas/BrokerDetail' } } }
+        default: { $ref: '#/components/responses/Failed' }
+    delete:
+      summary: Unregister a broker that is down and has no replicas.
+      responses:
+        '200': { $ref: '#/components/responses/Done' }
         default: { $ref: '#/components/responses/Failed' }
   /topics:
     get:
@@ -191,6 +199,17 @@ paths:
           description: Success
           content: { application/json: { schema: { $ref: '#/components/schemas/RecordPosition' } } }
         default: { $ref: '#/components/responses/Failed' }
+  /csv:
+    post:
+      summary: Write rows of strings, numbers and nulls as CSV that a spreadsheet opens safely.
+      requestBody:
+        required: true
+        content: { application/json: { schema: { type: object, properties: { rows: { type: array, items: { type: array, items: {} } } } } } }
+      responses:
+        '200':
+          description: Success
+          content: { application/json: { schema: { type: object, properties: { text: { type: string } } } } }
+        default: { $ref: '#/components/responses/Failed' }
   /record-template:
     post:
       summary: Make an example value for a schema.
@@ -269,6 +288,17 @@ paths:
         '200':
           description: Success
           content: { application/json: { schema: { $ref: '#/components/schemas/Topology' } } }
+        default: { $ref: '#/components/responses/Failed' }
+  /groups/{group}/mark:
+    parameters:
+      - $ref: '#/components/parameters/group'
+    put:
+      summary: Mark a group as batch or retired for the overview, or remove its mark.
+      requestBody:
+        required: true
+        content: { application/json: { schema: { $ref: '#/components/schemas/GroupMark' } } }
+      responses:
+        '200': { $ref: '#/components/responses/Done' }
         default: { $ref: '#/components/responses/Failed' }
   /brokers/{broker}/configs:
     parameters:
@@ -772,11 +802,37 @@ components:
     All: { type: string, enum: [all] }
     FieldFormat: { type: string, enum: [auto, text, hex, integer, float] }
     Failure:
-      description: The error is the name of a Kafka error, or LOGIN_REQUIRED, READ_ONLY, FORBIDDEN, SERVICE_ERROR.
+      description: The error is the name of a Kafka error, or LOGIN_REQUIRED, READ_ONLY, FORBIDDEN, SERVICE_ERROR, CONFIRMATION_REQUIRED, PREVIEW_OUTDATED.
       type: object
+      required: [error, message]
       properties:
         error: { type: string }
         message: { type: string }
+        preview: { $ref: '#/components/schemas/Preview' }
+    Preview:
+      description: It has no changes if nothing would be replaced or lost. Its id is valid for the same user and console process.
+      type: object
+      properties:
+        id: { type: string }
+        changes: { type: array, items: { $ref: '#/components/schemas/PlannedChange' } }
+    PlannedChange:
+      description: As in the JSON output of dohle apply.
+      type: object
+      properties:
+        resource: { type: string, description: 'Such as topic:orders.' }
+        action: { type: string, enum: [create, alter, delete] }
+        text: { type: string }
+        values:
+          type: array
+          items:
+            type: object
+            properties:
+              name: { type: string }
+              old: { type: [string, 'null'], description: Null if it is not set. }
+              new: { type: [string, 'null'] }
+        harm: { type: [string, 'null'], description: Why the change needs a confirmation. }
+        consequence: { type: [string, 'null'], description: What it does to the data that exists now. }
+        lost_records: { type: [integer, 'null'] }
     Cluster:
       type: object
       properties:
@@ -810,7 +866,7 @@ components:
       description: A part of the response that could not be read.
       type: object
       properties:
-        part: { type: string, enum: [cluster, broker, topics, offsets, log_dirs, groups, quorum, health, metrics, transactions, connect, connector_progress, group_progress, upload_progress, servers, clients, client_traffic, client_overflow, awaited_topics] }
+        part: { type: string, enum: [cluster, broker, topics, offsets, log_dirs, groups, quorum, health, metrics, transactions, connect, connector_progress, connector_wait, group_progress, group_lag, group_marks, upload_progress, servers, clients, client_traffic, client_overflow, awaited_topics] }
         denied: { type: boolean, description: The user lacks a right; nothing is known to be wrong. }
         broker: { type: [integer, 'null'] }
         message: { type: string }
@@ -885,7 +941,7 @@ components:
       description: There is one for each kind and cause.
       type: object
       properties:
-        kind: { type: string, enum: [cluster_unreachable, broker_down, broker_unresponsive, log_dir_offline, node_unhealthy, node_degraded, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_min_isr_partitions, under_replicated_partitions, hanging_transactions, records_truncated, stuck_partitions, groups_behind, stopped_groups, offsets_beyond_end, failed_connectors, blocked_connectors, connectors_behind, connector_warnings, connect_unreachable, uploads_blocked, deletions_blocked, remote_reads_failing, registry_down, worker_down, mirror_unhealthy, backup_unhealthy, failing_clients, failing_logins, unread_records_deleted, late_records_dropped] }
+        kind: { type: string, enum: [cluster_unreachable, broker_down, broker_unresponsive, log_dir_offline, node_unhealthy, node_degraded, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_min_isr_partitions, under_replicated_partitions, hanging_transactions, records_truncated, groups_behind, stopped_groups, offsets_beyond_end, failed_connectors, blocked_connectors, restarted_connectors, paused_connectors, dead_letters, connectors_behind, connector_warnings, connect_unreachable, uploads_blocked, deletions_blocked, remote_reads_failing, registry_down, worker_down, mirror_unhealthy, backup_unhealthy, failing_clients, failing_logins, unread_records_deleted, late_records_dropped] }
         cause: { type: [string, 'null'], description: 'Of a symptom, the kind of the problem that explains it. That problem has no cause.' }
         details: { type: array, items: { type: string } }
         critical: { type: boolean }
@@ -1173,7 +1229,8 @@ components:
         columns: { type: array, items: { type: string }, description: The paths of up to 20 fields. }
         plain: { type: boolean, description: 'The form that the page shows: Avro unions without wrappers, JSON escapes as characters, and text with a few invalid bytes as text.' }
         export: { type: boolean, description: Marks the search as an export in the audit log. }
-        csv: { type: boolean, description: Returns the matches as csvRows instead of records. }
+        format: { type: string, enum: [jsonl, csv], description: 'Returns the matches as the lines of `dohle consume --json` or `--csv`. The limit is then at most 20,000. CSV needs columns.' }
+        members: { type: array, items: { type: string }, description: The members of the last step's file. }
         searchIn: { type: array, items: { type: string, enum: [key, value, headers] } }
         uncommitted: { type: boolean }
         keyFormat: { $ref: '#/components/schemas/FieldFormat' }
@@ -1224,13 +1281,18 @@ components:
         partition: { type: integer }
         offset: { $ref: '#/components/schemas/Int64' }
         offsets: { $ref: '#/components/schemas/Int64' }
+    FileLayout:
+      type: object
+      properties:
+        header: { type: string }
+        members: { type: array, items: { type: string }, description: 'The columns of value.* in CSV. If there are more than in the request, the lines so far lack cells: start again with these.' }
     RecordPage:
-      description: The offsets count what was left to read before and after this step; null for a tail. Only the first step, and each step of a tail, has open transactions and isCutAtEndTime.
+      description: The offsets count what was left to read before and after this step; null for a tail. Only the first step, and each step of a tail, has open transactions.
       type: object
       properties:
         records: { type: array, items: { $ref: '#/components/schemas/KafkaRecord' } }
-        csvRows: { type: array, items: { type: string }, description: Each ends with a line break. }
-        csvHeader: { type: [string, 'null'] }
+        lines: { type: array, items: { type: string }, description: Instead of records if there is a format. Each ends with a line break. }
+        file: { oneOf: [{ $ref: '#/components/schemas/FileLayout' }, { type: 'null' }] }
         cursor: { type: [string, 'null'] }
         offsetsBefore: { oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }] }
         offsetsAfter: { oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }] }
@@ -1239,7 +1301,12 @@ components:
         errors: { type: array, items: { $ref: '#/components/schemas/PartitionError' } }
         openTransactions: { type: array, items: { $ref: '#/components/schemas/OpenTransaction' } }
         unorderedPartitions: { type: array, items: { type: integer }, description: They have newer records behind older ones. }
-        isCutAtEndTime: { type: boolean, description: Offsets far past the end time are not read. }
+        hasSkippedDeleted: { type: boolean, description: Records were deleted before they were read. }
+        hasAllMasks: { type: boolean, description: 'Connect did not respond, so the topic may have the dead letters of any masked topic.' }
+        filterFields:
+          type: array
+          description: The fields that the filter has looked for in this step.
+          items: { type: object, properties: { name: { type: string }, found: { type: boolean } } }
         registryError: { type: [string, 'null'] }
         filterError: { type: [string, 'null'], description: Why a record that the filter rejected could not be decoded. }
     NewField:
@@ -1331,7 +1398,15 @@ components:
         coverage: { type: [integer, 'null'] }
         lag: { oneOf: [{ $ref: '#/components/schemas/Int64' }, { type: 'null' }] }
         lagMs: { type: [integer, 'null'] }
+        mark: { oneOf: [{ type: string, enum: [batch, retired] }, { type: 'null' }] }
+        maxLagMs: { type: [integer, 'null'] }
         lagTrend: { type: number }
+    GroupMark:
+      type: object
+      required: [mark]
+      properties:
+        mark: { type: string, enum: [batch, retired, none] }
+        maxLagMs: { type: integer, description: How far a batch group may be behind; two days by default. }
     GroupList:
       type: object
       properties:

@@ -33,7 +33,7 @@ await test('groups: lag, members and owners', async () => {
   await tab('Settings');
   await see('consumer.session.timeout.ms');
   await click('Reset offsets');
-  await see('Stop its consumers first');
+  await see('it has members');
 });
 
 await test('groups: reset with a preview, and delete, under a hostile name', async () => {
@@ -59,6 +59,20 @@ await test('groups: reset with a preview, and delete, under a hostile name', asy
   await confirm(name);
   await row('billing').waitFor();
   await row(name).waitFor({ state: 'detached' });
+});
+
+await test('groups: a batch mark is shown and removed', async () => {
+  await open('/groups/billing');
+  await click('Mark group');
+  await choose('Kind of group', 'Batch');
+  await fill({ 'Maximum lag in hours': '3' });
+  await screenshot('mark-group');
+  await click('Save');
+  await see(/Batch, up to 3/);
+  await click('Mark group');
+  await choose('Kind of group', 'Continuous');
+  await click('Save');
+  await page.getByText(/Batch, up to/).waitFor({ state: 'detached' });
 });
 
 await test('groups: tasks and topology of a Streams group', async () => {
@@ -88,7 +102,7 @@ await test('groups: an offset outside the log is marked, and deleted', async () 
   await click('Delete offsets');
   await choose('Topic', 'payments');
   await screenshot('delete-offsets');
-  await confirm('payments');
+  await confirm('ahead');
   await row('payments').waitFor({ state: 'detached' });
   await row('customers').waitFor();
   await api('DELETE', '/groups/ahead');

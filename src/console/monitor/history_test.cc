@@ -35,9 +35,6 @@ TEST(HistoryTest, KeepsHoursInBoundedPointsWithValuesAtTheirTimes) {
   EXPECT_FLOAT_EQ(history.topic("t").rates[kRecordsIn]->averages[2], 10);
   EXPECT_FALSE(history.topic("t").rates[kBytesIn]);
   EXPECT_DOUBLE_EQ(history.lag_trend("g"), 2);
-  const auto problems = find_problems(*snapshot_at(8 * 3600), history, 300'000);
-  ASSERT_EQ(problems.size(), 1);
-  EXPECT_EQ(problems.front().kind, "groups_behind");
 }
 
 TEST(HistoryTest, ABurstCountsOnlyOnceInTheAverages) {
@@ -103,7 +100,7 @@ TEST(ProblemsTest, OfflinePartitionsComeBeforeHangingTransactions) {
   auto snapshot = snapshot_at(10);
   snapshot->topics["t"].partitions[0].leader = -1;
   snapshot->hanging_transactions.push_back({"t", 0});
-  EXPECT_EQ(find_problems(*snapshot, History(), 300'000).front().kind, "offline_partitions");
+  EXPECT_EQ(find_problems(*snapshot, 300'000).front().kind, "offline_partitions");
 }
 
 TEST(HistoryTest, ByteRatesComeFromMetricsPagesAndSurviveARestart) {

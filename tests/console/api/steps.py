@@ -1,7 +1,6 @@
 """The arguments of cases.py, and the steps that its cases share."""
 
 import functools
-import json
 import os
 import pathlib
 import socket
@@ -32,7 +31,7 @@ SASL = (
     'refresh.interval.ms=500',
 )
 DOHLE = os.environ['DOHLE']
-Console = functools.partial(console_process.Console, os.environ['CONSOLE_TIMEOUTS'])
+Console = functools.partial(console_process.Console, os.environ['TIMEOUTS_FILE'])
 HOSTILE = '<img src=x> /../%2F "한" \nINFO forged'
 
 
@@ -150,7 +149,10 @@ def problems(api):
 
 
 def rejection(api, method, path, **body):
-    """The message of a request that must get 400."""
-    response, content = api.request(method, '/api/v1/clusters/local' + path, json.dumps(body))
-    assert response.status == 400, (method, path, body, response.status, content)
-    return json.loads(content)['message']
+    """The message of a request that must get 400, also if it is confirmed."""
+    try:
+        response = api.call(method, path, **body)
+    except ApiError as error:
+        assert error.status == 400, (method, path, body, error)
+        return error.body['message']
+    raise AssertionError((method, path, body, response))

@@ -22,7 +22,6 @@ export const korean = {
   'All is well.': '모두 정상입니다.',
   'All partitions': '모든 파티션',
   'All records': '모든 레코드',
-  'All records are deleted too. This cannot be undone.': '모든 레코드도 함께 삭제됩니다. 되돌릴 수 없습니다.',
   'An upper bound with compaction or transactions': '컴팩션이나 트랜잭션을 사용하면 실제보다 클 수 있습니다',
   Application: '애플리케이션',
   'Applies to': '적용 대상',
@@ -116,11 +115,15 @@ export const korean = {
   'Open {name}': '{name} 열기',
   Upstream: '업스트림',
   Downstream: '다운스트림',
-  'Hide the rest': '나머지 숨기기',
+  Neighbors: '바로 연결된 항목',
+  'Upstream and downstream': '업스트림과 다운스트림',
+  Selected: '선택 항목',
+  Show: '표시',
+  'The selected box is not on the map.': '선택한 상자가 지도에 없습니다.',
+  'Reset zoom': '배율 초기화',
   'Select a box to follow its data.': '상자를 선택하면 데이터 흐름을 따라갈 수 있습니다.',
   'Zoom out': '축소',
   'Zoom in': '확대',
-  Fit: '화면에 맞춤',
   'probably part of {name}': '{name}의 일부로 추정',
   'part of {name}': '{name}의 일부',
   Close: '닫기',
@@ -139,6 +142,15 @@ export const korean = {
   connectors: '커넥터',
   Connectors: '커넥터',
   'Connectors that are behind: {count}': '뒤처진 커넥터: {count}',
+  'Connectors that have recently failed and restarted: {count}': '최근에 실패 후 재시작한 커넥터: {count}',
+  'The log of the worker has the error.': '오류는 워커의 로그에 있습니다.',
+  'Paused or stopped sinks whose records are waiting: {count}':
+    '레코드가 대기 중인 일시 중지 또는 중지된 싱크: {count}',
+  'Resume the connector. If it is no longer needed, stop it and mark its group as retired.':
+    '커넥터를 재개하세요. 더 이상 필요 없다면 중지한 뒤 그룹을 사용 종료로 표시하세요.',
+  'Connectors that have recently skipped records: {count}': '최근에 레코드를 건너뛴 커넥터: {count}',
+  'Read the dead letter topic or the log of the worker, correct the cause, and resend the records.':
+    '데드 레터 토픽이나 워커의 로그를 확인하여 원인을 고친 뒤 레코드를 다시 보내세요.',
   Consumer: '컨슈머',
   'Consumer lag': '컨슈머 랙',
   Contains: '검색어',
@@ -146,6 +158,11 @@ export const korean = {
   'Controller quorum': '컨트롤러 쿼럼',
   'Controllers that do not respond: {count}': '응답하지 않는 컨트롤러: {count}',
   Converters: '컨버터',
+  'With all, a record that fails is skipped, and the task goes on.':
+    'all이면 실패한 레코드를 건너뛰고 태스크를 계속 실행합니다.',
+  'The topic that keeps the skipped records. Without it they are lost.':
+    '건너뛴 레코드를 보관할 토픽입니다. 지정하지 않으면 레코드가 유실됩니다.',
+  'Whether headers name the original topic and the error.': '원래 토픽과 오류를 헤더에 기록할지 여부입니다.',
   Coordinator: '코디네이터',
   Copied: '복사됨',
   Create: '생성',
@@ -238,7 +255,6 @@ export const korean = {
   'other servers': '기타 서버',
   'other topics': '다른 토픽',
   'Output topics': '출력 토픽',
-  'Partitions on which a group is stuck: {count}': '그룹이 멈춰 있는 파티션: {count}',
   'Partitions that reject writes: {count}': '쓰기를 거부하는 파티션: {count}',
   Paused: '일시 중지됨',
   Planned: '계획됨',
@@ -247,14 +263,10 @@ export const korean = {
   'Free space or repair the disk. Do not stop other nodes meanwhile.':
     '공간을 확보하거나 디스크를 복구하세요. 그동안 다른 노드를 중지하지 마세요.',
   'Protobuf message': 'Protobuf 메시지',
-  'Reading stops at least 1,000 offsets past the end time. Records that arrived even later are not found.':
-    '종료 시각 이후 최소 1,000개 오프셋까지 읽습니다. 그보다 늦게 도착한 레코드는 찾지 못합니다.',
   Reads: '읽기',
   Reason: '이유',
   'Recent records may not be restorable. Check the log of the backup.':
     '최근 레코드를 복원하지 못할 수 있습니다. 백업의 로그를 확인하세요.',
-  'Records are waiting, but the offset does not move. Check the log of the member that owns the partition.':
-    '레코드가 대기 중이지만 오프셋이 움직이지 않습니다. 파티션을 소유한 멤버의 로그를 확인하세요.',
   'Records behind an open transaction are not shown until it ends: {places}.':
     '열린 트랜잭션 뒤의 레코드는 트랜잭션이 끝날 때까지 표시되지 않습니다: {places}.',
   Reject: '거부',
@@ -352,8 +364,8 @@ export const korean = {
   'End offset': '끝 오프셋',
   'Epoch {epoch}, high watermark {offset}': '에포크 {epoch}, 하이 워터마크 {offset}',
   Errors: '오류',
-  'Every broker is up, every partition is in sync, and no active group falls behind.':
-    '모든 브로커가 실행 중이고, 모든 파티션이 동기화되어 있으며, 뒤처지는 활성 그룹이 없습니다.',
+  'Every broker is up, every partition is in sync, and every group and sink is up to date.':
+    '모든 브로커가 실행 중이고, 모든 파티션이 동기화되어 있으며, 뒤처진 그룹이나 싱크가 없습니다.',
   'Every partition already has its preferred leader': '모든 파티션에 이미 선호 리더가 지정되어 있습니다',
   Everything: '전체',
   'Existing records can still be decoded.': '기존 레코드는 계속 디코딩할 수 있습니다.',
@@ -372,8 +384,21 @@ export const korean = {
   Groups: '그룹',
   'Groups from broker {broker} are missing.': '브로커 {broker}번의 그룹을 가져오지 못했습니다.',
   'Groups with an offset beyond the end of the log: {count}': '오프셋이 로그 끝을 초과한 그룹: {count}',
-  'Groups that fall behind: {count}': '뒤처지는 그룹: {count}',
-  'Groups whose consumers have stopped: {count}': '컨슈머가 중지된 그룹: {count}',
+  'Groups that are behind: {count}': '뒤처진 그룹: {count}',
+  'Mark group': '그룹 표시',
+  'Kind of group': '그룹 종류',
+  Continuous: '상시 실행',
+  Batch: '배치',
+  Retired: '사용 종료',
+  'Maximum lag in hours': '최대 지연(시간)',
+  'Batch, up to {duration}': '배치, 최대 {duration}',
+  'The overview reports the group as soon as its records wait too long.':
+    '레코드가 너무 오래 대기하면 개요에 그룹이 바로 보고됩니다.',
+  'The group runs on a schedule. It is reported only when its records wait longer than this.':
+    '일정에 따라 실행되는 그룹입니다. 레코드가 이보다 오래 대기할 때만 보고됩니다.',
+  'The group keeps its offsets, and is not reported until it runs again.':
+    '그룹의 오프셋은 유지되며, 다시 실행될 때까지 보고되지 않습니다.',
+  'Groups with records that no consumer reads: {count}': '읽는 컨슈머가 없는 레코드가 있는 그룹: {count}',
   'Hanging transaction': '멈춘 트랜잭션',
   'Hanging transactions: {count}': '멈춘 트랜잭션: {count}',
   'Header key': '헤더 키',
@@ -393,8 +418,6 @@ export const korean = {
   'It must exceed the rate at which these partitions are written, or the move never ends.':
     '파티션에 기록되는 속도보다 커야 합니다. 그렇지 않으면 이동이 끝나지 않습니다.',
   Iterations: '반복 횟수',
-  'Its committed offsets are deleted too. The group must have no members.':
-    '커밋된 오프셋도 함께 삭제됩니다. 그룹에 멤버가 없어야 합니다.',
   'Its latest version is used': '최신 버전을 사용합니다',
   'Its topics and offsets are kept.': '토픽과 오프셋은 유지됩니다.',
   'JSON with a schema': '스키마를 적용한 JSON',
@@ -422,7 +445,8 @@ export const korean = {
   'Log in with your Kafka credentials. The ACLs of the cluster decide what you can do.':
     'Kafka 자격 증명으로 로그인하세요. 가능한 작업은 클러스터의 ACL에 따라 정해집니다.',
   'Log out': '로그아웃',
-  'Look for a stuck member, or add consumers.': '멈춘 멤버가 있는지 확인하거나 컨슈머를 추가하세요.',
+  'Check the member that owns the partition, or add consumers. If the delay is intended, mark the group as batch.':
+    '파티션을 맡은 멤버를 확인하거나 컨슈머를 추가하세요. 의도한 지연이라면 그룹을 배치로 표시하세요.',
   'Makes the first replica of each partition its leader again, if it is in sync. No data is copied.':
     '각 파티션의 첫 번째 레플리카가 동기화되어 있으면 다시 리더로 지정합니다. 데이터는 복사되지 않습니다.',
   'Match case': '대소문자 구분',
@@ -434,8 +458,6 @@ export const korean = {
   Moving: '이동 중',
   'Moving partitions': '이동 중인 파티션',
   Name: '이름',
-  'New lag': '새 랙',
-  'New offset': '새 오프셋',
   'New plan': '새 계획',
   'New replicas of {partition}': '{partition}의 새 레플리카',
   'New replicas, preferred leader first': '새 레플리카(선호 리더 먼저)',
@@ -452,6 +474,12 @@ export const korean = {
   'No quotas yet': '아직 쿼터가 없습니다',
   'No records': '레코드가 없습니다',
   'No records so far': '지금까지 찾은 레코드가 없습니다',
+  'No scanned record has the field {names}. Names are case-sensitive.':
+    '검색한 레코드에 {names} 필드가 없습니다. 이름은 대소문자를 구분합니다.',
+  'The search ends before it starts.': '검색의 종료 시각이 시작 시각보다 늦어야 합니다.',
+  'The search starts after the last record.': '검색 시작 위치가 마지막 레코드보다 뒤에 있습니다.',
+  'Connect does not respond. This topic may have its dead letters, so all masks apply.':
+    'Connect가 응답하지 않습니다. 이 토픽에 데드 레터가 있을 수 있어 모든 마스크를 적용합니다.',
   'No Schema Registry is configured': 'Schema Registry가 설정되지 않았습니다',
   'No schemas yet': '아직 스키마가 없습니다',
   'No SCRAM users yet': '아직 SCRAM 사용자가 없습니다',
@@ -472,7 +500,6 @@ export const korean = {
   Offsets: '오프셋',
   'Offsets from broker {broker} are missing.': '브로커 {broker}번의 오프셋을 가져오지 못했습니다.',
   Oldest: '가장 오래된 것',
-  'One name=value on each line': '한 줄에 하나씩 name=value 형식으로 입력',
   'Only with lag': '랙이 있는 그룹만',
   'Only with problems': '문제가 있는 토픽만',
   Operation: '작업',
@@ -484,8 +511,6 @@ export const korean = {
   Partition: '파티션',
   'Partition {partition}, offset {offset}': '파티션 {partition}, 오프셋 {offset}',
   Partitions: '파티션',
-  'Partitions cannot be removed again, and new records of a key may go to another partition.':
-    '파티션은 다시 줄일 수 없으며, 같은 키의 새 레코드가 다른 파티션으로 갈 수 있습니다.',
   'Partitions covered': '할당된 파티션',
   'Partitions that change': '변경되는 파티션',
   'Partitions that change: {count}. Data to copy: {bytes}.': '변경되는 파티션: {count}개. 복사할 데이터: {bytes}.',
@@ -523,13 +548,28 @@ export const korean = {
   Reassign: '재할당',
   Reassignment: '재할당',
   Records: '레코드',
-  'Records exported: {count}': '내보낸 레코드: {count}',
   'Records in': '수신 레코드',
   'Records of these partitions are missing: {partitions}.': '다음 파티션의 레코드가 누락되었습니다: {partitions}.',
   'Records read: {count}': '읽은 레코드: {count}',
+  'All matching records were exported: {count}': '일치하는 레코드를 모두 내보냈습니다: {count}',
+  'The file is incomplete. Records exported: {count}':
+    '파일에 누락된 레코드가 있을 수 있습니다. 내보낸 레코드: {count}',
+  'More than {count} records match.': '일치하는 레코드가 {count}개보다 많습니다.',
+  'The file has reached 256 MiB. Narrow the search, or use dohle consume.':
+    '파일이 256 MiB에 도달했습니다. 검색 범위를 좁히거나 dohle consume을 사용하세요.',
+  'Partition {partition} could not be read: {message}': '파티션 {partition}을(를) 읽지 못했습니다: {message}',
+  'An open transaction holds back partition {partition} from offset {offset}.':
+    '열린 트랜잭션 때문에 파티션 {partition}의 오프셋 {offset}부터는 읽을 수 없습니다.',
+  'Records were deleted before they were read.': '일부 레코드가 읽기 전에 삭제되었습니다.',
+  'Saves the time, partition, offset and key of each match, and the chosen columns or else all fields.':
+    '일치하는 레코드의 시각, 파티션, 오프셋, 키와 선택한 열을 저장합니다. 열을 선택하지 않으면 모든 필드를 저장합니다.',
+  'Saves each match whole, in the form that dohle produce reads.':
+    '일치하는 레코드 전체를 dohle produce가 읽는 형식으로 저장합니다.',
+  'Choose other columns or how to read keys and values, or export JSON Lines.':
+    '다른 열이나 키와 값을 읽는 방식을 선택하거나, JSON Lines로 내보내세요.',
   'Records that were read earlier are no longer shown.': '먼저 읽은 레코드는 더 이상 표시되지 않습니다.',
-  'Records are waiting. Start the consumers, or delete the group if it is no longer needed.':
-    '레코드가 대기 중입니다. 컨슈머를 시작하거나, 더 이상 필요 없으면 그룹을 삭제하세요.',
+  'Start the consumers, or mark the group as batch or retired. If it no longer needs the topic, delete those offsets.':
+    '컨슈머를 시작하거나 그룹을 배치 또는 사용 종료로 표시하세요. 더 이상 필요 없는 토픽이라면 해당 오프셋을 삭제하세요.',
   'Records that cannot be decoded were skipped by the filter.': '디코딩할 수 없는 레코드는 필터에서 제외되었습니다.',
   'Records with a schema are not decoded.': '스키마가 있는 레코드를 디코딩하지 못했습니다.',
   'Records/min': '분당 레코드',
@@ -623,6 +663,7 @@ export const korean = {
   'Skew: the difference from the average broker': '편중: 브로커 평균과의 차이',
   Skewed: '편중됨',
   'Skip to the content': '본문으로 건너뛰기',
+  Menu: '메뉴',
   Source: '출처',
   Spread: '분산',
   'Stable offset': '안정 오프셋',
@@ -631,8 +672,8 @@ export const korean = {
   'Start a majority of the controllers.': '과반수의 컨트롤러를 시작하세요.',
   'Start from': '시작 위치',
   'Start offset': '시작 오프셋',
-  'Start the broker again. If it is gone for good, drain it under Reassignment.':
-    '브로커를 다시 시작하세요. 복구할 수 없다면 재할당에서 브로커를 비우세요.',
+  'Start the broker again. If it is gone for good, drain it under Reassignment, and then unregister it on its page.':
+    '브로커를 다시 시작하세요. 복구할 수 없다면 재할당에서 비운 다음, 브로커 페이지에서 등록을 해제하세요.',
   'Start them before the quorum loses its majority.': '쿼럼이 과반수를 잃기 전에 시작하세요.',
   State: '상태',
   'What you do not edit is sent unchanged.': '편집하지 않은 부분은 그대로 전송됩니다.',
@@ -654,14 +695,9 @@ export const korean = {
   'The cluster does not respond': '클러스터가 응답하지 않습니다',
   'The cluster does not respond; this is its last known state.':
     '클러스터가 응답하지 않아 마지막으로 확인된 상태를 표시합니다.',
-  'The connector will copy everything again from the beginning.': '커넥터가 모든 데이터를 처음부터 다시 복사합니다.',
   'The console does not respond.': '콘솔이 응답하지 않습니다.',
-  'The current search runs again and saves whole keys and values.':
-    '현재 검색을 다시 실행하여 키와 값 전체를 저장합니다.',
   'The data below may be out of date.': '아래 데이터는 최신이 아닐 수 있습니다.',
-  'The file would exceed 256 MiB. Export fewer records.': '파일이 256 MiB를 넘습니다. 레코드 수를 줄이세요.',
   'The graph appears after two samples.': '두 번 측정한 뒤에 그래프가 표시됩니다.',
-  'The group has members. Stop its consumers first.': '그룹에 멤버가 있습니다. 먼저 컨슈머를 중지하세요.',
   'The key, value and headers are sent again, byte for byte.': '키, 값, 헤더를 바이트 그대로 다시 전송합니다.',
   'The partitions already meet this goal.': '파티션이 이미 이 목표를 충족합니다.',
   'The record cannot be read any more.': '이 레코드를 더 이상 읽을 수 없습니다.',
@@ -689,7 +725,6 @@ export const korean = {
     'read_committed 컨슈머가 진행하지 못합니다. kafka-transactions.sh로 중단하세요.',
   'They cannot be read or written. Start a broker that has an in-sync replica.':
     '읽거나 쓸 수 없습니다. 동기화된 레플리카가 있는 브로커를 시작하세요.',
-  'This cannot be undone.': '되돌릴 수 없습니다.',
   'This cluster has no authorizer': '이 클러스터에는 Authorizer가 없습니다',
   'This connector has no dead letter queue': '이 커넥터에는 데드 레터 큐가 없습니다',
   'This connector has no tasks': '이 커넥터에는 태스크가 없습니다',
@@ -710,6 +745,76 @@ export const korean = {
   Trend: '추세',
   'Try again': '다시 시도',
   Type: '유형',
+  'One name=value on each line, such as retention.ms=7d': '한 줄에 name=value 하나씩 (예: retention.ms=7d)',
+  'Partitions cannot be removed again.': '추가한 파티션은 다시 제거할 수 없습니다.',
+  'With a unit: {units}': '단위와 함께 입력: {units}',
+  '{name} needs a number with a unit, such as {example}.': '{name}에는 {example}처럼 단위가 있는 숫자가 필요합니다.',
+  '{name} is too large.': '{name} 값이 너무 큽니다.',
+  'This has changed since you last saw it. The preview shows what your change would do now.':
+    '마지막으로 본 뒤에 변경되었습니다. 미리 보기는 지금 적용하면 어떻게 되는지 보여 줍니다.',
+  'Make this change anyway': '그래도 이 변경을 적용',
+  'Not changed, because the preview was out of date.': '미리 보기가 최신이 아니어서 변경하지 않았습니다.',
+  'not set': '설정 안 됨',
+  Afterwards: '변경 후',
+  '{count} more are not shown.': '{count}개는 표시되지 않았습니다.',
+  'Lag in these partitions afterwards: {count}': '변경 후 이 파티션들의 랙: {count}',
+  'The offsets are not valid JSON.': '오프셋이 올바른 JSON이 아닙니다.',
+  'References must be a JSON array of objects with a name, a subject and a version.':
+    '참조는 name, subject, version이 있는 객체의 JSON 배열이어야 합니다.',
+  'Drain broker {id}': '브로커 {id} 비우기',
+  'End the drain': '비우기 종료',
+  'This broker is marked as drained, and gets no replicas.':
+    '이 브로커는 비우기 대상으로 표시되어 레플리카를 받지 않습니다.',
+  Unregister: '등록 해제',
+  'Unregister broker {id}': '브로커 {id} 등록 해제',
+  delete: '삭제',
+  drain: '비우기',
+  'end the drain': '비우기 종료',
+  unregister: '등록 해제',
+  'move replicas': '레플리카 이동',
+  'change settings': '설정 변경',
+  'change the offsets': '오프셋 변경',
+  'reset the offsets': '오프셋 초기화',
+  'delete; its offsets stay': '삭제 (오프셋은 유지)',
+  'delete the offsets for {topic}': '{topic}의 오프셋 삭제',
+  'delete the records before the end in {noun} {list}': '파티션 {list}의 모든 레코드 삭제',
+  'delete the records before offset {offset} in {noun} {list}': '파티션 {list}에서 오프셋 {offset} 이전의 레코드 삭제',
+  'all its records are deleted': '모든 레코드가 삭제됩니다',
+  'deleted records cannot be restored': '삭제된 레코드는 복구할 수 없습니다',
+  'keys move to other partitions': '키가 다른 파티션으로 옮겨집니다',
+  'each record has fewer copies': '각 레코드의 복제본이 줄어듭니다',
+  'the brokers keep their state in this topic': '브로커가 이 토픽에 상태를 보관합니다',
+  'the brokers lose the state in it': '브로커가 여기에 보관한 상태를 잃습니다',
+  'the group never processes some records': '그룹이 일부 레코드를 처리하지 않게 됩니다',
+  'its clients start again where auto.offset.reset says':
+    '클라이언트가 auto.offset.reset이 정한 위치에서 다시 시작합니다',
+  'clients with the old password can no longer log in': '이전 비밀번호를 쓰는 클라이언트는 로그인할 수 없게 됩니다',
+  'its clients can no longer log in, and a password cannot be restored':
+    '클라이언트가 로그인할 수 없게 되며, 비밀번호는 복구할 수 없습니다',
+  'its settings and secrets cannot be restored': '설정과 비밀 값은 복구할 수 없습니다',
+  'the connector copies everything again from the beginning': '커넥터가 처음부터 모두 다시 복사합니다',
+  'the connector skips data, or copies it again': '커넥터가 데이터를 건너뛰거나 다시 복사합니다',
+  'producers can no longer use a deleted schema, and new ones are not checked against it':
+    '프로듀서는 삭제된 스키마를 쓸 수 없고, 새 스키마의 호환성 검사에서도 제외됩니다',
+  'the cluster forgets the broker, and no longer reports that it is down':
+    '클러스터에서 브로커가 제거되고, 중단 상태도 더 이상 보고되지 않습니다',
+  'broker {id} is down, so the move does not finish until it returns':
+    '브로커 {id}이(가) 중단되어, 돌아올 때까지 이동이 끝나지 않습니다',
+  '{setting} deletes records that {old} keeps': '{setting} 설정은 {old}에서는 유지되는 레코드를 삭제합니다',
+  '{setting} falls back to a default that is not known, and may delete records':
+    '{setting}이(가) 알 수 없는 기본값으로 돌아가 레코드가 삭제될 수 있습니다',
+  'deletes an unknown number of records': '삭제되는 레코드 수를 알 수 없습니다',
+  'deletes {lost} of {all} {noun} now': '레코드 {all}개 중 {lost}개가 지금 삭제됩니다',
+  'deletes {lost} of {all} {noun}, and those that arrive until you confirm':
+    '레코드 {all}개 중 {lost}개와 확인 전까지 도착하는 레코드가 삭제됩니다',
+  'deletes {lost} of {all} {noun}': '레코드 {all}개 중 {lost}개가 삭제됩니다',
+  'deletes {lost} {noun} in {partitions} {other}': '파티션 {partitions}개의 레코드 {lost}개가 삭제됩니다',
+  'keeps only the last record of each key, among {all} {noun}': '레코드 {all}개 중 각 키의 마지막 레코드만 남습니다',
+  'skips {lost} unread {noun}': '읽지 않은 레코드 {lost}개를 건너뜁니다',
+  'reads {all} {noun} again': '레코드 {all}개를 다시 읽습니다',
+  'drops the offsets of {partitions} {noun}, with {all} unread {other}':
+    '파티션 {partitions}개의 오프셋이 삭제됩니다 (읽지 않은 레코드 {all}개)',
+  'drops {lost} of {all} {noun}': '버전 {all}개 중 {lost}개가 삭제됩니다',
   'Type {name} to confirm': '확인하려면 {name} 입력',
   'Under-replicated': '복제 부족',
   'Under-replicated partitions: {count}': '복제가 부족한 파티션: {count}',
@@ -727,6 +832,11 @@ export const korean = {
     '애플리케이션이 존재하지 않는 다음 토픽을 요청하고 있어 실패 중일 수 있습니다:',
   'These groups have committed no offsets, so their progress is unknown:':
     '다음 그룹은 커밋한 오프셋이 없어 진행 여부를 알 수 없습니다:',
+  'How far these groups are behind is unknown. Their next records cannot be read, or have timestamps in the future:':
+    '다음 그룹이 얼마나 뒤처졌는지 알 수 없습니다. 다음 레코드를 읽을 수 없거나 타임스탬프가 미래입니다:',
+  'The marks of batch and retired groups cannot be read.': '배치 및 사용 종료 그룹의 표시를 읽을 수 없습니다.',
+  'These connectors are waiting, and may be blocked:': '다음 커넥터는 대기 중이며 막혀 있을 수 있습니다:',
+  'the marks of groups': '그룹의 표시',
   'Whether this topic has a schema is unknown.': '이 토픽에 스키마가 있는지 알 수 없습니다.',
   'Whether they need them is unknown. Check for a mistyped name. Some libraries look up a deleted topic until the application restarts.':
     '실제로 필요한 토픽인지는 알 수 없습니다. 이름에 오타가 없는지 확인하세요. 일부 라이브러리는 애플리케이션을 재시작할 때까지 삭제된 토픽을 계속 조회합니다.',

@@ -1,9 +1,11 @@
 import { useMutation } from '@tanstack/react-query';
 import { Link } from 'wouter';
-import { api, at, body } from '../../api/client';
+import { change } from '../../api/changes';
+import { at } from '../../api/client';
 import type { Field, KafkaRecord } from '../../api/types';
 import { Badge } from '../../components/Badge';
-import { Action, Dialog, FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
+import { Action, Dialog } from '../../components/Dialog';
 import { Input, IntegerInput } from '../../components/Inputs';
 import { Card, Stat, Stats } from '../../components/Page';
 import { ErrorNotice, Notice } from '../../components/States';
@@ -14,10 +16,9 @@ import { formatBytes, parseIds } from '../../lib/format';
 import { href } from '../../lib/location';
 import { formatAge, formatTime } from '../../lib/time';
 import { useFields } from '../../lib/useFields';
-import { jsonLine } from './exportFormats';
 import { FieldContent } from './FieldContent';
 import { describePosition, ProduceDialog } from './ProduceDialog';
-import { MAX_FIELD_BYTES, searchStep } from './search';
+import { searchStep } from './search';
 
 interface RecordProps {
   topic: string;
@@ -69,15 +70,13 @@ function Headers({ record: { headers, headerCount } }: { record: KafkaRecord }) 
 
 function ResendDialog({ topic, record: { partition, offset } }: RecordProps) {
   const [form, field] = useFields({ topic, partition: '' });
-  const resend = async () => {
-    const target = { topic: form.topic.trim(), partition: parseIds(form.partition)?.[0] };
-    const source = at({ topic, partition, offset });
-    return describePosition(
-      await body(api.POST('/topics/{topic}/records/{partition}/{offset}/resend', { ...source, body: target })),
-    );
-  };
+  const target = { topic: form.topic.trim(), partition: parseIds(form.partition)?.[0] };
+  const resend = change.POST('/topics/{topic}/records/{partition}/{offset}/resend', {
+    ...at({ topic, partition, offset }),
+    body: target,
+  });
   return (
-    <FormDialog title={t('Resend')} submitLabel={t('Send')} onSubmit={resend}>
+    <ChangeDialog title={t('Resend')} submitLabel={t('Send')} requests={() => [resend]} onDone={describePosition}>
       <p>{t('The key, value and headers are sent again, byte for byte.')}</p>
       <div className="fields">
         <Input label={t('Topic')} {...field('topic')} required />
@@ -87,15 +86,16 @@ function ResendDialog({ topic, record: { partition, offset } }: RecordProps) {
           {...field('partition')}
         />
       </div>
-    </FormDialog>
+    </ChangeDialog>
   );
 }
 
 async function downloadRecord({ topic, record: { partition, offset } }: RecordProps) {
   const position = { from: 'offset' as const, offset, partitions: [partition], uncommitted: true };
-  const [whole] = (await searchStep(topic, { ...position, limit: 1, maxFieldBytes: MAX_FIELD_BYTES })).records;
-  if (whole?.offset !== offset) throw new Error(t('The record cannot be read any more.'));
-  download(`${topic}-${partition}-${offset}.json`, [jsonLine(whole)]);
+  const { lines } = await searchStep(topic, { ...position, limit: 1, format: 'jsonl' });
+  if (!lines[0]?.includes(`,"partition":${partition},"offset":${offset},`))
+    throw new Error(t('The record cannot be read any more.'));
+  download(`${topic}-${partition}-${offset}.json`, lines);
 }
 
 export function RecordDrawer({ topic, record }: RecordProps) {
