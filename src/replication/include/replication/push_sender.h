@@ -54,7 +54,7 @@ class PushSender {
   std::map<BrokerId, std::shared_ptr<PushQueue>> queues_;
   std::map<BrokerId, std::shared_ptr<PushStream>> streams_;
   std::set<BrokerId> unreachable_;  // and reported as such
-  std::set<BrokerId> used_;  // the followers that ever had a queue
+  std::set<BrokerId> used_;         // the followers that ever had a queue
   bool is_stopping_ = false;
   bool is_closed_ = false;
   runtime::Gate gate_;
