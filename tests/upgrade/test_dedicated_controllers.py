@@ -6,7 +6,7 @@ import dohle
 import pytest
 from deployment.clients import Clients
 from deployment.production import AUTHORIZER
-from deployment.traffic import ORDERS, Traffic
+from deployment.traffic import Traffic
 from fixtures import eventually, eventually_equal
 from fixtures.manual_nodes import FormattedCluster, start_nodes, stop_nodes
 from fixtures.probes import active_controller, metric, outcome_of

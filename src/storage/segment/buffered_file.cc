@@ -15,7 +15,7 @@ std::shared_ptr<BufferedFile> BufferedFile::wrap(runtime::FileRef file, WriteBuf
 }
 
 bool BufferedFile::try_collect(std::uint64_t offset, Bytes piece) {
-  const std::scoped_lock lock(mutex_);
+  const auto hold = state_.enter();
   if (used_ == 0) begin_ = offset;
   DOHLE_CHECK(offset == begin_ + used_);
   if (is_closed_ || used_ + piece.size() > WriteBuffers::kBufferBytes) return false;
@@ -29,37 +29,39 @@ bool BufferedFile::try_collect(std::uint64_t offset, Bytes piece) {
 
 Result<> BufferedFile::collect(std::uint64_t offset, Bytes piece) {
   if (try_collect(offset, piece)) return {};
-  const std::scoped_lock writing(writing_);
+  const auto writing = writing_.enter();
   // No other thread changes the buffer now.
   const std::array pieces{used_ == 0 ? Bytes() : Bytes(*buffer_).first(used_), piece};
   DOHLE_TRY(file_->write_at(offset - used_, pieces));
-  const std::scoped_lock lock(mutex_);
+  const auto hold = state_.enter();
   used_ = 0;
   return {};
 }
 
 std::size_t BufferedFile::buffered_bytes() const {
-  const std::scoped_lock lock(mutex_);
+  const auto hold = state_.enter();
   return used_;
 }
 
 Result<> BufferedFile::write_buffer() const {
-  const std::scoped_lock writing(writing_);
+  const auto writing = writing_.enter();
   DOHLE_TRY(Result<>(lost_));
-  std::unique_lock lock(mutex_);
-  const std::size_t bytes = used_;
-  if (bytes == 0) {
-    free_buffer();
-    return {};
+  Bytes pending;
+  std::uint64_t offset = 0;
+  {
+    const auto hold = state_.enter();
+    if (used_ == 0) {
+      free_buffer();
+      return {};
+    }
+    pending = Bytes(*buffer_).first(used_);
+    offset = begin_;
   }
-  const std::uint64_t offset = begin_;
-  Buffer& buffer = *buffer_;
-  lock.unlock();
-  DOHLE_TRY(file_->write_at(offset, Bytes(buffer).first(bytes)));
-  lock.lock();
-  begin_ += bytes;
-  used_ -= bytes;
-  std::memmove(buffer.data(), buffer.data() + bytes, used_);
+  DOHLE_TRY(file_->write_at(offset, pending));
+  const auto hold = state_.enter();
+  begin_ += pending.size();
+  used_ -= pending.size();
+  std::memmove(buffer_->data(), buffer_->data() + pending.size(), used_);
   return {};
 }
 
@@ -70,21 +72,21 @@ void BufferedFile::free_buffer() const {
 
 void BufferedFile::close() {
   {
-    const std::scoped_lock lock(mutex_);
+    const auto hold = state_.enter();
     is_closed_ = true;
   }
   const auto written = write_buffer();
   if (!written) buffers_.note_lost(written.error());
-  const std::scoped_lock writing(writing_);
+  const auto writing = writing_.enter();
   lost_ = written;
-  const std::scoped_lock lock(mutex_);
+  const auto hold = state_.enter();
   free_buffer();
 }
 
 Result<std::size_t> BufferedFile::read(Read read_file, std::uint64_t offset, MutableBytes into) const {
   std::size_t copied = 0;
   {
-    const std::scoped_lock lock(mutex_);
+    const auto hold = state_.enter();
     if (used_ > 0 && offset + into.size() > begin_) {
       const std::size_t before = begin_ - std::min(begin_, offset);
       const std::size_t skipped = std::min<std::uint64_t>(offset + before - begin_, used_);
@@ -126,9 +128,11 @@ Result<> BufferedFile::truncate(std::uint64_t size) {
 Result<> BufferedFile::allocate(std::uint64_t offset, std::uint64_t length) { return file_->allocate(offset, length); }
 
 Result<std::uint64_t> BufferedFile::size() const {
-  std::unique_lock lock(mutex_);
-  const std::uint64_t buffered_end = used_ == 0 ? 0 : begin_ + used_;
-  lock.unlock();
+  std::uint64_t buffered_end = 0;
+  {
+    const auto hold = state_.enter();
+    if (used_ > 0) buffered_end = begin_ + used_;
+  }
   DOHLE_ASSIGN(const std::uint64_t written_end, file_->size());
   return std::max(buffered_end, written_end);
 }

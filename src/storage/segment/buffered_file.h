@@ -10,13 +10,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <span>
 #include <utility>
 
 #include <base/bytes.h>
 #include <base/result.h>
 #include <runtime/file_system.h>
+#include <runtime/live/monitor.h>
 #include <storage/write_buffers.h>
 
 namespace dohle::storage {
@@ -58,13 +58,13 @@ class BufferedFile final : public runtime::File {
   void free_buffer() const;
 
   // Where the data is makes no difference to a caller, so const functions may write the buffer.
-  mutable std::mutex mutex_;  // for the next four; never held during I/O
+  mutable runtime::Monitor state_;  // for the next four; never held during I/O
   mutable std::unique_ptr<Buffer> buffer_;
   mutable std::uint64_t begin_ = 0;  // of the buffer in the file
   mutable std::size_t used_ = 0;
   bool is_closed_ = false;
-  mutable std::mutex writing_;  // held while the buffer is written; appends may add to it meanwhile
-  Result<> lost_;               // under writing_: the error of close(), which every later sync must return
+  mutable runtime::Monitor writing_;  // held while the buffer is written; appends may add to it meanwhile
+  Result<> lost_;                     // under writing_: the error of close(), which every later sync must return
   runtime::FileRef file_;
   WriteBuffers& buffers_;
 };

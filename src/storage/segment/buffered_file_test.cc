@@ -1,15 +1,15 @@
 #include "segment/buffered_file.h"
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
+#include <cstdlib>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
+#include <runtime/live/io_threads.h>
 #include <runtime/live/system.h>
 #include <runtime/memory/memory_shards.h>
 #include <runtime/random.h>
@@ -110,7 +110,9 @@ TEST(BufferedFile, NoSyncSucceedsAfterAFileWasClosedWithUnwrittenBytes) {
 
 TEST(BufferedFile, OtherThreadsWriteAndReadDuringAppends) {
   const auto fs = runtime::make_system_files();
-  const std::string path = ::testing::TempDir() + "buffered-" + std::to_string(::getpid());
+  std::string directory = ::testing::TempDir() + "buffered-XXXXXX";
+  ASSERT_NE(::mkdtemp(directory.data()), nullptr);
+  const std::string path = directory + "/a";
   WriteBuffers buffers([](const Error& error) { ADD_FAILURE() << error.message; });
   buffers.set_capacity(WriteBuffers::kBufferBytes);
   const auto file = BufferedFile::wrap(fs->open(path, OpenMode::kTruncate).value(), buffers);
@@ -120,23 +122,25 @@ TEST(BufferedFile, OtherThreadsWriteAndReadDuringAppends) {
   for (std::size_t i = 0; i < kPieces; ++i) model.append(kPieceBytes, static_cast<char>('a' + (i % 26)));
   std::atomic<std::size_t> end{0};
   {
-    const std::jthread writer([&](const std::stop_token& stop) {
-      while (!stop.stop_requested()) EXPECT_TRUE(buffers.write_all());
+    const auto writer = runtime::make_live_io_thread("writer");
+    const auto reader = runtime::make_live_io_thread("reader");
+    writer->post([&] {
+      while (end < model.size()) EXPECT_TRUE(buffers.write_all());
     });
-    const std::jthread reader([&](const std::stop_token& stop) {
-      while (!stop.stop_requested()) {
+    reader->post([&] {
+      while (end < model.size()) {
         const std::size_t size = end.load();
         const std::size_t from = size - std::min<std::size_t>(size, 5000);
         ASSERT_EQ(read_range(*file, from, size - from), model.substr(from, size - from));
       }
     });
     for (; end < model.size(); end += kPieceBytes) {
-      ASSERT_TRUE(file->collect(end, as_bytes(model).subspan(end, kPieceBytes)));
+      EXPECT_TRUE(file->collect(end, as_bytes(model).subspan(end, kPieceBytes)));
     }
   }
   file->close();
   EXPECT_TRUE(runtime::read_file(*fs, path).value() == model);
-  EXPECT_TRUE(fs->remove_file(path));
+  EXPECT_TRUE(fs->remove_all(directory));
 }
 
 }  // namespace

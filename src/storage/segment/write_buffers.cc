@@ -5,7 +5,7 @@
 namespace dohle::storage {
 
 void WriteBuffers::add(const std::shared_ptr<BufferedFile>& file) {
-  const std::scoped_lock lock(mutex_);
+  const auto hold = state_.enter();
   if (files_.size() == files_.capacity()) std::erase_if(files_, [](const auto& each) { return each.expired(); });
   files_.emplace_back(file);
 }
@@ -18,20 +18,22 @@ bool WriteBuffers::acquire() {
 
 void WriteBuffers::note_lost(const Error& error) {
   {
-    const std::scoped_lock lock(mutex_);
+    const auto hold = state_.enter();
     lost_ = fail(error);
   }
   on_lost_(error);
 }
 
 Result<> WriteBuffers::write_all() {
-  std::unique_lock lock(mutex_);
-  const std::vector files = files_;
-  lock.unlock();
+  std::vector<std::weak_ptr<BufferedFile>> files;
+  {
+    const auto hold = state_.enter();
+    files = files_;
+  }
   for (const auto& each : files) {
     if (const auto file = each.lock()) DOHLE_TRY(file->write_buffer());
   }
-  lock.lock();
+  const auto hold = state_.enter();
   return lost_;
 }
 

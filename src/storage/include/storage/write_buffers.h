@@ -7,11 +7,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <utility>
 #include <vector>
 
 #include <base/result.h>
+#include <runtime/live/monitor.h>
 
 namespace dohle::storage {
 
@@ -41,7 +41,7 @@ class WriteBuffers {
   std::function<void(const Error&)> on_lost_;
   std::atomic<std::size_t> max_buffers_{0};
   std::atomic<std::size_t> buffers_{0};
-  std::mutex mutex_;  // for the members below; never held during I/O
+  runtime::Monitor state_;  // for the members below; never held during I/O
   std::vector<std::weak_ptr<BufferedFile>> files_;
   Result<> lost_;
 };
