@@ -1,4 +1,4 @@
-#include "file_reuse.h"
+#include <runtime/live/file_reuse.h>
 
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -14,12 +14,6 @@
 
 namespace dohle::runtime {
 namespace {
-
-// A copy-on-write or network file system gains nothing, and may run out of space in an overwrite.
-bool overwrites_in_place(int descriptor) {
-  struct statfs info{};
-  return ::fstatfs(descriptor, &info) == 0 && (info.f_type == EXT4_SUPER_MAGIC || info.f_type == XFS_SUPER_MAGIC);
-}
 
 // The kernel grants a write lease only if the file is not open or mapped elsewhere. It signals an open() during the
 // lease, by default with SIGIO, which would end the process. SIGURG is ignored.
@@ -41,6 +35,11 @@ bool evict_all_pages(int descriptor, std::size_t size) {
 }
 
 }  // namespace
+
+bool overwrites_in_place(int descriptor) {
+  struct statfs info{};
+  return ::fstatfs(descriptor, &info) == 0 && (info.f_type == EXT4_SUPER_MAGIC || info.f_type == XFS_SUPER_MAGIC);
+}
 
 bool is_reusable_file(int descriptor) {
   struct stat info{};

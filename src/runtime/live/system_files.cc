@@ -15,10 +15,10 @@
 #include <memory>
 #include <mutex>
 
+#include <runtime/live/file_reuse.h>
 #include <runtime/live/system.h>
 
 #include "errno_error.h"
-#include "file_reuse.h"
 #include "pages_ahead.h"
 #include "resource_retry.h"
 #include "tail_window.h"

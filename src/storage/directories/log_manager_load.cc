@@ -7,7 +7,9 @@
 #include <base/log.h>
 #include <base/mark.h>
 #include <fmt/format.h>
+#include <runtime/live/file_reuse.h>
 #include <runtime/start_all.h>
+#include <storage/meta_properties.h>
 
 #include "directories/log_manager_state.h"
 #include "files/log_files.h"
@@ -74,6 +76,14 @@ const Found* other_copy(const std::vector<std::unique_ptr<Found>>& logs, const F
 std::unexpected<Error> duplicate_partition(const std::string& path, const std::string& other_path) {
   return fail(Errc::kMalformed,
               fmt::format("{} and {} hold the same partition: move one of them away", path, other_path));
+}
+
+// A buffered append is accepted before it is written, so its write must not find the disk full.
+runtime::Task<bool> reserves_space(runtime::FileSystem& files, LogDirectory& directory) {
+  co_return co_await runtime::run_on(directory.disk().background(), [&] {
+    const auto file = files.open(runtime::join_path(directory.path(), kMetaPropertiesFile), runtime::OpenMode::kRead);
+    return file && ((*file)->descriptor() < 0 || runtime::overwrites_in_place((*file)->descriptor()));
+  });
 }
 
 }  // namespace
@@ -425,7 +435,9 @@ runtime::Task<void> LogManager::State::begin_journals(State* self) {
     if (!guarded) {
       log::warn("storage", "log directory {} runs without a journal: {}", directory->path(), guarded.error().message);
     }
-    directory->disk().write_buffers().set_capacity(self->config.write_buffer_bytes / self->slots.size());
+    const std::uint64_t buffer_bytes = self->config.write_buffer_bytes / self->slots.size();
+    if (co_await reserves_space(self->shards.at(0).files(), *directory))
+      directory->disk().write_buffers().set_capacity(buffer_bytes);
     if (!needed && !directory->offline()) co_await directory->begin_journal(guarded ? self->config.journal_bytes : 0);
   }
 }

@@ -1,6 +1,7 @@
 // Batches that have rotted, as a start meets them. What was durable is never cut: it stays where it is, the log says
 // where, a fetch of it fails, and the log goes on behind it.
 #include <algorithm>
+#include <utility>
 
 #include <base/log.h>
 #include <base/mark.h>
@@ -76,7 +77,7 @@ bool LogLoader::is_outdated(const records::BatchView& batch) {
   return place && *place && (*place)->leader_epoch > batch.leader_epoch();
 }
 
-// What a power loss took of the log's own file, or what has rotted there since. True: it is there again, and the reader
+// What a crash took of the log's own file, or what has rotted there since. True: it is there again, and the reader
 // stands before it.
 Result<bool> LogLoader::restore_from_journal(Segment& segment, BatchFileReader& reader, const Damage& damage) {
   if (!setup_.journal || !log_.topic_id) return false;
@@ -86,8 +87,9 @@ Result<bool> LogLoader::restore_from_journal(Segment& segment, BatchFileReader& 
   if (!is_sound(batch, segment, damage.next)) return false;
   if (is_outdated(**batch)) return false;
   DOHLE_MARK("storage.restored_from_journal");
-  log::info("storage", "{}: {} bytes from offset {} on come from the journal", segment.path(), kept.size(),
-            damage.next.value());
+  if (!std::exchange(has_restored_, true)) {
+    log::info("storage", "{}: batches from offset {} on come from the journal", segment.path(), damage.next.value());
+  }
   DOHLE_TRY(segment.put_back(damage.at, kept));
   DOHLE_ASSIGN(const auto file, segment.file());
   reader = BatchFileReader(file, damage.at, segment.size());

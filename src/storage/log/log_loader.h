@@ -114,6 +114,7 @@ class LogLoader {
   std::map<Offset, std::uint64_t> txn_index_checksums_;  // by segment, from the same sources
   Offset local_start_{0};  // earlier segments were deleted because they are in remote storage
   bool is_discard_prepared_ = false;
+  bool has_restored_ = false;  // any batch from the journal
 };
 
 }  // namespace dohle::storage

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <records/reader.h>
 
+#include "segment/buffered_file.h"
+
 namespace dohle::storage {
 
 namespace {
@@ -175,6 +177,9 @@ Result<runtime::Fragment> LogReader::fragment(Segment& segment, std::uint64_t po
     DOHLE_ASSIGN(const std::size_t got, read_some(file, position, into, probe_));
     if (got != length) return file_is_short();
     return runtime::Fragment(std::move(slice));
+  }
+  if (const auto buffer = segment.buffer()) {
+    if (auto written = buffer->if_written(position + length)) file = std::move(written);  // for sendfile
   }
   DOHLE_TRY(probe_range(file, position, length, log_.looks++, probe_));
   return runtime::Fragment(runtime::FileRange{std::move(file), position, length});

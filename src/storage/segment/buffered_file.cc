@@ -43,7 +43,12 @@ std::size_t BufferedFile::buffered_bytes() const {
   return used_;
 }
 
-Result<> BufferedFile::write_buffer() const {
+runtime::FileRef BufferedFile::if_written(std::uint64_t end) const {
+  const auto hold = state_.enter();
+  return used_ == 0 || end <= begin_ ? file_ : nullptr;
+}
+
+Result<> BufferedFile::write_buffer() {
   const auto writing = writing_.enter();
   DOHLE_TRY(Result<>(lost_));
   Bytes pending;
@@ -65,7 +70,7 @@ Result<> BufferedFile::write_buffer() const {
   return {};
 }
 
-void BufferedFile::free_buffer() const {
+void BufferedFile::free_buffer() {
   used_ = 0;
   if (std::exchange(buffer_, nullptr) != nullptr) buffers_.release();
 }
@@ -148,11 +153,5 @@ void BufferedFile::start_writeback() {
 }
 
 void BufferedFile::drop_cached(std::uint64_t offset, std::uint64_t length) { file_->drop_cached(offset, length); }
-
-// After an error the caller finds the file too short.
-int BufferedFile::descriptor() const {
-  if (buffered_bytes() > 0) static_cast<void>(write_buffer());
-  return file_->descriptor();
-}
 
 }  // namespace dohle::storage

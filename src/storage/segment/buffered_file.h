@@ -3,7 +3,7 @@
 // acknowledged before a commit.
 //
 // One thread at a time appends; any thread may read, write the buffer or sync. Reads and appends that fit into the
-// buffer never wait for another thread's I/O.
+// buffer never wait for another thread's I/O. It has no descriptor, so a range of it is sent by copying.
 #pragma once
 
 #include <array>
@@ -33,8 +33,10 @@ class BufferedFile final : public runtime::File {
   // The same if that needs no I/O.
   [[nodiscard]] bool try_collect(std::uint64_t offset, Bytes piece);
   [[nodiscard]] std::size_t buffered_bytes() const;
+  // The underlying file, if it has all bytes before `end`. Otherwise null.
+  [[nodiscard]] runtime::FileRef if_written(std::uint64_t end) const;
   // Writes the buffer, or frees it if it is empty. After an error its bytes stay. Blocks.
-  [[nodiscard]] Result<> write_buffer() const;
+  [[nodiscard]] Result<> write_buffer();
   // The same for good: later appends are written at once. An error is reported to the WriteBuffers.
   void close();
 
@@ -49,22 +51,20 @@ class BufferedFile final : public runtime::File {
   [[nodiscard]] Result<> sync() override;
   void start_writeback() override;
   void drop_cached(std::uint64_t offset, std::uint64_t length) override;
-  [[nodiscard]] int descriptor() const override;
 
  private:
   using Buffer = std::array<std::uint8_t, WriteBuffers::kBufferBytes>;
   using Read = Result<std::size_t> (File::*)(std::uint64_t, MutableBytes) const;
   [[nodiscard]] Result<std::size_t> read(Read read_file, std::uint64_t offset, MutableBytes into) const;
-  void free_buffer() const;
+  void free_buffer();
 
-  // Where the data is makes no difference to a caller, so const functions may write the buffer.
   mutable runtime::Monitor state_;  // for the next four; never held during I/O
-  mutable std::unique_ptr<Buffer> buffer_;
-  mutable std::uint64_t begin_ = 0;  // of the buffer in the file
-  mutable std::size_t used_ = 0;
+  std::unique_ptr<Buffer> buffer_;
+  std::uint64_t begin_ = 0;  // of the buffer in the file
+  std::size_t used_ = 0;
   bool is_closed_ = false;
-  mutable runtime::Monitor writing_;  // held while the buffer is written; appends may add to it meanwhile
-  Result<> lost_;                     // under writing_: the error of close(), which every later sync must return
+  runtime::Monitor writing_;  // held while the buffer is written; appends may add to it meanwhile
+  Result<> lost_;             // under writing_: the error of close(), which every later sync must return
   runtime::FileRef file_;
   WriteBuffers& buffers_;
 };

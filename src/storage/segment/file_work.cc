@@ -72,7 +72,8 @@ bool SegmentWrite::run_in_memory() {
 Result<> SegmentWrite::write() {
   if (size < tail.stale_end) return append_over_stale(*log.file, size, bytes, tail.stale_end);
   if (exact) return log.file->write_at(size, bytes);
-  if (may_buffer()) return buffered->collect(size, bytes);
+  if (may_buffer() && buffered->buffered_bytes() > 0) return buffered->collect(size, bytes);
+  if (may_buffer() && buffered->try_collect(size, bytes)) return {};
   DOHLE_ASSIGN(const std::uint64_t reaches, log.file->append_at(size, bytes, tail.allocated));
   tail.length = std::max(tail.length, reaches);
   return {};

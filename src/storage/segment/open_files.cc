@@ -29,7 +29,9 @@ void OpenFiles::add(LazyFile& file) {
 // One that was used gets a second chance. To keep them in the order of their use, each append would have to write to
 // the neighbours of its file, which are as cold as the logs they belong to.
 void OpenFiles::make_room() {
-  for (int chances = kMostChances; chances > 0 && std::exchange(files_.back()->used_, false); --chances) {
+  // To close a file with buffered appends, the shard would have to write them.
+  const auto is_in_use = [](LazyFile& file) { return std::exchange(file.used_, false) || file.buffered_bytes() > 0; };
+  for (int chances = kMostChances; chances > 0 && is_in_use(*files_.back()); --chances) {
     files_.splice(files_.begin(), files_, std::prev(files_.end()));
   }
   files_.back()->drop();
