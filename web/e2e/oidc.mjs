@@ -8,7 +8,7 @@ import { checkAccessibility } from './axe.mjs';
 import { button, eventually, follow, page, row, screenshot, see, test } from './harness.mjs';
 import { startProvider, TOKEN_SECONDS } from './provider.mjs';
 
-const { DOHLE, WORK, OIDC_PORTS, NODE_SETTINGS, CONSOLE_TIMEOUTS } = process.env;
+const { DOHLE, WORK, OIDC_PORTS, NODE_SETTINGS, TIMEOUTS_FILE } = process.env;
 const [consolePort, plain, oauth, controller, secondPlain, absentWorker] = OIDC_PORTS.split(' ');
 const URL = `http://127.0.0.1:${consolePort}`;
 const SECRET = 'a secret: with +%';
@@ -52,7 +52,7 @@ const secondNode = properties('second-node', [
   `controller.quorum.voters=1@127.0.0.1:${controller}`,
 ]);
 const settings = properties('oidc', [
-  readFileSync(CONSOLE_TIMEOUTS, 'utf8'),
+  readFileSync(TIMEOUTS_FILE, 'utf8'),
   `listeners=127.0.0.1:${consolePort}`,
   'refresh.interval.ms=1000',
   `oidc.issuer.url=${provider.issuer}`,
