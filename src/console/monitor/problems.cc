@@ -54,6 +54,26 @@ std::int64_t allowed_lag_ms(const GroupState* group, std::int64_t lag_warning_ms
   return std::max(lag_warning_ms, group != nullptr && group->mark ? group->mark->max_lag_ms : 0);
 }
 
+// The partitions in which a member has most likely started at the end: they have no commit and no new records, while
+// the same member has been seen to advance in another one. librdkafka commits only where it has received records.
+std::set<TopicPartition> partitions_started_at_end(const Snapshot& snapshot, const GroupState& group) {
+  const auto has_advanced = [&group](const TopicPartition& partition) {
+    const GroupOffset offset = find_or(group.offsets, partition);
+    return offset.committed >= 0 && offset.progress.reached_ms >= 0;
+  };
+  std::set<TopicPartition> partitions;
+  for (const GroupMemberState& member : group.members) {
+    if (std::ranges::none_of(member.partitions, has_advanced)) continue;
+    for (const TopicPartition& partition : member.partitions) {
+      const GroupOffset offset = find_or(group.offsets, partition);
+      const PartitionState* state = snapshot.partition(partition);
+      if (offset.committed < 0 && state != nullptr && state->end_offset == offset.progress.end_offset)
+        partitions.insert(partition);
+    }
+  }
+  return partitions;
+}
+
 // The records that a group has not processed.
 struct GroupBacklog {
   std::optional<TopicPartition> overdue;  // the partition with the oldest record, if that is older than allowed
@@ -68,7 +88,9 @@ GroupBacklog backlog_of(const Snapshot& snapshot, std::string_view id, const Gro
   if (!is_expected_to_read(id, group) || (sink != nullptr && sink->is_buffering)) return backlog;
   const std::int64_t limit_ms = allowed_lag_ms(&group, lag_warning_ms);
   const bool is_running = !group.members.empty() && (sink == nullptr || !sink->is_halted);
+  const std::set<TopicPartition> started_at_end = partitions_started_at_end(snapshot, group);
   for (const auto& [partition, offset] : group.offsets) {
+    if (is_running && started_at_end.contains(partition)) continue;
     // A record may have been old when it was written, as in a backfill or with event time.
     const std::int64_t reached_ms = offset.progress.reached_ms;
     const bool keeps_up = is_running && reached_ms >= 0 && snapshot.time_ms - reached_ms <= limit_ms;

@@ -225,6 +225,28 @@ TEST(ProblemsTest, TimestampsDoNotMatterWhileAGroupKeepsUp) {
   }
 }
 
+// Partition 1 has old records and no commit.
+TEST(ProblemsTest, MemberThatAdvancesElsewhereHasStartedAtTheEnd) {
+  const auto with = [](const std::function<void(Snapshot&, GroupState&, int)>& change) {
+    return reported(observed(3, [&](Snapshot& snapshot, int sample) {
+      const std::int64_t end = snapshot.partition("loose", 0)->end_offset = 100 + sample;
+      GroupState& group = reader_of_loose(snapshot);
+      group.offsets = {{{"loose", 0}, {end, 0, 0}}, {{"loose", 1}, {kUnknown, 100, kWarningMs + 1}}};
+      change(snapshot, group, sample);
+    }));
+  };
+  EXPECT_THAT(with([](Snapshot&, GroupState&, int) {}), IsEmpty());
+  const auto append = [](Snapshot& snapshot, GroupState&, int n) { snapshot.partition("loose", 1)->end_offset += n; };
+  EXPECT_THAT(with(append), ElementsAre("groups_behind:g"));
+  const auto stall = [](Snapshot&, GroupState& group, int n) { group.offsets[{"loose", 0}] = {100, n, n}; };
+  EXPECT_THAT(with(stall), ElementsAre("groups_behind:g"));
+  const auto split = [](Snapshot&, GroupState& group, int) {
+    group.members = {{.partitions = {{"loose", 0}}}, {.partitions = {{"loose", 1}}}};
+  };
+  EXPECT_THAT(with(split), ElementsAre("groups_behind:g"));
+  EXPECT_THAT(with([](Snapshot&, GroupState& group, int) { group.members.clear(); }), ElementsAre("stopped_groups:g"));
+}
+
 TEST(GroupMarks, AreIgnoredUnlessTheirVersionIsKnown) {
   EXPECT_EQ(parse_group_mark(R"({"version": 1, "mark": "batch", "max_lag_ms": 7})").value().max_lag_ms, 7);
   for (const char* value : {"", "[", R"({"version": 2, "mark": "retired"})", R"({"version": 1, "mark": "other"})"})
