@@ -239,7 +239,7 @@ PreviewTask preview_offset_deletion(Call& call) {
                        .text = "delete the offsets for " + topic,
                        .harm = "its clients start again where auto.offset.reset says"};
   for (const auto& [partition, offset] : group.offsets) {
-    if (partition.topic != topic) continue;
+    if (partition.topic != topic || offset.committed < 0) continue;
     change.values.push_back({fmt::format("{}-{}", topic, partition.partition), std::to_string(offset.committed), {}});
   }
   if (change.values.empty()) co_return Preview{};

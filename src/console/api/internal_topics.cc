@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include <base/property_lists.h>
+#include <console/group_marks.h>
 
 namespace dohle::console {
 namespace {
@@ -25,7 +26,8 @@ bool reads_server_state(std::string_view client_id, const Snapshot& snapshot) {
 
 std::set<std::string> find_internal_topics(const Snapshot& snapshot, const ClusterConfig& cluster) {
   // The client's settings include those of the console.
-  std::set<std::string> topics{std::string(setting_text(cluster.client, "audit.log.topic"))};
+  std::set<std::string> topics{std::string(setting_text(cluster.client, "audit.log.topic")),
+                               std::string(kGroupMarksTopic)};
   for (const auto& [name, topic] : snapshot.topics) {
     if (topic.is_internal) topics.insert(name);
   }

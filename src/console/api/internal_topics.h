@@ -11,8 +11,8 @@
 
 namespace dohle::console {
 
-// Those that the brokers mark, the console's audit log, and those from which a Connect worker or a Schema Registry
-// reads its state, according to the brokers' list of clients.
+// Those that the brokers mark, the console's audit log and group marks, and those from which a Connect worker or a
+// Schema Registry reads its state, according to the brokers' list of clients.
 [[nodiscard]] std::set<std::string> find_internal_topics(const Snapshot& snapshot, const ClusterConfig& cluster);
 
 }  // namespace dohle::console

@@ -289,6 +289,10 @@ def test_lag_of_share_groups_and_of_partitions_without_a_commit(tmp_path):
         broker.run('console-share-consumer', '--group', 'pool', '--topic', 'jobs', '--max-messages', 1)
         site.expect(findings, GOOD)
         eventually_equal(lambda: site.status()['marked_groups'], [{'group': 'half', 'mark': 'batch'}])
+        topics = site.call('GET', '/topics').json()['topics']
+        assert [topic['internal'] for topic in topics if topic['name'] == '__dohle_group_marks'] == [True]
+        deletion = site.call('POST', '/groups/half/offsets/delete', {'topic': 'jobs'}).json()
+        assert [value['name'] for value in deletion['preview']['changes'][0]['values']] == ['jobs-0']
 
 
 @contextlib.contextmanager
