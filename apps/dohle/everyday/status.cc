@@ -26,7 +26,7 @@ OptionParser status_parser() {
       "is well, 2 for problems, 3 if none was found but something is unknown, and 1 for an error.",
       {{"json", Takes::kNothing, "", "Print JSON."},
        {"lag-warning", Takes::kText, "DURATION", "Report groups that are further behind; 5m by default."},
-       {"wait", Takes::kText, "DURATION", "How long to watch a group or connector in doubt; 15s by default."}},
+       {"wait", Takes::kText, "DURATION", "How long to watch a group or connector in doubt; 35s by default."}},
       connection_options({"bootstrap-server", "registry", "connect"}));
   return parser.with_forms("status", {{}});
 }
@@ -100,7 +100,8 @@ Task<int> report_status(runtime::Shard& shard, const console::ClusterConfig& clu
 }
 
 Checked<int> status_with(const ParsedOptions& options) {
-  const auto wait_ms = parse_short_duration_ms(options.text("wait", "15s"));
+  // Kafka Streams commits every 30 s.
+  const auto wait_ms = parse_short_duration_ms(options.text("wait", "35s"));
   const auto lag_warning_ms = parse_short_duration_ms(options.text("lag-warning", "5m"));
   if (!wait_ms || !lag_warning_ms) return complain("--wait and --lag-warning take a duration such as 30s or 5m.");
   DOHLE_ASSIGN(PropertyMap settings, cluster_settings(options));

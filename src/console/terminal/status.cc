@@ -54,7 +54,9 @@ Task<Answer<Json>> observe_cluster(Monitor& monitor, runtime::Duration max_wait)
     // Later samples may read more timestamps, or show that a group keeps up with records that have old ones.
     const bool is_decided = latest->is_complete("group_lag") && latest->is_complete("connector_wait") &&
                             std::ranges::count(problems, "groups_behind", &Problem::kind) == 0;
-    if (is_decided || monitor.cluster().now() >= deadline) co_return status_json(*latest, problems);
+    // An outage makes the lag unknown, and is reported at once.
+    const bool has_outage = std::ranges::any_of(problems, &Problem::is_critical);
+    if (is_decided || has_outage || monitor.cluster().now() >= deadline) co_return status_json(*latest, problems);
     co_await runtime::sleep_for(std::chrono::seconds(1));
   }
 }

@@ -295,6 +295,21 @@ def test_lag_of_share_groups_and_of_partitions_without_a_commit(tmp_path):
         assert [value['name'] for value in deletion['preview']['changes'][0]['values']] == ['jobs-0']
 
 
+def test_status_reports_an_outage_without_waiting_for_the_lag(tmp_path):
+    with dohle.Cluster(brokers=2, controllers=1, shards=1) as cluster:
+        coordinator, broker = cluster.nodes[:2]
+        cluster.run('topics', '--create', '--topic', '__consumer_offsets', '--replica-assignment', coordinator.id)
+        site = Site(cluster, tmp_path)
+        cluster.run('topics', '--create', '--topic', 'jobs', '--replica-assignment', broker.id)
+        write_old_record(site, 'jobs')
+        cluster.run(
+            'consumer-groups', '--reset-offsets', '--to-earliest', '--execute', '--group', 'g', '--topic', 'jobs'
+        )
+        broker.stop()
+        eventually(lambda: 'group_lag' in [gap['part'] for gap in site.status()['gaps']])
+        assert 'offline_partitions' in dict(kinds(site.status(wait='1h')))
+
+
 @contextlib.contextmanager
 def busy_application(site):
     """Writes records with an event time of yesterday, and reads them in a group that always has some lag."""
