@@ -65,7 +65,11 @@ await test('groups: a batch mark is shown and removed', async () => {
   await open('/groups/billing');
   await click('Mark group');
   await choose('Kind of group', 'Batch');
-  await fill({ 'Maximum lag in hours': '3' });
+  await fill({ 'Maximum lag': '3' });
+  await click('Save');
+  await see('Maximum lag needs a number with a unit');
+  await fill({ 'Maximum lag': '3h' });
+  await page.getByText('needs a number with a unit').waitFor({ state: 'detached' });
   await screenshot('mark-group');
   await click('Save');
   await see(/Batch, up to 3/);

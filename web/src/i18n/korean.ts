@@ -390,7 +390,7 @@ export const korean = {
   Continuous: '상시 실행',
   Batch: '배치',
   Retired: '사용 종료',
-  'Maximum lag in hours': '최대 지연(시간)',
+  'Maximum lag': '최대 지연',
   'Batch, up to {duration}': '배치, 최대 {duration}',
   'The overview reports the group as soon as its records wait too long.':
     '레코드가 너무 오래 대기하면 개요에 그룹이 바로 보고됩니다.',

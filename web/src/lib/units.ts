@@ -39,7 +39,7 @@ export function withUnit(name: string, value: string): string {
 }
 
 /** The value as Kafka takes it. Throws for a duration or size without a unit, other than 0 and the special -1 and -2. */
-export function withoutUnit(name: string, text: string): string {
+export function withoutUnit(name: string, text: string, label = name): string {
   const units = unitsOf(name);
   if (!units) return text;
   if (/^(0|-[12])$/.test(text.trim())) return text.trim();
@@ -48,11 +48,11 @@ export function withoutUnit(name: string, text: string): string {
   if (size === undefined) {
     const example = units === DURATIONS ? '7 d' : '10 MiB';
     throw new Error(
-      `${t('{name} needs a number with a unit, such as {example}.', { name, example })} ${unitHint(name)}`,
+      `${t('{name} needs a number with a unit, such as {example}.', { name: label, example })} ${unitHint(name)}`,
     );
   }
   const value = (BigInt(whole + fraction) * size) / 10n ** BigInt(fraction.length);
-  if (value > MAX_LONG) throw new Error(t('{name} is too large.', { name }));
+  if (value > MAX_LONG) throw new Error(t('{name} is too large.', { name: label }));
   return String(value);
 }
 

@@ -1,14 +1,17 @@
 import { useState } from 'react';
-import { api, at } from '../../api/client';
+import { change } from '../../api/changes';
+import { at } from '../../api/client';
 import type { Group, GroupMark } from '../../api/types';
 import { Badge } from '../../components/Badge';
-import { FormDialog } from '../../components/Dialog';
+import { ChangeDialog } from '../../components/ChangeDialog';
 import { Input, Select } from '../../components/Inputs';
 import { t, type Text } from '../../i18n';
 import { formatDuration } from '../../lib/time';
+import { unitHint, withoutUnit, withUnit } from '../../lib/units';
 
-const HOUR_MS = 3_600_000;
-const DEFAULT_BATCH_HOURS = 48;
+/** The name of a setting selects its units. */
+const DURATION = 'max.lag.ms';
+const DEFAULT_BATCH_LAG_MS = 2 * 86_400_000;
 
 const EFFECTS: Record<GroupMark['mark'], Text> = {
   none: 'The overview reports the group as soon as its records wait too long.',
@@ -27,25 +30,23 @@ export function MarkBadge({ group: { mark, maxLagMs } }: { group: Group }) {
 
 export function MarkDialog({ group }: { group: Group }) {
   const [mark, setMark] = useState<GroupMark['mark']>(group.mark ?? 'none');
-  const [hours, setHours] = useState(String(group.maxLagMs ? group.maxLagMs / HOUR_MS : DEFAULT_BATCH_HOURS));
-  const maxLagMs = Math.round(Number(hours) * HOUR_MS);
+  const [maxLag, setMaxLag] = useState(withUnit(DURATION, String(group.maxLagMs ?? DEFAULT_BATCH_LAG_MS)));
   const isBatch = mark === 'batch';
-  const save = () =>
-    api.PUT('/groups/{group}/mark', { ...at({ group: group.id }), body: isBatch ? { mark, maxLagMs } : { mark } });
+  const label = t('Maximum lag');
+  const requests = () => {
+    const body = isBatch ? { mark, maxLagMs: Number(withoutUnit(DURATION, maxLag, label)) } : { mark };
+    return [change.PUT('/groups/{group}/mark', { ...at({ group: group.id }), body })];
+  };
   return (
-    <FormDialog
-      title={t('Mark group')}
-      disabled={isBatch && !(Number.isSafeInteger(maxLagMs) && maxLagMs > 0)}
-      onSubmit={save}
-    >
+    <ChangeDialog title={t('Mark group')} requests={requests}>
       <Select
         label={t('Kind of group')}
         options={{ none: t('Continuous'), batch: t('Batch'), retired: t('Retired') }}
         value={mark}
         onChange={setMark}
       />
-      {isBatch && <Input label={t('Maximum lag in hours')} inputMode="decimal" value={hours} onChange={setHours} />}
+      {isBatch && <Input label={label} hint={unitHint(DURATION)} value={maxLag} onChange={setMaxLag} />}
       <p>{t(EFFECTS[mark])}</p>
-    </FormDialog>
+    </ChangeDialog>
   );
 }
