@@ -289,6 +289,25 @@ def test_lag_of_share_groups_and_of_partitions_without_a_commit(tmp_path):
         broker.run('console-share-consumer', '--group', 'pool', '--topic', 'jobs', '--max-messages', 1)
         site.expect(findings, GOOD)
         eventually_equal(lambda: site.status()['marked_groups'], [{'group': 'half', 'mark': 'batch'}])
+        topics = site.call('GET', '/topics').json()['topics']
+        assert [topic['internal'] for topic in topics if topic['name'] == '__dohle_group_marks'] == [True]
+        deletion = site.call('POST', '/groups/half/offsets/delete', {'topic': 'jobs'}).json()
+        assert [value['name'] for value in deletion['preview']['changes'][0]['values']] == ['jobs-0']
+
+
+def test_status_reports_an_outage_without_waiting_for_the_lag(tmp_path):
+    with dohle.Cluster(brokers=2, controllers=1, shards=1) as cluster:
+        coordinator, broker = cluster.nodes[:2]
+        cluster.run('topics', '--create', '--topic', '__consumer_offsets', '--replica-assignment', coordinator.id)
+        site = Site(cluster, tmp_path)
+        cluster.run('topics', '--create', '--topic', 'jobs', '--replica-assignment', broker.id)
+        write_old_record(site, 'jobs')
+        cluster.run(
+            'consumer-groups', '--reset-offsets', '--to-earliest', '--execute', '--group', 'g', '--topic', 'jobs'
+        )
+        broker.stop()
+        eventually(lambda: 'group_lag' in [gap['part'] for gap in site.status()['gaps']])
+        assert 'offline_partitions' in dict(kinds(site.status(wait='1h')))
 
 
 @contextlib.contextmanager
