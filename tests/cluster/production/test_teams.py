@@ -6,7 +6,7 @@ import pytest
 from deployment import acls
 from deployment.network import KEEP_HOST, Api
 from deployment.traffic import ORDERS
-from fixtures import eventually
+from fixtures import WAIT_S, eventually
 
 pytestmark = pytest.mark.builds('dohle_streams_library')
 
@@ -37,7 +37,9 @@ def test_a_team_manages_only_its_own_names(production, tmp_path):
     console.call('POST', '/topics', {'name': 'payments-ledger', 'partitions': 1})
     eventually(lambda: [topic['name'] for topic in console.get('/topics')['topics']] == ['payments-ledger'])
     assert console.request('POST', f'/topics/{ORDERS}/records/search', {}).status_code == 403
-    console.call('DELETE', '/topics/payments-ledger')
+    ledger = f'{console.url}/topics/payments-ledger'
+    preview = console.session.delete(ledger, headers={'X-Preview': 'true'}, timeout=WAIT_S).json()
+    assert console.session.delete(ledger, headers={'X-Confirm': preview['id']}, timeout=WAIT_S).ok
 
     for server in servers:
         server.stop()
