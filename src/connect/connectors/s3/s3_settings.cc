@@ -244,7 +244,7 @@ ConfigKeys s3_path_keys() {
       {.name = "locale", .otherwise = "", .about = "English, if path.format has names of months or days."},
       {.name = "timezone", .otherwise = "", .about = "The time zone of path.format and rotate.schedule.interval.ms."},
       {.name = "timestamp.extractor",
-       .otherwise = "Wallclock",
+       .otherwise = "Record",
        .about = "The time by which a record is partitioned.",
        .allowed = {"Wallclock", "Record", "RecordField",
                    "io.confluent.connect.storage.partitioner.TimeBasedPartitioner$WallclockTimestampExtractor",

@@ -394,7 +394,9 @@ TEST(ObjectPartitioner, ChoosesConfluentsDirectories) {
   EXPECT_EQ(directory({{"partitioner.class", "Field"}, {"partition.field.name", "a.b,c,d"}},
                       R"({"a":{"b":"x"},"c":true,"d":null})"),
             "topics/t/a.b=x/c=true/d=null");
-  EXPECT_EQ(directory({{"partitioner.class", "Hourly"}}, "1"), "topics/t/year=2020/month=12/day=31/hour=23");
+  EXPECT_EQ(directory({{"partitioner.class", "Hourly"}}, "1"), "topics/t/year=2021/month=01/day=01/hour=00");
+  EXPECT_EQ(directory({{"partitioner.class", "Hourly"}, {"timestamp.extractor", "Wallclock"}}, "1"),
+            "topics/t/year=2020/month=12/day=31/hour=23");
   const PropertyMap by_field{{"partitioner.class", "TimeBased"},
                              {"path.format", "YYYY-MM-dd'T'HHmm/xxxx-'w'ww/"},
                              {"partition.duration.ms", "900000"},
