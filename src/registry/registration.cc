@@ -10,7 +10,6 @@
 #include <formats/schema_tags.h>
 
 #include "metadata.h"
-#include "purge.h"
 #include "schema_check.h"
 #include "schema_lookup.h"
 #include "subject_requests.h"
@@ -103,8 +102,9 @@ Checked<std::int32_t> choose_id(const Catalog& catalog, const Subject& subject, 
     const VersionFilter only{.deleted = true, .id = request.id, .any_index_layout = true};
     if (find_equivalent(catalog, Subject::parse(holder->subject), schema, only) == nullptr) {
       return refuse(kNotPermitted,
-                    fmt::format("Overwrite new schema with id {} is not permitted: it is version {} of subject '{}'",
-                                *request.id, holder->version, holder->subject));
+                    fmt::format("Overwrite new schema with id {} is not permitted: it is {} {} of subject '{}'",
+                                *request.id, holder->deleted ? "the soft-deleted version" : "version", holder->version,
+                                holder->subject));
     }
     schema.content = holder->content;
     return *request.id;
@@ -148,14 +148,18 @@ Decision registered(const SchemaVersion& version) {
   return {std::move(answer), {}};
 }
 
-// The new version supersedes soft-deleted ones with its id or its number.
+// The new version supersedes soft-deleted ones with its id.
 Checked<Decision> store_version(const Catalog& catalog, const Subject& subject, SchemaVersion added) {
   Decision out = registered(added);
   if (subject.context != kDefaultContext && catalog.context_keys(subject.context).empty()) {
     out.records.push_back(context_record(subject.context));
   }
   if (const SchemaVersion* replaced = catalog.find(added.subject, added.version)) {
-    if (replaced->id != added.id) DOHLE_TRY(purge(catalog, {replaced}, out.records));
+    if (replaced->id != added.id) {
+      return refuse(kNotPermitted, fmt::format("Version {} of subject '{}' is soft-deleted, and stored records may "
+                                               "have its id {}: delete it permanently first",
+                                               added.version, added.subject, replaced->id));
+    }
     added.magic = replaced->magic;
   }
   for (const SchemaVersion* old : catalog.with_id(subject, added.id)) {

@@ -10,7 +10,6 @@
 #include <fmt/ranges.h>
 
 #include "metadata.h"
-#include "purge.h"
 
 namespace dohle::registry {
 namespace {
@@ -110,9 +109,8 @@ bool is_top_level(const Subject& subject) {
   return is_whole(subject) && (subject.context == kDefaultContext || subject.context == kGlobalContext);
 }
 
-// An import starts from nothing: live versions prevent it, and soft-deleted ones are purged.
-Checked<> clear_for_import(const Catalog& catalog, const Subject& scope, std::vector<TopicRecord>& records) {
-  std::vector<const SchemaVersion*> versions;
+// Unlike Confluent's registry, this keeps soft-deleted versions, because stored records may have their ids.
+Checked<> check_no_live_versions(const Catalog& catalog, const Subject& scope) {
   const std::string prefix = scope.context == kGlobalContext ? "" : scope.qualified();
   for (auto at = catalog.subjects().lower_bound(prefix); at != catalog.subjects().end(); ++at) {
     if (!at->first.starts_with(prefix) || (!is_whole(scope) && at->first != prefix)) break;
@@ -120,9 +118,8 @@ Checked<> clear_for_import(const Catalog& catalog, const Subject& scope, std::ve
     if (catalog.latest(at->first) != nullptr) {
       return refuse(kNotPermitted, "Cannot import since found existing subjects: delete them first, or set force=true");
     }
-    for (const auto& [number, version] : at->second) versions.push_back(&version);
   }
-  return purge(catalog, versions, records);
+  return {};
 }
 
 Checked<> check_mode_is_mutable(const Defaults& defaults) {
@@ -264,7 +261,7 @@ Checked<Decision> put_mode(const Catalog& catalog, const Subject& subject, const
   }
   out.answer.add("mode", *mode);
   if (*mode == "IMPORT" && !force && mode_of(catalog, subject) != "IMPORT") {
-    DOHLE_TRY(clear_for_import(catalog, subject, out.records));
+    DOHLE_TRY(check_no_live_versions(catalog, subject));
   }
   Json value = Json::object();
   if (const std::string key = subject.qualified(); !key.empty()) value.add("subject", key);

@@ -424,6 +424,14 @@ TEST_F(SubjectRequests, ImportAfterDeletion) {
   add("a", kOne);
   remove("a", false);
   set_mode("a", "IMPORT");
+  EXPECT_THAT(add("a", kTwo, json(R"({"id":1,"version":1})")), HasSubstr("the soft-deleted version 1"));
+  EXPECT_THAT(add("a", kTwo, json(R"({"id":2,"version":1})")), HasSubstr("delete it permanently first"));
+  compact_and_restart();
+  ASSERT_NE(catalog_.find("a", 1), nullptr);
+  EXPECT_EQ(catalog_.find("a", 1)->id, 1);
+  set_mode("a", "READWRITE");
+  remove("a", true);
+  set_mode("a", "IMPORT");
   EXPECT_EQ(add("a", kTwo, json(R"({"id":1,"version":1})")), "1");
   remove("a", false);
   EXPECT_EQ(add("a", kTwo, json(R"({"id":1,"version":1})")), "1");
@@ -440,7 +448,6 @@ TEST_F(SubjectRequests, KeepWhatSoftDeletedSchemasReferTo) {
   EXPECT_THAT(add("b", R"(["null","Zip"])", references), StartsWith("42201"));
   EXPECT_THAT(remove("zip", true), StartsWith("42206"));
   EXPECT_THAT(apply(delete_version(catalog_, Subject::parse("zip"), "1", true)), StartsWith("42206"));
-  EXPECT_THAT(set_mode("zip", "IMPORT"), StartsWith("42206"));
   EXPECT_EQ(list_referring(catalog_, Subject::parse("zip"), "1", {.deleted = true})->dump(), "[2]");
   remove("a", true);
   EXPECT_EQ(remove("zip", true), "[1]");
