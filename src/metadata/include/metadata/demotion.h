@@ -1,5 +1,5 @@
 // What brokers measure about their disks and each other, and the controller's verdicts on it. Both travel in a tagged
-// field of BrokerHeartbeat. docs/decisions/030-demotion.md has the design, and docs/FILE-FORMATS.md the bytes.
+// field of BrokerHeartbeat. See docs/decisions/030-demotion.md, and for the bytes docs/development/PROTOCOL.md.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 // Dohle's tagged fields of BrokerHeartbeat, by which the active controller learns about brokers without connecting to
-// them. Apache Kafka ignores the fields. docs/FILE-FORMATS.md has the bytes.
+// them. Apache Kafka ignores the fields. docs/development/PROTOCOL.md has the bytes.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// Pushed replication between Dohle nodes. docs/FILE-FORMATS.md has the bytes, and
+// Pushed replication between Dohle nodes. docs/development/PROTOCOL.md has the bytes, and
 // docs/decisions/017-pushed-replication.md the reasons.
 //
 // 1. A follower's Fetch has a PushOffer. The leader connects to the follower, and sends a heartbeat on that stream.
