@@ -435,9 +435,8 @@ runtime::Task<void> LogManager::State::begin_journals(State* self) {
     if (!guarded) {
       log::warn("storage", "log directory {} runs without a journal: {}", directory->path(), guarded.error().message);
     }
-    const std::uint64_t buffer_bytes = self->config.write_buffer_bytes / self->slots.size();
-    if (co_await reserves_space(self->shards.at(0).files(), *directory))
-      directory->disk().write_buffers().set_capacity(buffer_bytes);
+    if (slot != self->slots.end() && co_await reserves_space(self->shards.at(0).files(), *directory))
+      directory->disk().write_buffers().set_capacity(self->config.write_buffer_bytes / self->slots.size());
     if (!needed && !directory->offline()) co_await directory->begin_journal(guarded ? self->config.journal_bytes : 0);
   }
 }

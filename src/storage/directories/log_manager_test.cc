@@ -541,6 +541,16 @@ TEST_P(LogManagerTest, ADirectoryThatDoesNotOpenIsLeftOut) {
   EXPECT_FALSE(world.try_start(config));
 }
 
+TEST_P(LogManagerTest, LoadsWithOnlyTheMetadataDirectory) {
+  LogManagerConfig config;
+  config.log_dirs = {"/broken"};
+  config.metadata_log_dir = "/meta";
+  world.files().inject(
+      {.operation = runtime::FileOperation::kCreateDirectory, .path_part = "broken", .error = Errc::kIo});
+  world.start(config);
+  EXPECT_TRUE(world.manager->log_directories().empty());
+}
+
 TEST_P(LogManagerTest, NobodyWaitsForALogWhoseDirectoryFailsWhileItIsLoaded) {
   LogManagerConfig config;
   config.log_dirs = {"/data", "/broken"};

@@ -15,6 +15,7 @@
 #include <runtime/random.h>
 
 #include "durability/sync_set.h"
+#include "segment/file_work.h"
 
 namespace dohle::storage {
 namespace {
@@ -141,6 +142,21 @@ TEST(BufferedFile, OtherThreadsWriteAndReadDuringAppends) {
   file->close();
   EXPECT_TRUE(runtime::read_file(*fs, path).value() == model);
   EXPECT_TRUE(fs->remove_all(directory));
+}
+
+TEST(BufferedFile, AppendWhoseIndexFailsLeavesNothingInTheBuffer) {
+  BufferedFiles files;
+  const auto file = files.open("/d/a");
+  const std::string index_path = "/missing/a.index";
+  SegmentWrite write{.log = {.file = file},
+                     .offset_index = {.file = {.path = &index_path}, .entries = as_bytes("an entry")},
+                     .bytes = as_bytes("a batch"),
+                     .buffered = file.get()};
+  EXPECT_FALSE(write.run(files.shards.files()));
+  EXPECT_EQ(file->buffered_bytes(), 0U);
+  write.offset_index = {};
+  EXPECT_TRUE(write.run(files.shards.files()));
+  EXPECT_EQ(file->buffered_bytes(), write.bytes.size());
 }
 
 }  // namespace

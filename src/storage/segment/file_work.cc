@@ -86,6 +86,9 @@ Result<> SegmentWrite::run(runtime::FileSystem& fs) {
     tail.is_unknown = false;
     tail.allocated = tail.asked = tail.stale_end = size;
   }
+  // The entries are those of earlier batches. They come first, so that a failure leaves nothing appended.
+  DOHLE_TRY(offset_index.run(fs));
+  DOHLE_TRY(time_index.run(fs));
   DOHLE_TRY(reserve());
   if (auto written = write(); !written) {
     DOHLE_MARK("storage.failed_write_cut");
@@ -93,8 +96,6 @@ Result<> SegmentWrite::run(runtime::FileSystem& fs) {
     tail.allocated = tail.asked = tail.stale_end = size;
     return written;
   }
-  DOHLE_TRY(offset_index.run(fs));
-  DOHLE_TRY(time_index.run(fs));
   done = true;
   return {};
 }
