@@ -193,13 +193,20 @@ BLOCKS = [
             keyed('Java', 'end-to-end p99 latency', 'end-to-end p99, µs', 'µs'),
             keyed('Java', 'CPU per record', 'broker CPU, µs/record', 'µs'),
         ],
-        notes=[
-            Row(
-                'With eight shards, a record needs {} times the CPU that it needs with one.',
-                'keyed',
-                'Shards: CPU relative*',
-            )
+    ),
+    Block(
+        'shards',
+        [
+            Row("Throughput relative to Kafka's", 'keyed', "Shards: * Kafka's records/s", is_optional=True),
+            Row("CPU per record relative to Kafka's", 'keyed', "Shards: * Kafka's broker CPU*", is_optional=True),
+            Row('CPU per record relative to one shard', 'keyed', 'Shards: CPU relative*'),
+            Row('Paced: p50 latency relative to one shard', 'keyed', 'Paced shards: p50 relative*'),
+            Row('Paced: socket sends per request', 'keyed', 'Paced shards: with eight, socket sends*'),
+            Row('Paced: journal flushes per request', 'keyed', 'Paced shards: with eight, journal rounds*'),
+            Row('Eight threads: CPU per record relative to one shard', 'keyed', 'Threads: CPU relative*'),
+            Row('Eight threads: the same for the busiest thread', 'keyed', 'Threads: busiest thread relative*'),
         ],
+        against=None,
     ),
     Block(
         'zones',
