@@ -101,10 +101,10 @@ Checked<std::int32_t> choose_id(const Catalog& catalog, const Subject& subject, 
     if (holder == nullptr) return *request.id;
     const VersionFilter only{.deleted = true, .id = request.id, .any_index_layout = true};
     if (find_equivalent(catalog, Subject::parse(holder->subject), schema, only) == nullptr) {
-      return refuse(kNotPermitted,
-                    fmt::format("Overwrite new schema with id {} is not permitted: it is {} {} of subject '{}'",
-                                *request.id, holder->deleted ? "the soft-deleted version" : "version", holder->version,
-                                holder->subject));
+      return refuse(
+          kNotPermitted,
+          fmt::format("Overwrite new schema with id {} is not permitted: it is {} {} of subject '{}'", *request.id,
+                      holder->deleted ? "the soft-deleted version" : "version", holder->version, holder->subject));
     }
     schema.content = holder->content;
     return *request.id;

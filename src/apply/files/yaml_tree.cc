@@ -164,6 +164,7 @@ YamlError syntax_error(const yaml_parser_t& parser, std::string_view text) {
 
 YamlStatus read_yaml(std::string_view bytes, const std::function<void(const YamlNode&)>& visit) {
   const std::string_view text = skip_byte_order_mark(bytes);
+  if (text.empty()) return {};  // libyaml rejects a null pointer
   yaml_parser_t parser;
   DOHLE_CHECK(yaml_parser_initialize(&parser) == 1);
   const std::unique_ptr<yaml_parser_t, decltype(&yaml_parser_delete)> parser_owner(&parser, yaml_parser_delete);
