@@ -195,9 +195,9 @@ bool is_console_setting(std::string_view key) {
 // one.
 std::optional<std::string> why_not_cluster_setting(const std::string& key) {
   // The readers of these check the rest of the name.
-  static const re2::RE2 kGroups(
-      R"((?:mask|authorization|oidc\.role|ssl|sasl|config\.providers)\..*|metrics\.url.*|)"
-      R"((?:schema\.registry|connect|metrics(?:\.mirror|\.backup)?)\.(?:url|ssl\..*|basic\.auth\.user\.info))");
+  static const re2::RE2 kGroups(R"((?:mask|authorization|oidc\.role|ssl|sasl|config\.providers)\..*|metrics\.url.*|)"
+                                R"((?:schema\.registry|connect|metrics(?:\.mirror|\.backup)?)\.)"
+                                R"((?:url|ssl\..*|basic\.auth\.(?:user\.info|credentials\.source)))");
   if (re2::RE2::FullMatch(key, kGroups)) return std::nullopt;
   if (is_console_setting(key)) return "it applies to the whole console, and takes no prefix";
   // A client would leave these to a Schema Registry client.
