@@ -78,7 +78,8 @@ for (const file of [node, secondNode])
   execFileSync(DOHLE, ['storage', 'format', '-t', 'Y29uc29sZS1vaWRjLTAwMQ', '-c', file], { stdio: 'ignore' });
 const servers = [start('oauth-node', 'server', node, '--override', 'shards=1'), start('oidc', 'console', settings)];
 
-const call = (method, path, data) => page.request.fetch(`${URL}/api/v1/clusters${path}`, { method, data });
+const call = (method, path, data, headers) =>
+  page.request.fetch(`${URL}/api/v1/clusters${path}`, { method, data, headers });
 const statusOf = async (...request) => (await call(...request)).status();
 const becomes = (status, ...request) => eventually(async () => assert.equal(await statusOf(...request), status));
 
@@ -161,7 +162,7 @@ try {
     await screenshot('oidc-viewer');
     const changes = (await admitted('team')).filter((route) => !route.startsWith('GET'));
     assert.deepEqual(
-      changes.filter((route) => !/^POST .*(search|template|preview|plan|\/compatibility\/.*)$/.test(route)),
+      changes.filter((route) => !/^POST .*(search|template|preview|plan|csv|\/compatibility\/.*)$/.test(route)),
       [],
     );
     assert.deepEqual(await (await call('GET', '/team/rights?topic=open')).json(), { rights: [] });
@@ -225,7 +226,8 @@ try {
     const partitions = [{ topic: 'etl', partition: 0, replicas: [2] }];
     const placement = async () => (await (await call('GET', '/team/topics/etl')).json()).partitions[0];
     await enter('adam');
-    await becomes(200, 'PATCH', '/team/topics/etl/configs', { configs });
+    const { preview } = await (await call('PATCH', '/team/topics/etl/configs', { configs })).json();
+    await becomes(200, 'PATCH', '/team/topics/etl/configs', { configs }, { 'X-Confirm': preview.id });
     await becomes(200, 'POST', '/team/reassignments', { partitions });
     await eventually(async () => assert.deepEqual((await placement()).replicas, [2]));
     second.kill();

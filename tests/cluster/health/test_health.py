@@ -257,6 +257,7 @@ def test_lagging_follower_does_not_count(shards):
     """It is alive and in the ISR, but its fetches wait for more bytes than are ever written."""
     reason = 'shared-0 would fall below min.insync.replicas=2: its ISR is 0,1,3; lagging: 3'
     settings = {
+        'replica.fetch.max.in.flight': 1,  # the leader pushes nothing to it
         'replica.fetch.min.bytes': 1_000_000,
         'replica.fetch.wait.max.ms': 600_000,
         'replica.socket.timeout.ms': 600_000,
