@@ -2,7 +2,9 @@
 #include <map>
 #include <string>
 
+#include <fmt/format.h>
 #include <rebalance/balancer_client.h>
+#include <rebalance/cluster_reader.h>
 #include <rebalance/local_balancer.h>
 
 #include "api/api.h"
@@ -24,6 +26,19 @@ Reply balancer_status(Call& call, runtime::IoThread& planner) {
   co_return *status;
 }
 
+// The moves follow the load, so the preview has the goals that they are planned for.
+PreviewTask preview_balancer_command(Call& call) {
+  if (call.body.text_of("command") != "apply") co_return Preview{.has_old_state = false};
+  DOHLE_CO_ASSIGN(const auto configs, co_await rebalance::read_configs(call.admin(), {}));
+  Preview preview{{{.owner = "balancer", .text = "apply the plan"}}};
+  for (const std::int32_t broker : placement::Settings::from({}, configs.cluster).drained_brokers)
+    preview.changes.push_back({.owner = fmt::format("broker:{}", broker), .text = "drain"});
+  for (const auto& [name, value] : configs.cluster) {
+    if (name.starts_with("balancer.")) preview.basis += fmt::format("{}={}\n", name, value);
+  }
+  co_return preview;
+}
+
 Reply command_balancer(Call& call) {
   using enum rebalance::Command;
   const std::map<std::string, rebalance::Command> commands{
@@ -41,7 +56,7 @@ Reply command_balancer(Call& call) {
 
 void add_balancer_routes(Api& api, runtime::IoThread& planner) {
   api.add("GET", "/balancer", Effect::kReads, [&planner](Call& call) { return balancer_status(call, planner); });
-  api.add("POST", "/balancer", Effect::kChanges, command_balancer, R"({"command":""})");
+  api.add("POST", "/balancer", preview_balancer_command, command_balancer, R"({"command":""})");
 }
 
 }  // namespace dohle::console

@@ -193,7 +193,14 @@ PreviewTask preview_reassignment(Call& call) {
   DOHLE_CO_ASSIGN(const Running running, co_await call.admin().list_reassignments());
   const Assignment current = settled_assignment(*snapshot, running);
   Preview preview;
-  if (drained >= 0) preview.changes.push_back({.owner = fmt::format("broker:{}", drained), .text = "drain"});
+  if (drained >= 0) {
+    const bool is_partial = std::ranges::any_of(current, [&](const auto& entry) {
+      return std::ranges::count(find_or(plan, entry.first, entry.second), drained) > 0;
+    });
+    preview.changes.push_back({.owner = fmt::format("broker:{}", drained),
+                               .text = "drain",
+                               .harm = is_partial ? "the plan leaves replicas on the broker" : ""});
+  }
   for (const auto& [partition, replicas] : plan) {
     const std::string owner = apply::topic_owner(partition.topic);
     if (preview.changes.empty() || preview.changes.back().owner != owner)
@@ -263,13 +270,21 @@ struct Cancellation {
 
 runtime::Task<Answer<Cancellation>> read_cancellation(Call& call) {
   DOHLE_CO_ASSIGN(const bool is_all, selects_all(call.body, "partitions"));
+  DOHLE_CO_ASSIGN(const Running running, co_await call.admin().list_reassignments());
+  const Json shape = parse_json(R"({"topic":"","partition":0,"replicas":[0]})").value();
   Cancellation out;
   for (const Json& row : call.body.find("partitions")->items()) {
-    DOHLE_CO_TRY(check_shape(row, object({{"topic", ""}, {"partition", 0}})));
+    DOHLE_CO_TRY(check_shape(row, shape));
     DOHLE_CO_ASSIGN(const TopicPartition partition, read_partition(row));
+    DOHLE_CO_ASSIGN(const auto seen, read_ids(row, "replicas"));
+    const client::Reassignment* move = find_or_null(running, partition);
+    if (move != nullptr && !seen.empty() && move->replicas != seen) {
+      co_return client::failure(
+          ErrorCode::kReassignmentInProgress,
+          fmt::format("Nothing was cancelled: {}-{} has another move now.", partition.topic, partition.partition));
+    }
     out.targets[partition];
   }
-  DOHLE_CO_ASSIGN(const Running running, co_await call.admin().list_reassignments());
   std::set<std::int32_t> staying;
   std::set<std::int32_t> leaving;
   for (const auto& [partition, move] : running) {

@@ -17,6 +17,7 @@
 #include <protocol/messages/describe_user_scram_credentials_request.h>
 #include <security/acl.h>
 #include <security/digest.h>
+#include <security/ip_address.h>
 
 #include "api/api.h"
 #include "api/json_fields.h"
@@ -95,8 +96,15 @@ Answer<> check_acl_spelling(const security::Acl& acl) {
   if (const auto checked = apply::check_acl_name(acl); !checked)
     return bad_request(fmt::format("'{}': {}", acl.name, checked.error().message));
   const auto [type, name] = security::split_principal(acl.principal);
-  if (trimmed(type) != type || trimmed(name) != name || (type != "User" && ascii_lower(type) == "user"))
-    return bad_request(fmt::format("'{}' matches nobody. Write a principal as User:name.", acl.principal));
+  // The name of a certificate can have commas and asterisks.
+  const bool is_pattern = name != security::kWildcard && name.contains('*') && !name.contains('=');
+  const bool is_list = name.contains(',') && (name.contains("User:") || !name.contains('='));
+  if (trimmed(type) != type || trimmed(name) != name || (type != "User" && ascii_lower(type) == "user") || is_pattern ||
+      is_list) {
+    return bad_request(fmt::format("'{}' matches nobody. Write one principal as User:name, or User:*.", acl.principal));
+  }
+  if (acl.host != security::kWildcard && !security::IpAddress::parse(acl.host) && !security::IpNetwork::parse(acl.host))
+    return bad_request(fmt::format("'{}' matches no client. Write one IP address, a CIDR block or *.", acl.host));
   return {};
 }
 
@@ -181,7 +189,7 @@ runtime::Task<Answer<bool>> has_credential(Call& call, std::string user, std::in
 }
 
 // The planner is shown only this credential, so it leaves the user's other mechanism, ACLs and quotas alone. With
-// `create`, an existing password is kept.
+// `create`, the request either only creates the password or only replaces it.
 PreviewTask preview_credential(Call& call) {
   const apply::Credential credential{call.parameter("user"), call.parameter("mechanism")};
   const std::string& user = credential.first;
@@ -196,6 +204,9 @@ PreviewTask preview_credential(Call& call) {
   } else if (exists && flag(call.body, "create")) {
     co_return client::failure(protocol::ErrorCode::kDuplicateResource,
                               fmt::format("The user {} exists already. Change its password instead.", user));
+  } else if (!exists && has(call.body, "create") && !flag(call.body, "create")) {
+    co_return client::failure(protocol::ErrorCode::kResourceNotFound,
+                              fmt::format("The user {} no longer exists.", user));
   } else if (!exists && call.is_reviewed() && trimmed(user) != user) {
     co_return bad_request("The name of a user cannot begin or end with a space.");
   } else {

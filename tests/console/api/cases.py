@@ -147,10 +147,15 @@ def a_loss_needs_its_current_preview(api):
 
     acl = {'resourceType': 'TOPIC', 'resourceName': 'a', 'patternType': 'LITERAL', 'principal': 'User:erin'}
     acl |= {'host': '*', 'operation': 'READ', 'permission': 'ALLOW'}
-    for wrong in ('a, b', 'a ', 'a*', 'user:erin'):
-        row = acl | {'principal' if ':' in wrong else 'resourceName': wrong}
+    for field, wrong in [
+        *(('resourceName', name) for name in ('a, b', 'a ', 'a*')),
+        *(('principal', name) for name in ('user:erin', 'User:team-*', 'User:erin, User:kim', 'User:erin,kim')),
+        *(('host', name) for name in ('localhost', '127.0.0.1, 10.0.0.2')),
+    ]:
+        row = acl | {field: wrong}
         assert wrong in send('POST', '/acls', {'acls': [row]}, preview='true')[1]['message']
     assert send('PUT', '/users/erin%20/SCRAM-SHA-512', {'password': 'p'}, preview='true')[0] == 400
+    assert send('PUT', '/users/deleted/SCRAM-SHA-512', {'password': 'p', 'create': False})[0] == 404
 
     def drained():
         configs = api.get('/broker-defaults/configs')['configs']
@@ -160,12 +165,19 @@ def a_loss_needs_its_current_preview(api):
     produce('drained', [f'{n}|{os.urandom(2000).hex()}' for n in range(1000)])
     [broker] = api.get('/topics/drained')['partitions'][0]['replicas']
     move = {'topic': 'drained', 'partition': 0, 'replicas': [broker % 3 + 1]}
-    api.call('POST', '/reassignments', partitions=[move], throttle=1024, drainedBroker=broker)
+    drain = 'POST', '/reassignments', {'partitions': [move], 'throttle': 1024, 'drainedBroker': broker}
+    api.call('POST', '/topics', name='late', partitions=1, replicationFactor=3)
+    status, body = send(*drain)
+    assert status == 428 and 'leaves replicas' in body['message'], body
+    stale = send('POST', '/balancer', {'command': 'apply'}, preview='true')[1]
+    assert send(*drain, confirm=body['preview']['id'])[0] == 200
     await_metadata(api)
     assert drained() == str(broker)
+    assert send('POST', '/balancer', {'command': 'apply'}, confirm=stale['id'])[0] == 409
+    assert 'another move' in send('POST', '/reassignments/cancel', {'partitions': [move]})[1]['message']
     api.call('POST', '/reassignments/cancel', partitions='all')
     eventually(lambda: not drained() and api.get('/reassignments')['throttle'] is None)
-    for topic in ('busy', 'drained'):
+    for topic in ('busy', 'drained', 'late'):
         api.call('DELETE', f'/topics/{topic}')
 
 

@@ -11,6 +11,8 @@ const PHRASES: Text[] = [
   'delete',
   'drain',
   'end the drain',
+  'apply the plan',
+  'the plan leaves replicas on the broker',
   'unregister',
   'move replicas',
   'change settings',

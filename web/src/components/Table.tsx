@@ -146,7 +146,7 @@ export function Table<T>({
                 {columns.map(({ title, cell, value, kind }, index) => {
                   const content = cell ? cell(original) : (value?.(original) ?? UNKNOWN);
                   return (
-                    <td key={index} className={kind} data-title={title}>
+                    <td key={kind === 'actions' ? kind : index} className={kind} data-title={title}>
                       {kind ? content : <span className="cell">{content}</span>}
                     </td>
                   );

@@ -31,6 +31,7 @@ function Command(props: { command: BalancerCommand['command']; label: string; cl
         title={label}
         submitLabel={label}
         requests={() => [change.POST('/balancer', { body: { command } })]}
+        previewAtOnce={command === 'apply'}
       >
         <p>{children}</p>
       </ChangeDialog>

@@ -22,7 +22,7 @@ export const useReassignments = () =>
 
 function CancelDialog({ moves }: { moves: RunningMove[] }) {
   // Moves that start while the dialog is open are not cancelled.
-  const [partitions] = useState(moves.map(({ topic, partition }) => ({ topic, partition })));
+  const [partitions] = useState(moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas })));
   return (
     <ChangeDialog
       title={t('Cancel reassignment')}
