@@ -866,7 +866,7 @@ components:
       description: A part of the response that could not be read.
       type: object
       properties:
-        part: { type: string, enum: [cluster, broker, topics, offsets, log_dirs, groups, quorum, health, metrics, transactions, connect, connector_progress, connector_wait, group_progress, group_lag, group_marks, upload_progress, servers, clients, client_traffic, client_overflow, awaited_topics] }
+        part: { type: string, enum: [cluster, broker, topics, offsets, log_dirs, groups, quorum, health, metrics, transactions, connect, connector_progress, connector_wait, group_progress, group_lag, group_loss, group_marks, upload_progress, servers, clients, client_traffic, client_overflow, awaited_topics] }
         denied: { type: boolean, description: The user lacks a right; nothing is known to be wrong. }
         broker: { type: [integer, 'null'] }
         message: { type: string }
@@ -941,7 +941,7 @@ components:
       description: There is one for each kind and cause.
       type: object
       properties:
-        kind: { type: string, enum: [cluster_unreachable, broker_down, broker_unresponsive, log_dir_offline, node_unhealthy, node_degraded, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_min_isr_partitions, under_replicated_partitions, hanging_transactions, records_truncated, groups_behind, stopped_groups, offsets_beyond_end, failed_connectors, blocked_connectors, restarted_connectors, paused_connectors, dead_letters, connectors_behind, connector_warnings, connect_unreachable, uploads_blocked, deletions_blocked, remote_reads_failing, registry_down, worker_down, mirror_unhealthy, backup_unhealthy, failing_clients, failing_logins, unread_records_deleted, late_records_dropped] }
+        kind: { type: string, enum: [cluster_unreachable, broker_down, broker_unresponsive, log_dir_offline, node_unhealthy, node_degraded, disk_almost_full, no_active_controller, voter_down, offline_partitions, under_min_isr_partitions, under_replicated_partitions, hanging_transactions, records_truncated, groups_behind, stopped_groups, offsets_beyond_end, failed_connectors, blocked_connectors, restarted_connectors, paused_connectors, dead_letters, share_dead_letters, connectors_behind, connector_warnings, connect_unreachable, uploads_blocked, deletions_blocked, remote_reads_failing, registry_down, worker_down, mirror_unhealthy, backup_unhealthy, failing_clients, failing_logins, unread_records_deleted, late_records_dropped] }
         cause: { type: [string, 'null'], description: 'Of a symptom, the kind of the problem that explains it. That problem has no cause.' }
         details: { type: array, items: { type: string } }
         critical: { type: boolean }
@@ -1616,7 +1616,14 @@ components:
       type: object
       required: [partitions]
       properties:
-        partitions: { oneOf: [{ type: array, items: { $ref: '#/components/schemas/TopicPartition' } }, { $ref: '#/components/schemas/All' }] }
+        partitions: { oneOf: [{ type: array, items: { $ref: '#/components/schemas/CancelledMove' } }, { $ref: '#/components/schemas/All' }] }
+    CancelledMove:
+      type: object
+      required: [topic, partition]
+      properties:
+        topic: { type: string }
+        partition: { type: integer }
+        replicas: { type: array, items: { type: integer }, description: Fail if the running move has other replicas. }
     Election:
       type: object
       required: [topics]
@@ -1683,7 +1690,7 @@ components:
       properties:
         password: { type: string }
         iterations: { type: integer }
-        create: { type: boolean, description: Fail with 409 if the user has a password for this mechanism. }
+        create: { type: boolean, description: 'If true, fail with 409 if the user has a password for this mechanism. If false, fail with 404 if it has none.' }
     Quota:
       description: The entity has user, client-id or ip, where null is the default. A value of null removes the quota.
       type: object

@@ -53,7 +53,8 @@ void print_gap(const Json& gap) {
   const std::map<std::string, std::string> subjects{
       {"awaited_topics", "whether applications fail; they ask for topics that do not exist"},
       {"client_traffic", "the errors of applications, which Apache Kafka does not report"},
-      {"group_progress", "the progress of groups that have committed no offsets"},
+      {"group_progress", "the progress of groups in partitions for which they have committed no offset"},
+      {"group_loss", "whether groups have lost records; offsets were deleted that they have not committed"},
       {"group_lag", "how far groups are behind; their next records cannot be read, or have timestamps in the future"},
       {"group_marks", "which groups are marked as batch or retired; __dohle_group_marks cannot be read"},
       {"connector_progress", "whether connectors make progress; they are paused, or do not report it"},

@@ -191,9 +191,10 @@ Json gaps_json(const Snapshot& snapshot, std::initializer_list<std::string_view>
 
 Json verdict_gaps_json(const Snapshot& snapshot) {
   return gaps_json(snapshot,
-                   {"topics", "offsets", "log_dirs", "groups", "quorum", "health", "metrics", "transactions", "connect",
-                    "connector_progress", "connector_wait", "group_progress", "group_lag", "group_marks",
-                    "upload_progress", "servers", "clients", "client_traffic", "awaited_topics"});
+                   {"topics",          "offsets",        "log_dirs",     "groups",         "quorum",
+                    "health",          "metrics",        "transactions", "connect",        "connector_progress",
+                    "connector_wait",  "group_progress", "group_lag",    "group_loss",     "group_marks",
+                    "upload_progress", "servers",        "clients",      "client_traffic", "awaited_topics"});
 }
 
 Json problem_json(const Problem& problem) {

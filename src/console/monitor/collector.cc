@@ -159,6 +159,8 @@ QuorumState quorum_of(const auto& partition) {
   return quorum;
 }
 
+constexpr const char* kDeadLetterSetting = "errors.deadletterqueue.group.enable";
+
 Retention retention_of(const auto& configs) {
   Retention retention;
   for (const auto& config : configs) {
@@ -166,6 +168,7 @@ Retention retention_of(const auto& configs) {
     if (config.name.get() == "cleanup.policy") retention.cleanup_policy = value;
     if (config.name.get() == "min.insync.replicas") retention.min_isr = parse_number<std::int64_t>(value).value_or(1);
     if (config.name.get() == "remote.storage.enable") retention.is_tiered = ascii_lower(value) == "true";
+    if (config.name.get() == kDeadLetterSetting) retention.takes_dead_letters = ascii_lower(value) == "true";
     if (config.name.get() == "retention.ms") retention.ms = parse_number<std::int64_t>(value).value_or(-1);
     if (config.name.get() == "retention.bytes") retention.bytes = parse_number<std::int64_t>(value).value_or(-1);
   }
@@ -214,7 +217,8 @@ Task<void> collect_retention(Cluster& cluster, const Snapshot* previous, Snapsho
   protocol::DescribeConfigsRequest request;
   for (const auto& [read_ms, name] : by_age) {
     add_resource(request, ConfigScope::kTopic, name,
-                 {"cleanup.policy", "retention.ms", "retention.bytes", "min.insync.replicas", "remote.storage.enable"});
+                 {"cleanup.policy", "retention.ms", "retention.bytes", "min.insync.replicas", "remote.storage.enable",
+                  kDeadLetterSetting});
   }
   if (request.resources.empty()) co_return;
   const auto reply = co_await cluster.send_any(std::move(request), {.timeout_ms = collect_timeout_ms(cluster)});

@@ -30,7 +30,30 @@ void add_uncommitted_partitions(const Snapshot& snapshot, std::string_view id, G
   }
 }
 
+// A share group's stored start offset can stay behind the records that it has acknowledged, but its lag does not.
+void skip_acknowledged_records(const Snapshot& snapshot, GroupState& group) {
+  if (group.type != "share") return;
+  for (auto& [partition, offset] : group.offsets) {
+    const PartitionState* state = snapshot.partition(partition);
+    if (state != nullptr && offset.lag >= 0)
+      offset.committed = std::max(offset.committed, state->end_offset - offset.lag);
+  }
+}
+
 }  // namespace
+
+LagProbe::Positions LagProbe::last_dead_letters(const Snapshot& snapshot) {
+  Positions positions;
+  for (const auto& [name, topic] : snapshot.topics) {
+    if (!topic.retention || !topic.retention->takes_dead_letters) continue;
+    for (std::int32_t index = 0; index < std::ssize(topic.partitions); ++index) {
+      const PartitionState& state = *snapshot.partition({name, index});
+      if (state.end_offset > std::max<std::int64_t>(state.start_offset, 0))
+        positions.push_back({topic.id, {name, index}, state.end_offset - 1});
+    }
+  }
+  return positions;
+}
 
 std::optional<LagProbe::Position> LagProbe::position_of(const Snapshot& snapshot, const TopicPartition& partition,
                                                         const GroupOffset& offset) {
@@ -130,20 +153,29 @@ runtime::Task<void> LagProbe::measure_all(Snapshot& snapshot) {
   Positions wanted;
   Positions moved;
   std::map<Position, NextRecord> still_used;
+  const auto use = [&](Position position) {
+    if (!still_used.try_emplace(position, next_record(position)).second) return;
+    (known_.contains(position) ? wanted : moved).push_back(std::move(position));
+  };
   for (auto& [id, group] : snapshot.groups) {
     add_uncommitted_partitions(snapshot, id, group);
+    skip_acknowledged_records(snapshot, group);
     for (const auto& [partition, offset] : group.offsets) {
       auto position = position_of(snapshot, partition, offset);
-      if (!position || position->offset >= snapshot.partition(partition)->end_offset) continue;
-      if (!still_used.try_emplace(*position, next_record(*position)).second) continue;
-      (known_.contains(*position) ? wanted : moved).push_back(std::move(*position));
+      if (position && position->offset < snapshot.partition(partition)->end_offset) use(std::move(*position));
     }
   }
+  const Positions dead_letters = last_dead_letters(snapshot);
+  std::ranges::for_each(dead_letters, use);
   // Positions that have not moved come first, so that busy partitions cannot use up the fetches of a stuck one.
   wanted.insert(wanted.end(), moved.begin(), moved.end());
   known_ = std::move(still_used);
   co_await probe(snapshot, std::move(wanted));
   for (auto& [id, group] : snapshot.groups) set_lag(snapshot, group);
+  for (const Position& position : dead_letters) {
+    std::int64_t& last_ms = snapshot.topics.at(position.partition.topic).last_dead_letter_ms;
+    last_ms = std::max(last_ms, next_record(position).timestamp_ms);
+  }
 }
 
 runtime::Task<void> LagProbe::measure(const Snapshot& snapshot, GroupState& group) {

@@ -19,7 +19,7 @@ class LagProbe {
   explicit LagProbe(client::Cluster& cluster) : cluster_(&cluster) {}
 
   // Sets the lag of all groups, also in the partitions of their topics without a committed offset. Reads in each
-  // partition in which a group has unread records.
+  // partition in which a group has unread records. Also reads the time of the last dead letters of share groups.
   [[nodiscard]] runtime::Task<void> measure_all(Snapshot& snapshot);
   // Sets the lag of `group`, a copy of one of `snapshot`. Reads in all its partitions.
   [[nodiscard]] runtime::Task<void> measure(const Snapshot& snapshot, GroupState& group);
@@ -43,6 +43,7 @@ class LagProbe {
   // Where the group reads next; nothing if the partition's offsets are unknown.
   [[nodiscard]] static std::optional<Position> position_of(const Snapshot& snapshot, const TopicPartition& partition,
                                                            const GroupOffset& offset);
+  [[nodiscard]] static Positions last_dead_letters(const Snapshot& snapshot);
   [[nodiscard]] NextRecord next_record(const Position& at) const { return find_or(known_, at, {at.offset}); }
   [[nodiscard]] runtime::Task<void> probe(const Snapshot& snapshot, Positions positions);
   [[nodiscard]] runtime::Task<runtime::Unit> probe_leader(const Snapshot& snapshot, std::int32_t leader,

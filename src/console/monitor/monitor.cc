@@ -173,8 +173,8 @@ Task<void> Monitor::collect_details(const client::SilentBrokers& silent, Snapsho
   co_await runtime::start_all(std::move(second));
 
   co_await collect_group_marks(cluster_, previous.get(), snapshot);
-  co_await lag_probe_.measure_all(snapshot);
   co_await collect_retention(cluster_, previous.get(), snapshot);
+  co_await lag_probe_.measure_all(snapshot);
   if (previous) co_await collect_hanging_transactions(cluster_, *previous, config_->hanging_transaction_ms, snapshot);
   add_connectors(connectors, snapshot);
   co_await collect_connector_topics(connect_api_, collect_timeout_ms(cluster_), previous.get(), snapshot);

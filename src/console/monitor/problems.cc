@@ -11,6 +11,7 @@
 #include <absl/time/time.h>
 #include <base/collections.h>
 #include <base/text_encoding.h>
+#include <base/topic_name.h>
 #include <fmt/format.h>
 #include <re2/re2.h>
 
@@ -23,10 +24,12 @@ constexpr std::size_t kMaxNames = 5;
 constexpr std::string_view kRemoteMetadataTopic = "__remote_log_metadata";
 constexpr double kMinFreeDiskShare = 0.1;
 constexpr std::int64_t kVoterSilenceMs = 10'000;
-// How long a connector's failure or dead letter is reported, unless the lag warning is shorter.
+// How long a connector's failure or a dead letter is reported, unless the lag warning is shorter.
 constexpr std::int64_t kRecentErrorMs = 300'000;
 // Longer than a restart of a task.
 constexpr std::int64_t kConnectorPatienceMs = 30'000;
+// This many deleted offsets may have been only transaction markers and aborted records.
+constexpr std::int64_t kMaxTrailingOffsets = 10;
 // Causes come before their effects, and unavailable data before delays.
 constexpr auto kFirstKinds =
     std::to_array<std::string_view>({"cluster_unreachable", "no_active_controller", "broker_down", "log_dir_offline",
@@ -54,16 +57,22 @@ std::int64_t allowed_lag_ms(const GroupState* group, std::int64_t lag_warning_ms
   return std::max(lag_warning_ms, group != nullptr && group->mark ? group->mark->max_lag_ms : 0);
 }
 
-// The partitions in which a member has most likely started at the end: they have no commit and no new records, while
-// the same member has been seen to advance in another one. librdkafka commits only where it has received records.
-std::set<TopicPartition> partitions_started_at_end(const Snapshot& snapshot, const GroupState& group) {
-  const auto has_advanced = [&group](const TopicPartition& partition) {
+bool is_running(const Snapshot& snapshot, std::string_view id, const GroupState& group) {
+  const ConnectorState* sink = sink_of(snapshot, id);
+  return !group.members.empty() && (sink == nullptr || !sink->is_halted);
+}
+
+// The partitions without a commit and without new records, of the members that have a commit for which `is_evidence`
+// holds. Such a member may have started at the end: librdkafka commits only where it has received records.
+std::set<TopicPartition> partitions_started_at_end(const Snapshot& snapshot, const GroupState& group,
+                                                   bool (*is_evidence)(const GroupOffset&)) {
+  const auto has_evidence = [&](const TopicPartition& partition) {
     const GroupOffset offset = find_or(group.offsets, partition);
-    return offset.committed >= 0 && offset.progress.reached_ms >= 0;
+    return offset.committed >= 0 && is_evidence(offset);
   };
   std::set<TopicPartition> partitions;
   for (const GroupMemberState& member : group.members) {
-    if (std::ranges::none_of(member.partitions, has_advanced)) continue;
+    if (std::ranges::none_of(member.partitions, has_evidence)) continue;
     for (const TopicPartition& partition : member.partitions) {
       const GroupOffset offset = find_or(group.offsets, partition);
       const PartitionState* state = snapshot.partition(partition);
@@ -79,6 +88,7 @@ struct GroupBacklog {
   std::optional<TopicPartition> overdue;  // the partition with the oldest record, if that is older than allowed
   std::int64_t age_ms = 0;                // of that record
   bool has_unknown_age = false;
+  bool has_unknown_start = false;  // it may have started after old records
 };
 
 GroupBacklog backlog_of(const Snapshot& snapshot, std::string_view id, const GroupState& group,
@@ -87,15 +97,22 @@ GroupBacklog backlog_of(const Snapshot& snapshot, std::string_view id, const Gro
   const ConnectorState* sink = sink_of(snapshot, id);
   if (!is_expected_to_read(id, group) || (sink != nullptr && sink->is_buffering)) return backlog;
   const std::int64_t limit_ms = allowed_lag_ms(&group, lag_warning_ms);
-  const bool is_running = !group.members.empty() && (sink == nullptr || !sink->is_halted);
-  const std::set<TopicPartition> started_at_end = partitions_started_at_end(snapshot, group);
+  const bool runs = is_running(snapshot, id, group);
+  const auto likely_at_end =
+      partitions_started_at_end(snapshot, group, [](const GroupOffset& one) { return one.progress.reached_ms >= 0; });
+  const auto possibly_at_end =
+      partitions_started_at_end(snapshot, group, [](const GroupOffset& one) { return one.lag == 0; });
   for (const auto& [partition, offset] : group.offsets) {
-    if (is_running && started_at_end.contains(partition)) continue;
+    if (runs && likely_at_end.contains(partition)) continue;
     // A record may have been old when it was written, as in a backfill or with event time.
     const std::int64_t reached_ms = offset.progress.reached_ms;
-    const bool keeps_up = is_running && reached_ms >= 0 && snapshot.time_ms - reached_ms <= limit_ms;
+    const bool keeps_up = runs && reached_ms >= 0 && snapshot.time_ms - reached_ms <= limit_ms;
     if (offset.lag == 0 || keeps_up || snapshot.partition(partition) == nullptr) continue;
     backlog.has_unknown_age |= offset.lag_ms < 0;
+    if (runs && sink == nullptr && possibly_at_end.contains(partition)) {
+      backlog.has_unknown_start |= offset.lag_ms > limit_ms;
+      continue;
+    }
     if (offset.lag_ms <= std::max(limit_ms, backlog.age_ms)) continue;
     backlog.overdue = partition;
     backlog.age_ms = offset.lag_ms;
@@ -134,6 +151,9 @@ class ProblemFinder {
     for (const auto& [name, topic] : snapshot_->topics) check_tiering(name, topic);
     for (const TopicPartition& partition : snapshot_->hanging_transactions) {
       add("hanging_transactions", {}, true, partition.topic);
+    }
+    for (const auto& [name, topic] : snapshot_->topics) {
+      if (is_recent(topic.last_dead_letter_ms)) add("share_dead_letters", {}, false, name);
     }
     check_connectors();
     for (const auto& [id, group] : snapshot_->groups) check_backlog(id, group);
@@ -174,6 +194,10 @@ class ProblemFinder {
   }
 
   [[nodiscard]] std::string_view cause_of(std::int32_t node) const { return find_or(node_causes_, node); }
+
+  [[nodiscard]] bool is_recent(std::int64_t time_ms) const {
+    return time_ms >= 0 && snapshot_->time_ms - time_ms <= std::min(lag_warning_ms_, kRecentErrorMs);
+  }
 
   void check_health_reports(bool secondary) {
     if (!snapshot_->quorum) return;
@@ -298,7 +322,7 @@ class ProblemFinder {
         add("late_records_dropped", {}, false, id,
             fmt::format("{}: {}-{}: {} records", id, partition.topic, partition.partition, offset.late.count));
       }
-      if (offset.deleted_unread == 0 || !is_subscribed(group, partition.topic)) continue;
+      if (offset.deleted_unread <= 0 || !is_subscribed(group, partition.topic)) continue;
       add("unread_records_deleted", {}, true, id,
           fmt::format("{}: {}-{}: {} offsets", id, partition.topic, partition.partition, offset.deleted_unread));
     }
@@ -318,9 +342,6 @@ class ProblemFinder {
 
   void check_connector(const std::string& name, const ConnectorState& connector) {
     const auto detail = [&name](std::string_view text) { return fmt::format("{}: {}", name, text); };
-    const auto is_recent = [this](std::int64_t time_ms) {
-      return time_ms >= 0 && snapshot_->time_ms - time_ms <= std::min(lag_warning_ms_, kRecentErrorMs);
-    };
     const GroupState* group = find_or_null(snapshot_->groups, std::string(kSinkGroupPrefix) + name);
     const bool is_judged_by_group = connector.is_sink && !connector.is_buffering && group != nullptr;
     if (is_recent(connector.last_skip_ms)) add("dead_letters", {}, false, name);
@@ -385,10 +406,26 @@ ReadProgress next_progress(ReadProgress progress, const GroupOffset& offset, std
   return progress;
 }
 
+// For a log that starts at `start`. kUnknown if the deleted offsets were never sampled, and may not have had records.
+std::int64_t count_deleted_unread(const Snapshot& snapshot, const GroupOffset& offset, std::int64_t start, bool runs) {
+  const std::int64_t position = std::max(offset.committed, offset.read_up_to);
+  if (position < 0) return start > 0 && !runs ? kUnknown : 0;
+  const std::int64_t deleted = std::max<std::int64_t>(start - position, 0);
+  const bool may_have_markers =
+      snapshot.topics.contains(kTransactionStateTopic) || snapshot.denies(AclOperation::kDescribe);
+  if (offset.read_up_to >= 0 || !may_have_markers || deleted > kMaxTrailingOffsets) return deleted;
+  // A running consumer commonly stays before the marker of the last transaction.
+  return deleted <= (runs ? 1 : 0) ? 0 : kUnknown;
+}
+
 // Commits are compared with the log starts of the snapshot before, because an application may commit and then delete
 // its records while a snapshot is taken.
 void track_offsets(const Snapshot& before, const Snapshot& snapshot, const std::string& id, GroupState& group) {
   const GroupState* earlier = find_or_null(before.groups, id);
+  const bool runs = is_running(snapshot, id, group);
+  // A consumer may have started at the end, and some sinks keep their offsets elsewhere.
+  const ConnectorState* sink = sink_of(snapshot, id);
+  const bool may_read_without_commit = runs && (sink == nullptr || sink->is_buffering);
   for (auto& [partition, offset] : group.offsets) {
     const PartitionState* state = snapshot.partition(partition);
     if (state == nullptr) continue;
@@ -396,17 +433,24 @@ void track_offsets(const Snapshot& before, const Snapshot& snapshot, const std::
     const bool is_rewound = offset.committed < last.committed;
     offset.progress =
         next_progress(is_rewound ? ReadProgress() : last.progress, offset, state->end_offset, snapshot.time_ms);
-    if (offset.committed < 0) continue;
+    if (offset.committed < 0 && may_read_without_commit) continue;
     if (last.committed == offset.committed) offset.read_up_to = last.read_up_to;
     const std::int64_t position = std::max(offset.committed, offset.read_up_to);
-    if (position >= state->start_offset && offset.lag >= 0 && group.type != "share")
+    // Without a commit, the first waiting record becomes the position.
+    const bool is_intact = position < 0 ? state->start_offset == 0 || offset.lag > 0 : position >= state->start_offset;
+    if (is_intact && offset.lag >= 0 && group.type != "share")
       offset.read_up_to = std::max(position, state->end_offset - offset.lag);
     const PartitionState* old_state = before.partition(partition);
     if (old_state == nullptr) continue;
-    const std::int64_t start = std::max<std::int64_t>(std::min(old_state->start_offset, state->start_offset), 0);
-    // A single offset that was never sampled is most likely the marker of the last transaction.
-    if (start - position > (offset.read_up_to < 0 ? 1 : 0)) offset.deleted_unread = start - position;
+    const std::int64_t start = std::min(old_state->start_offset, state->start_offset);
+    offset.deleted_unread = count_deleted_unread(snapshot, offset, start, runs);
   }
+}
+
+bool has_unknown_loss(std::string_view id, const GroupState& group) {
+  return is_expected_to_read(id, group) && std::ranges::any_of(group.offsets, [&group](const auto& entry) {
+           return entry.second.deleted_unread < 0 && is_subscribed(group, entry.first.topic);
+         });
 }
 
 // Whether the members own records and have never committed: they are stuck, or keep their offsets outside Kafka.
@@ -484,16 +528,20 @@ void track_progress(const Snapshot* previous, std::int64_t lag_warning_ms, Snaps
   const Snapshot& before = previous == nullptr ? empty : *previous;
   std::vector<std::string> without_offsets;
   std::vector<std::string> without_age;
+  std::vector<std::string> with_unknown_loss;
   bool may_need_mark = false;
   for (auto& [id, group] : snapshot.groups) {
     track_offsets(before, snapshot, id, group);
     const GroupBacklog backlog = backlog_of(snapshot, id, group, lag_warning_ms);
-    if (has_unknown_progress(snapshot, id, group)) without_offsets.push_back(id);
+    if (has_unknown_progress(snapshot, id, group) || (backlog.has_unknown_start && !backlog.overdue))
+      without_offsets.push_back(id);
+    if (has_unknown_loss(id, group)) with_unknown_loss.push_back(id);
     if (backlog.has_unknown_age && !backlog.overdue) without_age.push_back(id);
     may_need_mark |= backlog.has_unknown_age || backlog.overdue;
   }
   // Marks only relax the verdict, so a good one does not depend on them.
-  if (!may_need_mark) std::erase_if(snapshot.gaps, [](const Gap& gap) { return gap.part == "group_marks"; });
+  if (!may_need_mark && with_unknown_loss.empty())
+    std::erase_if(snapshot.gaps, [](const Gap& gap) { return gap.part == "group_marks"; });
   std::vector<std::string> waiting;
   for (auto& [name, connector] : snapshot.connectors) {
     if (connector.blocked_by.empty()) continue;
@@ -505,6 +553,7 @@ void track_progress(const Snapshot* previous, std::int64_t lag_warning_ms, Snaps
   }
   snapshot.add_named_gap("group_progress", std::move(without_offsets));
   snapshot.add_named_gap("group_lag", std::move(without_age));
+  snapshot.add_named_gap("group_loss", std::move(with_unknown_loss));
   snapshot.add_named_gap("connector_wait", std::move(waiting));
   snapshot.add_named_gap("upload_progress", topics_with_unknown_uploads(snapshot));
   snapshot.add_named_gap("awaited_topics", find_awaited_topics(snapshot));

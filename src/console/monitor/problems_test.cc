@@ -50,27 +50,48 @@ std::vector<std::string> reported(const Snapshot& snapshot) {
   return out;
 }
 
+struct RetentionSample {
+  std::int64_t committed, start, lag;  // the log ends at 100
+};
+
+std::string verdict_on_loss(const std::vector<RetentionSample>& samples, bool runs, bool has_transactions) {
+  Snapshot previous;
+  for (const auto& [committed, start, lag] : samples) {
+    Snapshot snapshot = three_nodes();
+    if (has_transactions) snapshot.topics["__transaction_state"];
+    snapshot.partition("strict", 0)->start_offset = start;
+    snapshot.groups["g"] = {.offsets = {{{"strict", 0}, {committed, lag, 0}}}};
+    if (runs) snapshot.groups["g"].members = {{.id = "m"}};
+    track_progress(&previous, kWarningMs, snapshot);
+    previous = snapshot;
+  }
+  if (reported(previous) == std::vector<std::string>{"unread_records_deleted:g"}) return "lost";
+  return previous.is_complete("group_loss") ? "well" : "unknown";
+}
+
 TEST(DeletedRecords, AreReportedOnlyIfTheGroupHasNotReadThem) {
-  struct Sample {
-    std::int64_t committed, start, lag;  // the log ends at 100
-  };
-  const auto is_reported = [](const std::vector<Sample>& samples) {
-    Snapshot previous;
-    for (const auto& [committed, start, lag] : samples) {
-      Snapshot snapshot = three_nodes();
-      snapshot.partition("strict", 0)->start_offset = start;
-      snapshot.groups["g"] = {.members = {{.id = "m"}}, .offsets = {{{"strict", 0}, {committed, lag}}}};
-      track_progress(&previous, kWarningMs, snapshot);
-      previous = snapshot;
-    }
-    return reported(previous) == std::vector<std::string>{"unread_records_deleted:g"};
-  };
-  EXPECT_TRUE(is_reported({{10, 100, 0}, {10, 100, 0}}));
-  EXPECT_TRUE(is_reported({{99, 0, 1}, {99, 100, 0}, {99, 100, 0}}));
-  EXPECT_TRUE(is_reported({{10, 50, 50}, {20, 60, 40}})) << "retention is faster than the group";
-  EXPECT_FALSE(is_reported({{10, 20, 80}, {30, 40, 60}})) << "it deletes what it has committed";
-  EXPECT_FALSE(is_reported({{90, 0, 0}, {90, 100, 0}, {90, 100, 0}})) << "only aborted records followed";
-  EXPECT_FALSE(is_reported({{99, 100, 0}, {99, 100, 0}})) << "only a marker followed";
+  const auto of = [](const std::vector<RetentionSample>& samples) { return verdict_on_loss(samples, true, true); };
+  EXPECT_EQ(of({{10, 100, 0}, {10, 100, 0}}), "lost");
+  EXPECT_EQ(of({{99, 0, 1}, {99, 100, 0}, {99, 100, 0}}), "lost");
+  EXPECT_EQ(of({{10, 50, 50}, {20, 60, 40}}), "lost") << "retention is faster than the group";
+  EXPECT_EQ(of({{10, 20, 80}, {30, 40, 60}}), "well") << "it deletes what it has committed";
+  EXPECT_EQ(of({{90, 0, 0}, {90, 100, 0}, {90, 100, 0}}), "well") << "only aborted records followed";
+  EXPECT_EQ(of({{99, 100, 0}, {99, 100, 0}}), "well") << "only a marker followed";
+  EXPECT_EQ(of({{kUnknown, 0, 100}, {kUnknown, 100, 0}, {kUnknown, 100, 0}}), "well") << "it started at the end";
+}
+
+TEST(DeletedRecords, FewThatNoSampleSawMayHaveBeenMarkers) {
+  EXPECT_EQ(verdict_on_loss({{98, 100, 0}, {98, 100, 0}}, true, true), "unknown");
+  EXPECT_EQ(verdict_on_loss({{99, 100, 0}, {99, 100, 0}}, false, true), "unknown");
+  EXPECT_EQ(verdict_on_loss({{99, 100, 0}, {99, 100, 0}}, true, false), "lost");
+}
+
+TEST(DeletedRecords, AreReportedForAStoppedGroupWithoutACommit) {
+  const auto of = [](const std::vector<RetentionSample>& samples) { return verdict_on_loss(samples, false, true); };
+  EXPECT_EQ(of({{kUnknown, 0, 100}, {kUnknown, 100, 0}, {kUnknown, 100, 0}, {kUnknown, 100, 0}}), "lost");
+  EXPECT_EQ(of({{kUnknown, 50, 50}, {kUnknown, 100, 0}, {kUnknown, 100, 0}}), "lost");
+  EXPECT_EQ(of({{kUnknown, 100, 0}, {kUnknown, 100, 0}}), "unknown");
+  EXPECT_EQ(of({{kUnknown, 0, 100}, {kUnknown, 0, 100}}), "well");
 }
 
 TEST(TieringProblems, BlockedUploadsAreOneProblemWithItsCause) {
@@ -245,6 +266,14 @@ TEST(ProblemsTest, MemberThatAdvancesElsewhereHasStartedAtTheEnd) {
   };
   EXPECT_THAT(with(split), ElementsAre("groups_behind:g"));
   EXPECT_THAT(with([](Snapshot&, GroupState& group, int) { group.members.clear(); }), ElementsAre("stopped_groups:g"));
+}
+
+TEST(ProblemsTest, MemberWithoutLagElsewhereMayHaveStartedAtTheEnd) {
+  const Snapshot snapshot = observed(1, [](Snapshot& sample, int) {
+    reader_of_loose(sample).offsets = {{{"loose", 0}, {100, 0, 0}}, {{"loose", 1}, {kUnknown, 100, kWarningMs + 1}}};
+  });
+  EXPECT_THAT(reported(snapshot), IsEmpty());
+  EXPECT_FALSE(snapshot.is_complete("group_progress"));
 }
 
 TEST(GroupMarks, AreIgnoredUnlessTheirVersionIsKnown) {

@@ -52,6 +52,7 @@ struct Retention {
   std::int64_t bytes = -1;
   std::int64_t min_isr = 1;
   bool is_tiered = false;
+  bool takes_dead_letters = false;  // of share groups
 };
 
 struct TopicState {
@@ -61,7 +62,8 @@ struct TopicState {
   std::optional<Retention> retention;
   std::int64_t retention_read_ms = 0;                            // when it was last requested
   std::map<std::int32_t, placement::TieringStatus> remote = {};  // by partition; Apache Kafka reports none
-  std::int32_t operations = -1;  // the ACL operations allowed on it; all if they are unknown
+  std::int32_t operations = -1;                 // the ACL operations allowed on it; all if they are unknown
+  std::int64_t last_dead_letter_ms = kUnknown;  // of a share group
 
   [[nodiscard]] bool is_tiered() const { return !remote.empty() || (retention && retention->is_tiered); }
   // With unknown sizes if there is no report.
@@ -138,12 +140,13 @@ struct ReadProgress {
 };
 
 struct GroupOffset {
-  std::int64_t committed = kUnknown;  // without one, the lag counts from the start of the log
+  // Without one, the lag counts from the start of the log. A share group has the end offset minus its lag.
+  std::int64_t committed = kUnknown;
   std::int64_t lag = kUnknown;
   std::int64_t lag_ms = kUnknown;  // the age of the first unread record, by its timestamp
   // The group is known to have read all records below this offset, which may be above `committed` after a marker.
   std::int64_t read_up_to = kUnknown;
-  std::int64_t deleted_unread = 0;  // the offsets from there to the start of the log
+  std::int64_t deleted_unread = 0;  // the offsets from there to the start of the log; kUnknown if it may have lost any
   ReadProgress progress = {};
   StreamsLateRecords late = {};  // of the Streams task that reads the partition
 };

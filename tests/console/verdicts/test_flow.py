@@ -310,6 +310,29 @@ def test_status_reports_an_outage_without_waiting_for_the_lag(tmp_path):
         assert 'offline_partitions' in dict(kinds(site.status(wait='1h')))
 
 
+def test_share_group_is_judged_by_its_unacknowledged_records_and_dead_letters(tmp_path):
+    with dohle.Cluster(brokers=1, shards=1) as cluster:
+        site = Site(cluster, tmp_path)
+
+        def consume(*options):
+            cluster.run('console-share-consumer', '--topic', 'jobs', '--group', 'work', '--max-messages', 1, *options)
+
+        cluster.run('topics', '--create', '--topic', 'jobs', '--partitions', 1)
+        cluster.run('topics', '--create', '--topic', 'dlq.work', '--config', 'errors.deadletterqueue.group.enable=true')
+        settings = 'errors.deadletterqueue.topic.name=dlq.work,share.auto.offset.reset=earliest'
+        cluster.run('configs', '--alter', '--group', 'work', '--add-config', settings)
+        write_old_record(site, 'jobs')
+        consume()
+        producer = Producer(site.config)
+        producer.produce('jobs', 'new')
+        assert producer.flush(WAIT_S) == 0
+        site.expect(findings, GOOD)
+        consume('--reject')
+        eventually_equal(lambda: kinds(site.overview()), {('share_dead_letters', None)})
+        write_old_record(site, 'jobs')
+        site.expect(kinds, {('share_dead_letters', None), ('stopped_groups', None)})
+
+
 @contextlib.contextmanager
 def busy_application(site):
     """Writes records with an event time of yesterday, and reads them in a group that always has some lag."""

@@ -96,7 +96,8 @@ const MISSING: Record<Gap['part'], Text> = {
   awaited_topics: 'Applications may be failing, because they ask for these topics that do not exist:',
   upload_progress: 'Whether these tiered topics are being uploaded is unknown:',
   connector_progress: 'Whether these connectors make progress is unknown:',
-  group_progress: 'These groups have committed no offsets, so their progress is unknown:',
+  group_progress: 'These groups have partitions without a committed offset, so their progress is unknown:',
+  group_loss: 'These groups may have lost records, because offsets were deleted that they have not committed:',
   group_lag:
     'How far these groups are behind is unknown. Their next records cannot be read, or have timestamps in the future:',
   group_marks: 'The marks of batch and retired groups cannot be read.',

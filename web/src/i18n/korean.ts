@@ -148,6 +148,9 @@ export const korean = {
     '레코드가 대기 중인 일시 중지 또는 중지된 싱크: {count}',
   'Resume the connector. If it is no longer needed, stop it and mark its group as retired.':
     '커넥터를 재개하세요. 더 이상 필요 없다면 중지한 뒤 그룹을 사용 종료로 표시하세요.',
+  'Topics with recent dead letters of share groups: {count}': '최근에 공유 그룹의 데드 레터를 받은 토픽: {count}',
+  'Read the topic, correct the cause, and resend the records.':
+    '토픽을 확인하여 원인을 고친 뒤 레코드를 다시 보내세요.',
   'Connectors that have recently skipped records: {count}': '최근에 레코드를 건너뛴 커넥터: {count}',
   'Read the dead letter topic or the log of the worker, correct the cause, and resend the records.':
     '데드 레터 토픽이나 워커의 로그를 확인하여 원인을 고친 뒤 레코드를 다시 보내세요.',
@@ -770,6 +773,8 @@ export const korean = {
   delete: '삭제',
   drain: '비우기',
   'end the drain': '비우기 종료',
+  'apply the plan': '계획 적용',
+  'the plan leaves replicas on the broker': '계획을 실행해도 브로커에 레플리카가 남습니다',
   unregister: '등록 해제',
   'move replicas': '레플리카 이동',
   'change settings': '설정 변경',
@@ -830,8 +835,10 @@ export const korean = {
   'Whether these connectors make progress is unknown:': '다음 커넥터의 진행 여부를 알 수 없습니다:',
   'Applications may be failing, because they ask for these topics that do not exist:':
     '애플리케이션이 존재하지 않는 다음 토픽을 요청하고 있어 실패 중일 수 있습니다:',
-  'These groups have committed no offsets, so their progress is unknown:':
-    '다음 그룹은 커밋한 오프셋이 없어 진행 여부를 알 수 없습니다:',
+  'These groups may have lost records, because offsets were deleted that they have not committed:':
+    '다음 그룹은 커밋하지 않은 오프셋이 삭제되어 레코드를 잃었을 수 있습니다:',
+  'These groups have partitions without a committed offset, so their progress is unknown:':
+    '다음 그룹은 커밋된 오프셋이 없는 파티션이 있어 진행 상황을 알 수 없습니다:',
   'How far these groups are behind is unknown. Their next records cannot be read, or have timestamps in the future:':
     '다음 그룹이 얼마나 뒤처졌는지 알 수 없습니다. 다음 레코드를 읽을 수 없거나 타임스탬프가 미래입니다:',
   'The marks of batch and retired groups cannot be read.': '배치 및 사용 종료 그룹의 표시를 읽을 수 없습니다.',

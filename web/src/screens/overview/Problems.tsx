@@ -147,6 +147,11 @@ const ADVICE: Record<Problem['kind'], Advice> = {
     nextStep: 'Read the dead letter topic or the log of the worker, correct the cause, and resend the records.',
     section: 'connect',
   },
+  share_dead_letters: {
+    title: 'Topics with recent dead letters of share groups: {count}',
+    nextStep: 'Read the topic, correct the cause, and resend the records.',
+    section: 'topics',
+  },
   connectors_behind: {
     title: 'Connectors that are behind: {count}',
     nextStep: 'Check the system that they copy from or to, or add tasks.',
