@@ -16,7 +16,7 @@ import urllib.request
 
 import dohle
 import pytest
-from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition, admin
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition, admin
 from fixtures import JAVA, ROOT, WAIT_S, eventually, jars
 from fixtures.kafka import ONE_REPLICA, QUICK_GROUPS
 from fixtures.migration import fix_differences
@@ -401,7 +401,10 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
     assert {key: stock.get(key) for key in applications.stock} == applications.stock
     errors = []
     former = Producer({**target.login('former'), 'log_level': 0})
-    former.produce(ORDERS, 'x', on_delivery=lambda error, _: errors.append(error and error.code()))
+    try:
+        former.produce(ORDERS, 'x', on_delivery=lambda error, _: errors.append(error and error.code()))
+    except KafkaException as error:  # the topic's metadata can arrive before the record is queued
+        errors.append(error.args[0].code())
     former.flush(WAIT_S)
     assert errors == [KafkaError.TOPIC_AUTHORIZATION_FAILED]
 
