@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import copy
+import functools
 import json
 import os
 import pathlib
@@ -107,12 +108,14 @@ def fields_are_read_and_searched_as_they_are_shown(api):
     assert values(valueFormat='text')[2] == '?\ufffd\ufffd\ufffd' and values(valueFormat='hex')[3].startswith('7b22')
 
 
-def a_loss_needs_its_current_preview(api):
-    def send(method, path, body=None, **headers):
-        named = {f'X-{name.title()}': value for name, value in headers.items()}
-        response, content = api.request(method, '/api/v1/clusters/local' + path, body and json.dumps(body), named)
-        return response.status, json.loads(content)
+def send_change(api, method, path, body=None, **headers):
+    named = {f'X-{name.title()}': value for name, value in headers.items()}
+    response, content = api.request(method, '/api/v1/clusters/local' + path, body and json.dumps(body), named)
+    return response.status, json.loads(content)
 
+
+def a_loss_needs_its_current_preview(api):
+    send = functools.partial(send_change, api)
     api.call('POST', '/topics', name='busy', partitions=1, configs={'retention.ms': '-1'})
     produce('busy', ['a|1'])
     for configs in ({'retention.ms': '7'}, {'retention.ms': None}, {'cleanup.policy': 'compact'}):
@@ -156,6 +159,11 @@ def a_loss_needs_its_current_preview(api):
         assert wrong in send('POST', '/acls', {'acls': [row]}, preview='true')[1]['message']
     assert send('PUT', '/users/erin%20/SCRAM-SHA-512', {'password': 'p'}, preview='true')[0] == 400
     assert send('PUT', '/users/deleted/SCRAM-SHA-512', {'password': 'p', 'create': False})[0] == 404
+    api.call('DELETE', '/topics/busy')
+
+
+def stale_drains_and_cancellations_are_rejected(api):
+    send = functools.partial(send_change, api)
 
     def drained():
         configs = api.get('/broker-defaults/configs')['configs']
@@ -177,7 +185,7 @@ def a_loss_needs_its_current_preview(api):
     assert 'another move' in send('POST', '/reassignments/cancel', {'partitions': [move]})[1]['message']
     api.call('POST', '/reassignments/cancel', partitions='all')
     eventually(lambda: not drained() and api.get('/reassignments')['throttle'] is None)
-    for topic in ('busy', 'drained', 'late'):
+    for topic in ('drained', 'late'):
         api.call('DELETE', f'/topics/{topic}')
 
 
@@ -705,6 +713,7 @@ def main():
             topics_are_created_changed_and_deleted,
             records_are_deleted_only_as_specified,
             a_loss_needs_its_current_preview,
+            stale_drains_and_cancellations_are_rejected,
             every_route_rejects_unknown_fields_and_missing_targets,
             fields_are_read_and_searched_as_they_are_shown,
             searches_find_what_a_consumer_reads,
