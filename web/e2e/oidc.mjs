@@ -83,6 +83,11 @@ const call = (method, path, data, headers) =>
 const statusOf = async (...request) => (await call(...request)).status();
 const becomes = (status, ...request) => eventually(async () => assert.equal(await statusOf(...request), status));
 
+async function confirmLoss(...request) {
+  const { preview } = await (await call(...request)).json();
+  assert.equal(await statusOf(...request, { 'X-Confirm': preview.id }), 200);
+}
+
 async function logIn(user, path = '/topics?cluster=team') {
   provider.next = user;
   await page.context().clearCookies();
@@ -176,7 +181,7 @@ try {
       ),
       [],
     );
-    assert.equal(await statusOf('POST', '/team/topics/open/partitions', { count: 2 }), 200);
+    await confirmLoss('POST', '/team/topics/open/partitions', { count: 2 });
   });
 
   await test('oidc: an operator cannot edit connectors through their topic', async () => {
@@ -226,8 +231,7 @@ try {
     const partitions = [{ topic: 'etl', partition: 0, replicas: [2] }];
     const placement = async () => (await (await call('GET', '/team/topics/etl')).json()).partitions[0];
     await enter('adam');
-    const { preview } = await (await call('PATCH', '/team/topics/etl/configs', { configs })).json();
-    await becomes(200, 'PATCH', '/team/topics/etl/configs', { configs }, { 'X-Confirm': preview.id });
+    await confirmLoss('PATCH', '/team/topics/etl/configs', { configs });
     await becomes(200, 'POST', '/team/reassignments', { partitions });
     await eventually(async () => assert.deepEqual((await placement()).replicas, [2]));
     second.kill();
