@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS ${CMAKE_CURRENT_SOURCE_DIR}/include/dohle/version.h dohle_version REGEX "^#define DOHLE_VERSION_(MAJOR|MINOR|PATCH) ")
 list(TRANSFORM dohle_version REPLACE ".* " "")
 list(JOIN dohle_version . dohle_version)
@@ -16,6 +16,7 @@ dohle_check_compiler()
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 include(CMakeDependentOption)

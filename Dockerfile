@@ -34,7 +34,11 @@ RUN ["dohle", "--version"]
 
 FROM debian:12-slim AS build
 WORKDIR /dohle
-COPY tools/dev/packages.sh tools/dev/debian-packages.txt tools/dev/
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY tools/dev/packages.sh tools/dev/debian-packages.txt tools/dev/toolchain.yml tools/dev/
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates \
+ && micromamba create --yes --prefix /opt/toolchain --file tools/dev/toolchain.yml \
+ && cd /opt/toolchain/bin && ln -s "$PWD/cmake" "$PWD/node" "$PWD/npm" "$PWD/python3" /usr/local/bin
 RUN tools/dev/packages.sh tools/dev/debian-packages.txt
 COPY . .
 # The number of compilers; by default it follows the cores and the memory, of which a virtual machine may have little.

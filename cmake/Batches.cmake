@@ -32,7 +32,7 @@ endfunction()
 
 dohle_precompiled_header(product)
 # In code that catches no exception and runs no application's callback, an exception ends the process. The cleanup code for it is a seventh of the build.
-set(DOHLE_OPTIONS_OF_no_exceptions -fignore-exceptions)
+set(DOHLE_OPTIONS_OF_no_exceptions $<$<CXX_COMPILER_ID:Clang>:-fignore-exceptions>)
 dohle_precompiled_header(no_exceptions)
 if(DOHLE_TESTS)
   # Optimizing the cases of a unit test takes longer than running them unoptimized. The code under test keeps its flags.
@@ -41,9 +41,10 @@ if(DOHLE_TESTS)
   target_link_libraries(dohle_precompiled_tests PRIVATE GTest::gtest)
 endif()
 
-if(NOT DOHLE_LIBRARY_ONLY AND (CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE_OPTIMIZATION))
-  # Attributes in place of -Oz, which would need a precompiled header of its own.
-  set(DOHLE_SIZE_OPTIONS -O1 -fno-profile-use -fno-profile-generate -mllvm -force-attribute=minsize -mllvm -force-attribute=optsize)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT DOHLE_LIBRARY_ONLY AND (CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE_OPTIMIZATION))
+  # Attributes in place of -Oz, which would need a precompiled header of its own. -O1 defines the same macros as -O2, so the header fits although Clang
+  # would reject it.
+  set(DOHLE_SIZE_OPTIONS -O1 -Xclang -fno-validate-pch -fno-profile-use -fno-profile-generate -mllvm -force-attribute=minsize -mllvm -force-attribute=optsize)
 endif()
 
 # dohle_optimize_for_size(<glob>...)

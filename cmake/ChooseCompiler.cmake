@@ -1,30 +1,27 @@
-# Included before project(). Dohle needs Clang: its flags and its profile are Clang's, and libstdc++ hides std::expected from releases before 19.
-set(DOHLE_CLANG_VERSION 19)
-set(DOHLE_GCC_VERSION 14)  # for the libraries alone
-set(DOHLE_COMPILER_ADVICE "Dohle needs Clang ${DOHLE_CLANG_VERSION} or later (on Debian and Ubuntu, `make packages` installs it)")
-if(DOHLE_LIBRARY_ONLY)
-  set(DOHLE_COMPILER_ADVICE "Dohle's libraries need at least GCC ${DOHLE_GCC_VERSION} or Clang ${DOHLE_CLANG_VERSION}")
-endif()
+# Included before project(). Both GCC and Clang build Dohle. Clang is preferred, because the profile is Clang's.
+set(DOHLE_MIN_VERSION_GNU 16)
+set(DOHLE_MIN_VERSION_Clang 22)
+set(DOHLE_COMPILERS "GCC ${DOHLE_MIN_VERSION_GNU} or Clang ${DOHLE_MIN_VERSION_Clang}")
 
 function(dohle_validate_clang result program)
   execute_process(COMMAND ${program} -dumpversion OUTPUT_VARIABLE version ERROR_QUIET)
-  if(NOT version VERSION_GREATER_EQUAL DOHLE_CLANG_VERSION)
+  if(NOT version VERSION_GREATER_EQUAL DOHLE_MIN_VERSION_Clang)
     set(${result} FALSE PARENT_SCOPE)
   endif()
 endfunction()
 
-# Unless the user has named a compiler, takes the tested release of Clang, or else a later one.
+# Unless the user has named a compiler, takes the tested release of Clang, or else a later one, or else CMake's default compiler.
 function(dohle_choose_compiler)
   if(CMAKE_CXX_COMPILER OR CMAKE_TOOLCHAIN_FILE OR NOT "$ENV{CXX}$ENV{CMAKE_TOOLCHAIN_FILE}" STREQUAL "")
     return()
   endif()
   set(names)
-  foreach(version RANGE ${DOHLE_CLANG_VERSION} 40)
+  foreach(version RANGE ${DOHLE_MIN_VERSION_Clang} 40)
     list(APPEND names clang++-${version})
   endforeach()
   find_program(clang NAMES ${names} clang++ VALIDATOR dohle_validate_clang NO_CACHE)
   if(NOT clang)
-    message(FATAL_ERROR "${DOHLE_COMPILER_ADVICE}, and none is on the path.")
+    return()
   endif()
   set(CMAKE_CXX_COMPILER ${clang} CACHE FILEPATH "The C++ compiler")
   string(REGEX REPLACE "\\+\\+([-0-9]*)$" "\\1" c_compiler ${clang})
@@ -35,12 +32,10 @@ endfunction()
 
 # Called after project(), which identifies the compiler.
 function(dohle_check_compiler)
-  if(DOHLE_LIBRARY_ONLY AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL DOHLE_GCC_VERSION)
-    return()
-  endif()
-  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS DOHLE_CLANG_VERSION)
-    message(FATAL_ERROR "${DOHLE_COMPILER_ADVICE}, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. "
-                        "Run cmake again with --fresh -DCMAKE_CXX_COMPILER=clang++-${DOHLE_CLANG_VERSION}.")
+  set(min_version ${DOHLE_MIN_VERSION_${CMAKE_CXX_COMPILER_ID}})
+  if(NOT min_version OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS min_version)
+    message(FATAL_ERROR "Dohle needs at least ${DOHLE_COMPILERS}, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. "
+                        "On Debian, `make packages` installs Clang. Then run cmake again with --fresh -DCMAKE_CXX_COMPILER=clang++-${DOHLE_MIN_VERSION_Clang}.")
   endif()
 endfunction()
 

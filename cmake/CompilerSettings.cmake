@@ -9,8 +9,14 @@ if(NOT CMAKE_GENERATOR MATCHES "Ninja")
   set(DOHLE_BUILD_PREFIX ${CMAKE_BINARY_DIR}/)
 endif()
 option(DOHLE_WERROR "Treat warnings as errors, as the presets do" OFF)
-add_compile_options(-Wall -Wextra $<$<BOOL:${DOHLE_WERROR}>:-Werror> -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual
-                    -Wimplicit-fallthrough -Wno-missing-field-initializers -Wno-missing-designated-field-initializers -fno-omit-frame-pointer -pthread)
+add_compile_options(-Wall -Wextra $<$<BOOL:${DOHLE_WERROR}>:-Werror> -Wshadow$<$<CXX_COMPILER_ID:GNU>:=local> -Wnon-virtual-dtor -Woverloaded-virtual
+                    -Wimplicit-fallthrough -Wno-missing-field-initializers -fno-omit-frame-pointer -pthread)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  add_compile_options(-Wno-missing-designated-field-initializers)
+  set(line_tables -gline-tables-only)
+else()
+  set(line_tables -g1)
+endif()
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   add_compile_options(-msse4.2)
 else()
@@ -19,9 +25,9 @@ else()
 endif()
 if(DOHLE_SANITIZE)
   set(DOHLE_SANITIZE_OPTIMIZATION 1 CACHE STRING "The optimization level under sanitizers; a long run is worth the longer compile")
-  set(CMAKE_CXX_FLAGS_DEBUG "-O${DOHLE_SANITIZE_OPTIMIZATION} -gline-tables-only")
+  set(CMAKE_CXX_FLAGS_DEBUG "-O${DOHLE_SANITIZE_OPTIMIZATION} ${line_tables}")
 else()
-  set(CMAKE_CXX_FLAGS_DEBUG "-O0 -gline-tables-only")
+  set(CMAKE_CXX_FLAGS_DEBUG "-O0 ${line_tables}")
 endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 
@@ -34,7 +40,7 @@ if(DOHLE_PROFILE STREQUAL "make")
                       "SHELL:-mllvm -fast-isel" -Wno-unused-command-line-argument)
   add_link_options(-fprofile-generate)
 elseif(DOHLE_PROFILE STREQUAL "use" AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"
-       AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19 AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 20)
+       AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 22 AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 23)
   # Under a name of its own, so that another profile is another command for each object.
   file(MD5 ${DOHLE_PROFILE_FILE} DOHLE_PROFILE_HASH)
   string(SUBSTRING ${DOHLE_PROFILE_HASH} 0 8 DOHLE_PROFILE_HASH)
@@ -44,14 +50,14 @@ elseif(DOHLE_PROFILE STREQUAL "use" AND CMAKE_BUILD_TYPE STREQUAL "Release" AND 
   # A function with internal linkage is known by the name of its translation unit without the folder, so that it keeps its counts in another batch.
   add_compile_options("SHELL:-mllvm -static-func-full-module-prefix=false")
   add_link_options(-Wl,--gc-sections)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  find_package(Python3 3.14 REQUIRED COMPONENTS Interpreter)
   execute_process(COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/tools/dev/profile_age.py OUTPUT_VARIABLE age OUTPUT_STRIP_TRAILING_WHITESPACE)
   message(STATUS "${age}")
 endif()
 
 # lld puts functions that call each other side by side, as the profile tells it: a request finds its code in fewer pages. It keeps one of several
 # functions with the same instructions, of which templates make many.
-find_program(DOHLE_LLD NAMES ld.lld-19 ld.lld)
+find_program(DOHLE_LLD NAMES ld.lld-22 ld.lld)
 if(DOHLE_LLD AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_link_options(-fuse-ld=lld)
   if(NOT DOHLE_SANITIZE)  # A sanitizer's report has to name the function that ran.

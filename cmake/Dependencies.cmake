@@ -1,7 +1,7 @@
 # Everything comes from the distribution's packages; docs/development/DEPENDENCIES.md says why each is here.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.14 REQUIRED COMPONENTS Interpreter)
 # The shared library, so that the system's security updates apply.
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)

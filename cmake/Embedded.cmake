@@ -3,10 +3,8 @@
 set(library_build ${PROJECT_BINARY_DIR}/library)
 set(forwarded CMAKE_BUILD_TYPE CMAKE_PREFIX_PATH CMAKE_INCLUDE_PATH CMAKE_LIBRARY_PATH CMAKE_POSITION_INDEPENDENT_CODE CMAKE_CXX_COMPILER_LAUNCHER
               CMAKE_MAKE_PROGRAM OPENSSL_ROOT_DIR Boost_DIR fmt_DIR absl_DIR)
-set(min_version_GNU ${DOHLE_GCC_VERSION})
-set(min_version_Clang ${DOHLE_CLANG_VERSION})
 set(environment)
-if(CMAKE_CROSSCOMPILING OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL min_version_${CMAKE_CXX_COMPILER_ID})
+if(CMAKE_CROSSCOMPILING OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL DOHLE_MIN_VERSION_${CMAKE_CXX_COMPILER_ID})
   string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
   list(APPEND forwarded CMAKE_TOOLCHAIN_FILE CMAKE_SYSROOT CMAKE_FIND_ROOT_PATH CMAKE_C_COMPILER CMAKE_CXX_COMPILER CMAKE_C_COMPILER_TARGET
               CMAKE_CXX_COMPILER_TARGET CMAKE_C_FLAGS CMAKE_CXX_FLAGS CMAKE_CXX_FLAGS_${build_type} CMAKE_EXE_LINKER_FLAGS CMAKE_AR CMAKE_LINKER CMAKE_OBJCOPY
@@ -16,8 +14,8 @@ if(CMAKE_CROSSCOMPILING OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL min_
   endif()
 else()
   # The public headers need only C++20, so an older compiler can still use the library.
-  message(WARNING "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} cannot compile Dohle's sources, which need GCC ${DOHLE_GCC_VERSION} or Clang "
-                  "${DOHLE_CLANG_VERSION}. The library is built with the Clang on the path, without this project's flags.")
+  message(WARNING "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} cannot compile Dohle's sources, which need ${DOHLE_COMPILERS}. "
+                  "The library is built with such a compiler from the path, without this project's flags.")
   set(environment --unset=CC --unset=CXX --unset=CFLAGS --unset=CXXFLAGS --unset=CMAKE_TOOLCHAIN_FILE)
 endif()
 set(cache "")

@@ -2,7 +2,6 @@
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
-set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 # Library.cmake hides symbols with objcopy, which can change neither LTO objects nor GCC's unique symbols.
 set(CMAKE_INTERPROCEDURAL_OPTIMIZATION OFF)
 add_compile_options(-pthread -fsigned-char -fexceptions -frtti -fno-lto -w $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
@@ -12,7 +11,7 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   add_compile_options(-msse4.2)
 endif()
 
-# Sources that only servers use. Some need Protobuf, RE2 or spdlog, and client/audit/ causes an internal error in GCC 14.2.
+# Sources that only servers use. Some need Protobuf, RE2 or spdlog.
 string(JOIN "|" DOHLE_SERVER_SOURCES "/src/base/log\\.cc$" "/src/serde/json_decoder\\.cc$" "/src/formats/(dispatch|json_schema|parquet|protobuf)/"
        "/src/client/audit/"
        "/src/registry/(catalog|metadata|monitoring|purge|queries|registration|registry_config|rest|schema_check|schema_lookup)\\.cc$"

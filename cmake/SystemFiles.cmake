@@ -3,7 +3,7 @@
 #
 # Each build therefore first compares the system's files with the last build's, and touches a stamp if one has changed. All objects depend on the
 # stamp. Its content never changes, so ccache still serves the objects that do not use the changed file.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.14 REQUIRED COMPONENTS Interpreter)
 set(DOHLE_SYSTEM_STAMP ${CMAKE_BINARY_DIR}/system_files.stamp)
 set(check_system_files ${Python3_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/../tools/dev/system_files.py ${DOHLE_SYSTEM_STAMP}
                        ${CMAKE_CXX_COMPILER} ${CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES})

@@ -1,6 +1,6 @@
 # Small programs on the installed library:
 #   cmake -S /usr/share/doc/dohle/examples -B /tmp/examples && cmake --build /tmp/examples && /tmp/examples/produce localhost:9092
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(dohle_examples LANGUAGES CXX)
 find_package(dohle REQUIRED)
 

@@ -156,7 +156,7 @@ class Plan(unittest.TestCase):
         ]
         header = 'namespace a { constexpr int f() { return 0; } }\nnamespace b { constexpr int f() { return 1; } }'
         [batch] = self.units(*(s.replace('N', str(n)) for n, s in enumerate(sources)), header=header, suffix='_fuzz')
-        assembly = subprocess.check_output(['clang++-19', '-S', '-o-', f'-iquote{self.root}', batch], text=True)
+        assembly = subprocess.check_output(['clang++-22', '-S', '-o-', f'-iquote{self.root}', batch], text=True)
         for number in range(len(sources)):
             self.assertIn(f'\ns{number}_fuzz:', assembly)
 
@@ -167,7 +167,7 @@ class Plan(unittest.TestCase):
     def test_sources_with_a_conventional_name_each_call_their_own(self):
         sources = [private(f'constexpr int run() {{ return {n}; }}', f'static_assert(run() == {n});') for n in range(5)]
         [batch] = self.units(*sources)
-        subprocess.run(['clang++-19', '-fsyntax-only', f'-iquote{self.root}', batch], check=True)
+        subprocess.run(['clang++-22', '-fsyntax-only', f'-iquote{self.root}', batch], check=True)
 
     def test_generated_sources_mean_the_same_in_batches_as_alone(self):
         header = 'namespace dohle { constexpr int f(int) { return -1; } class Owner { friend struct Job; static constexpr int kId = 0; }; }'
@@ -188,7 +188,7 @@ class Plan(unittest.TestCase):
             chosen = random.Random(seed).choices(with_header + others, k=8)
             units = self.units(*(text.replace('N', str(number)) for number, text in enumerate(chosen)), header=header)
             self.assertLess(len(units), len(chosen))
-            subprocess.run(['clang++-19', '-fsyntax-only', f'-iquote{self.root}', *units], check=True)
+            subprocess.run(['clang++-22', '-fsyntax-only', f'-iquote{self.root}', *units], check=True)
 
     def test_colliding_names_share_a_batch_through_aliases(self):
         self.assertEqual(len(self.units(private('struct Job {};'), private('struct Job {};'))), 1)

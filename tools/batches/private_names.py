@@ -37,7 +37,7 @@ class Names:
     def declared(self) -> set[str]:
         return self.functions | self.others
 
-    def disturbs(self, later: 'Names') -> bool:
+    def disturbs(self, later: Names) -> bool:
         """Whether a source with these names could change the meaning of one that follows it in a translation unit."""
         return bool(
             self.leaks

@@ -1,4 +1,4 @@
-"""CMake without a preset chooses Clang or names it, and our flags work with each generator."""
+"""CMake without a preset chooses a compiler or names the required ones, and our flags work with each generator."""
 
 import os
 import pathlib
@@ -8,7 +8,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = f"""
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 include({ROOT}/cmake/ChooseCompiler.cmake)
 project(sample CXX)
 dohle_check_compiler()
@@ -46,19 +46,20 @@ class CompilerChoice(unittest.TestCase):
         self.cmake('-B', 'build', '-DDOHLE_WERROR=ON')
         self.assertIn('error: unused variable', self.cmake('--build', 'build', status=2))
 
-    def test_gcc_is_rejected(self):
-        self.assertRegex(self.cmake('-S', ROOT, '-B', 'build', status=1, CXX='g++'), r'needs Clang 19 .*g\+\+ is GNU')
+    def test_old_gcc_is_rejected(self):
+        (self.root / 'g++').write_text('#!/bin/sh\nexec g++ -U__GNUC__ -D__GNUC__=15 "$@"\n')
+        (self.root / 'g++').chmod(0o755)
+        output = self.cmake('-S', ROOT, '-B', 'build', status=1, CXX=str(self.root / 'g++'))
+        self.assertRegex(output, r'needs at least GCC 16 or Clang 22, but .*g\+\+ is GNU 15')
 
     def test_old_clang_is_not_chosen(self):
-        (self.root / 'clang++').write_text('#!/bin/sh\necho 14.0.6\n')
-        (self.root / 'clang++').chmod(0o755)
-        output = self.cmake(
-            '-S',
-            ROOT,
-            '-B',
-            'build',
-            '-DCMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH=OFF',
-            f'-DCMAKE_PROGRAM_PATH={self.root}',
-            status=1,
+        (self.root / 'CMakeLists.txt').write_text(
+            f'cmake_minimum_required(VERSION 4.4)\ninclude({ROOT}/cmake/ChooseCompiler.cmake)\n'
+            'message(FATAL_ERROR "chosen: <${CMAKE_CXX_COMPILER}>")\n'
         )
-        self.assertRegex(output, 'needs Clang 19 .*none is on the path')
+        clang = self.root / 'clang++'
+        for version, chosen in (('21.1.0', ''), ('22.1.0', clang)):
+            clang.write_text(f'#!/bin/sh\necho {version}\n')
+            clang.chmod(0o755)
+            only_here = ['-DCMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH=OFF', f'-DCMAKE_PROGRAM_PATH={self.root}']
+            self.assertIn(f'chosen: <{chosen}>', self.cmake('-B', 'build', *only_here, status=1))

@@ -2,6 +2,7 @@
 # Installs the missing Debian packages of some lists, as root or with sudo, and leaves none of their services running: packages.sh LIST...
 # A line COMMAND:PACKAGE names one that is only needed where the machine does not have that command from elsewhere.
 # A line A|B names alternatives: unless one is installed, the first that the package sources have is taken.
+# A line COMMAND>=VERSION names a program that Debian has only in an older release. It is checked, and not installed.
 # The exit status is 3 if this system cannot provide the packages, and 1 after other errors.
 set -eu
 # Only the test of this script sets it.
@@ -12,17 +13,25 @@ fail() {
   exit 1
 }
 unsupported() {
-  echo "$*: build on Debian 12 or 13, or with the Dockerfile (docs/DOCKER.md)." >&2
+  echo "$1: ${2:-build on Debian 12 or 13}, or build with the Dockerfile (docs/DOCKER.md)." >&2
   exit 3
 }
 
 command -v dpkg-query >/dev/null && command -v apt-get >/dev/null || unsupported "This machine has no apt-get"
 installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -n 's/^installed //p')
+has_version() {
+  version=$("$1" --version 2>/dev/null | grep -m1 -oE '[0-9]+(\.[0-9]+)+') && printf '%s\n' "$2" "$version" | sort -CV
+}
 missing=
+outdated=
 for package in $(grep -hv '^#' "$@" | sort -u); do
-  case $package in *:*) ! command -v "${package%:*}" >/dev/null || continue; package=${package#*:} ;; esac
+  case $package in
+    *'>='*) has_version "${package%>=*}" "${package#*>=}" || outdated="$outdated $package"; continue ;;
+    *:*) ! command -v "${package%:*}" >/dev/null || continue; package=${package#*:} ;;
+  esac
   echo "$installed" | grep -qxF "$(echo "$package" | tr '|' '\n')" || missing="$missing $package"
 done
+[ -z "$outdated" ] || unsupported "This machine lacks$outdated" "install the tools of tools/dev/toolchain.yml (docs/BUILDING.md)"
 [ -n "$missing" ] || exit 0
 
 as_root=

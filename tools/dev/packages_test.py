@@ -8,6 +8,9 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 MOCKS = {
+    'cmake': 'echo "cmake version 4.10.0"',
+    'node': 'echo v26.0.0',
+    'python3': 'echo "Python 3.14.0"',
     'id': 'echo "${USER_ID:-0}"',
     'dpkg-query': '[ "$1" = -W ] && exec cat "$DOHLE_SYSTEM_ROOT/installed"; printf "%s\\n" "/lib/systemd/system/$2.service" "/usr/bin/$2"',
     'apt-cache': 'case $2 in unknown) ;; obsolete) echo "  Candidate: (none)" ;; *) echo "  Candidate: 1.0" ;; esac',
@@ -105,15 +108,21 @@ class Packages(unittest.TestCase):
         self.assertEqual((ran.returncode, ran.stdout), (0, 'Installing Debian packages: new\n'), ran.stderr)
         self.assertEqual(self.install('unknown|obsolete|new|newer').stdout, '')
 
+    def test_outdated_and_absent_tools_are_named_before_anything_is_installed(self):
+        self.assertEqual(self.install('cmake>=4.4', 'node>=26', 'python3>=3.14.0').returncode, 0)
+        ran = self.install('absent>=1', 'cmake>=4.11', 'node>=26', 'server')
+        self.assert_fails_with_one_line(ran, 'lacks absent>=1 cmake>=4.11: install the tools', status=3)
+        self.assertNotIn('server\n', (self.root / 'installed').read_text().replace('own-server', ''))
+
     def test_make_run_needs_a_container_only_if_the_sources_lack_a_package(self):
         command = ('native_or_container.sh', 'echo', 'native')
         self.program('bin/apt-get', 'exit 0')
         self.assertRegex(self.run_script(*command).stdout, '^Installing .*\nnative\n$')
-        self.program('bin/apt-get', 'echo "E: Failed to fetch clang-19"; exit 100')
-        self.assert_fails_with_one_line(self.run_script(*command), 'Failed to fetch clang-19')
-        self.program('bin/apt-get', 'echo "E: Unable to locate package clang-19"; exit 100')
+        self.program('bin/apt-get', 'echo "E: Failed to fetch clang-22"; exit 100')
+        self.assert_fails_with_one_line(self.run_script(*command), 'Failed to fetch clang-22')
+        self.program('bin/apt-get', 'echo "E: Unable to locate package clang-22"; exit 100')
         self.assert_fails_with_one_line(
-            self.run_script(*command), 'lack clang-19, so Dohle runs in a container: install Docker or Podman'
+            self.run_script(*command), 'lack clang-22, so Dohle runs in a container: install Docker or Podman'
         )
 
     def test_policy_of_the_administrator_stays_and_what_it_starts_is_stopped(self):
@@ -177,8 +186,8 @@ class Packages(unittest.TestCase):
                 'krb5-kdc',
                 'prometheus',
                 'chromium',
-                'clang-tidy-19',
-                'libclang-rt-19-dev',
+                'clang-tidy-22',
+                'libclang-rt-22-dev',
                 'valgrind',
             }
         )

@@ -4,7 +4,7 @@
     tools/dev/profile.py [--no-build]
 
 Builds the node and the simulator with counters (build/profile), puts loads on one and seeds through the other, and merges what they counted.
-Which functions and branches are hot hardly depends on the machine. Needs llvm-19 and libclang-rt-19-dev beside what builds Dohle.
+Which functions and branches are hot hardly depends on the machine. Needs llvm-22 and libclang-rt-22-dev beside what builds Dohle.
 """
 import argparse
 import os
@@ -18,7 +18,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / 'build' / 'profile'
 COUNTED = BUILD / 'counted'
 INTO = ROOT / 'cmake' / 'dohle.profdata'
-MERGE = 'llvm-profdata-19'
+MERGE = 'llvm-profdata-22'
 os.environ.update(DOHLE=str(BUILD / 'dohle-node'), LLVM_PROFILE_FILE=str(COUNTED / '%m-%p.profraw'))
 sys.path.insert(0, str(ROOT / 'tests' / 'bench'))
 from harness import broker, cluster  # noqa: E402: it reads DOHLE

@@ -14,7 +14,7 @@ trap stop EXIT
 
 echo "Installing the library, and building examples/streams/word_count.cc against it ..."
 for component in library streams; do cmake --install "$build" --prefix "$work/usr" --component $component >/dev/null; done
-cmake -S "$work/usr/share/doc/dohle/examples/streams" -B "$work/examples" -G Ninja -DCMAKE_PREFIX_PATH="$work/usr" -DCMAKE_CXX_COMPILER=clang++-19 >/dev/null
+cmake -S "$work/usr/share/doc/dohle/examples/streams" -B "$work/examples" -G Ninja -DCMAKE_PREFIX_PATH="$work/usr" -DCMAKE_CXX_COMPILER=clang++-22 >/dev/null
 cmake --build "$work/examples" --target word_count >/dev/null
 
 overrides=()

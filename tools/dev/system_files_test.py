@@ -9,7 +9,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = f"""
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sample CXX)
 set(DOHLE_PROFILE off CACHE STRING "")
 include({ROOT}/cmake/CompilerSettings.cmake)
@@ -54,7 +54,7 @@ class SystemFiles(unittest.TestCase):
 
     def install_compiler(self, value):
         self.install(
-            'compiler', f'#!/bin/sh\nexec clang++-19 -isystem {self.root}/include -DFROM_COMPILER={value} "$@"\n'
+            'compiler', f'#!/bin/sh\nexec clang++-22 -isystem {self.root}/include -DFROM_COMPILER={value} "$@"\n'
         )
 
     def run_command(self, *command):

@@ -20,7 +20,7 @@ def _files_read_by(batches: Mapping[str, Sequence[str]], root: pathlib.Path) -> 
         {
             'directory': str(root),
             'file': batch,
-            'arguments': [shutil.which('clang++-19'), '-D__clang_analyzer__', *flags, '-c', batch],
+            'arguments': [shutil.which('clang++-22'), '-D__clang_analyzer__', *flags, '-c', batch],
         }
         for batch, flags in batches.items()
     ]
@@ -28,7 +28,7 @@ def _files_read_by(batches: Mapping[str, Sequence[str]], root: pathlib.Path) -> 
         json.dump(commands, database)
         database.flush()
         scan = subprocess.run(
-            ['clang-scan-deps-19', '-format=experimental-full', f'-compilation-database={database.name}'],
+            ['clang-scan-deps-22', '-format=experimental-full', f'-compilation-database={database.name}'],
             capture_output=True,
             check=False,
         )

@@ -15,11 +15,11 @@ from .compile_commands import TranslationUnit, translation_units
 from .includes import Headers
 from .repository import Finding, Repository
 
-CLANG_FORMAT = 'clang-format-19'
-CLANG_TIDY = 'clang-tidy-19'
+CLANG_FORMAT = 'clang-format-22'
+CLANG_TIDY = 'clang-tidy-22'
 PLANNER = pathlib.Path(__file__).resolve().parents[1] / 'batches' / 'plan.py'
 SCOPE_PLUGIN = pathlib.Path(__file__).with_name('scope_plugin.cc')
-PLUGIN_FLAGS = ['-std=c++20', '-isystem', '/usr/lib/llvm-19/include']
+PLUGIN_FLAGS = ['-std=c++20', '-isystem', '/usr/lib/llvm-22/include']
 # The flags that decide how a source is parsed. A precompiled header is rejected without its optimization level and its handling of exceptions.
 _PARSER_FLAGS = ('-D', '-I', '-i', '/', '-std', '-msse', '-pthread', '-O', '-fignore-exceptions')
 _DIAGNOSTIC = re.compile(r'^([^:\n]+):(\d+):\d+: (?:warning|error|note(?=.*\[SC)): (.*)', re.MULTILINE)
@@ -129,7 +129,7 @@ def _scope_plugin() -> tuple[tempfile.TemporaryDirectory[str], str]:
     """The built plugin, and the directory that holds it until the process ends."""
     folder = tempfile.TemporaryDirectory()
     library = f'{folder.name}/scope_plugin.so'
-    subprocess.run(['clang++-19', *PLUGIN_FLAGS, '-shared', '-fPIC', str(SCOPE_PLUGIN), '-o', library], check=True)
+    subprocess.run(['clang++-22', *PLUGIN_FLAGS, '-shared', '-fPIC', str(SCOPE_PLUGIN), '-o', library], check=True)
     return folder, library
 
 

@@ -1,7 +1,6 @@
 """Python as two programs of others see it: ruff reads all of it, and mypy checks the types of what is no test."""
 import pathlib
 import re
-import shutil
 import subprocess
 
 from .new_files import new_files
@@ -16,13 +15,11 @@ PLACE = re.compile(r'([^:]+):(\d+):(?:\d+:)? (.*)')
 def _findings(repository: Repository, rule: str, command: list[str], paths: list[str]) -> list[Finding]:
     if not paths:
         return []
-    if shutil.which(command[0]) is None:
-        return [Finding(paths[0], 1, rule, f'{command[0]} is not installed; `make lint-packages` installs it')]
     ran = subprocess.run(command + paths, cwd=repository.root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     if ran.returncode == 0:
         return []
     found = [Finding(match[1], int(match[2]), rule, match[3]) for match in map(PLACE.match, ran.stdout.splitlines()) if match]
-    return found or [Finding(paths[0], 1, rule, f'{command[0]} failed: {ran.stdout.strip()}')]
+    return found or [Finding(paths[0], 1, rule, f'{command[2]} failed: {ran.stdout.strip()}')]
 
 
 def _sources(repository: Repository) -> tuple[list[str], list[str]]:
@@ -33,14 +30,16 @@ def _sources(repository: Repository) -> tuple[list[str], list[str]]:
     return sorted(new), sorted(paths - new)
 
 
-def _ruff(repository: Repository, rule: str, arguments: list[str], paths: list[str]) -> list[Finding]:
-    # Debian has no ruff. The environment is named after the pinned version, so a new pin installs a new one.
-    name = REQUIREMENTS.read_text().strip().replace('==', '-')
-    venv = subprocess.run([ROOT / 'tests/compat/python/venv.sh', name, REQUIREMENTS], stdout=subprocess.PIPE, text=True, check=False)
+def _tool(repository: Repository, rule: str, arguments: list[str], paths: list[str]) -> list[Finding]:
+    venv = subprocess.run([ROOT / 'tests/compat/python/venv.sh', 'lint-python', REQUIREMENTS], stdout=subprocess.PIPE, text=True, check=False)
     if venv.returncode != 0:
-        return [Finding('tools/tidy/requirements.txt', 1, rule, f'ruff could not be installed; see build/{name}.log')]
+        return [Finding('tools/tidy/requirements.txt', 1, rule, f'{arguments[0]} could not be installed; see build/lint-python.log')]
+    return _findings(repository, rule, [venv.stdout.strip(), '-m', *arguments], paths)
+
+
+def _ruff(repository: Repository, rule: str, arguments: list[str], paths: list[str]) -> list[Finding]:
     options = ['--no-cache', '--quiet', '--output-format=concise', f'--config={ROOT}/pyproject.toml']
-    return _findings(repository, rule, [venv.stdout.strip(), '-m', 'ruff', *arguments, *options], paths)
+    return _tool(repository, rule, ['ruff', *arguments, *options], paths)
 
 
 def check_names(repository: Repository) -> list[Finding]:
@@ -60,4 +59,4 @@ def reformat(repository: Repository) -> int:
 
 
 def check_types(repository: Repository) -> list[Finding]:
-    return _findings(repository, 'types', ['mypy', '--config-file', str(MYPY_SETTINGS)], [path for path in repository.python if not is_test(path)])
+    return _tool(repository, 'types', ['mypy', '--config-file', str(MYPY_SETTINGS)], [path for path in repository.python if not is_test(path)])

@@ -8,7 +8,7 @@ if TYPE_CHECKING:
 LOSSES = ('tail', 'segment', 'segment_files', 'oldest', 'directory', 'other', 'other', 'checkpoint')
 
 
-def other_brokers(it: 'Incident') -> list[int]:
+def other_brokers(it: Incident) -> list[int]:
     """In random order; none if the victim holds no copy that others have."""
     if not it.cluster.replicated or it.cluster.victim not in it.cluster.brokers:
         return []
@@ -16,7 +16,7 @@ def other_brokers(it: 'Incident') -> list[int]:
     return it.rng.sample(others, len(others))
 
 
-def damaged_files(it: 'Incident') -> str | None:
+def damaged_files(it: Incident) -> str | None:
     """Any file of a partition or its log directory, while the node is stopped or runs. A rolling restart may then make the victim the leader."""
     others = other_brokers(it)
     if not others:
@@ -32,7 +32,7 @@ def damaged_files(it: 'Incident') -> str | None:
     return ';'.join(parts)
 
 
-def restored_disk(it: 'Incident') -> str | None:
+def restored_disk(it: Incident) -> str | None:
     """Often one broker is stopped and the rest crash, and the victim returns before the intact ones that were in sync.
 
     A voter keeps its metadata log, and the copy is from an earlier run of the node: see the limits in docs/DURABILITY.md.

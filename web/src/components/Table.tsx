@@ -1,12 +1,14 @@
 import {
-  getCoreRowModel,
-  getPaginationRowModel,
-  getSortedRowModel,
-  useReactTable,
+  createPaginatedRowModel,
+  createSortedRowModel,
+  rowPaginationFeature,
+  rowSortingFeature,
+  tableFeatures,
+  useTable,
   type Row,
   type SortingState,
 } from '@tanstack/react-table';
-import { useState, type ReactNode } from 'react';
+import { useMemo, useState, type ReactNode } from 'react';
 import { t } from '../i18n';
 import { formatCount, UNKNOWN } from '../lib/format';
 import { CsvButton } from './CsvButton';
@@ -53,7 +55,16 @@ interface TableProps<T> {
 
 const collator = new Intl.Collator('en', { numeric: true });
 
-function compare<T>(left: Row<T>, right: Row<T>, column: string): number {
+const features = tableFeatures({
+  rowSortingFeature,
+  rowPaginationFeature,
+  sortedRowModel: createSortedRowModel(),
+  paginatedRowModel: createPaginatedRowModel(),
+});
+
+type TableRow<T> = Row<typeof features, { item: T }>;
+
+function compare<T>(left: TableRow<T>, right: TableRow<T>, column: string): number {
   const a = left.getValue<Value>(column) ?? -Infinity;
   const b = right.getValue<Value>(column) ?? -Infinity;
   if (typeof a === 'string' || typeof b === 'string') return collator.compare(String(a), String(b));
@@ -76,25 +87,25 @@ export function Table<T>({
   const [wantedPage, setPage] = useState(0);
   const lastPage = Math.max(Math.ceil(rows.length / pageSize) - 1, 0);
   const page = Math.min(wantedPage, lastPage);
-  const table = useReactTable({
-    data: rows,
+  // The library takes only objects, and a row may be a name.
+  const data = useMemo(() => rows.map((item) => ({ item })), [rows]);
+  const table = useTable({
+    features,
+    data,
     columns: columns.map(({ title, value, kind }, index) => ({
       id: title || String(index),
-      accessorFn: (row: T) => value?.(row) ?? null,
+      accessorFn: ({ item }: { item: T }) => value?.(item) ?? null,
       enableSorting: value !== undefined,
       sortDescFirst: kind === 'number',
-      sortingFn: compare,
+      sortFn: compare,
     })),
     state: { sorting, pagination: { pageIndex: page, pageSize } },
     onSortingChange: (updater) => {
       setSorting(updater);
       setPage(0);
     },
-    getRowId: (row) => String(rowId(row)),
+    getRowId: ({ item }) => String(rowId(item)),
     autoResetPageIndex: false,
-    getCoreRowModel: getCoreRowModel(),
-    getSortedRowModel: getSortedRowModel(),
-    getPaginationRowModel: getPaginationRowModel(),
   });
   if (rows.length === 0) return empty ?? <Empty title={t('Nothing to show')} />;
 
@@ -109,7 +120,7 @@ export function Table<T>({
   };
   const getCells = () => {
     const exported = columns.filter(({ value }) => value);
-    const lines = table.getSortedRowModel().rows.map((row) => exported.map(({ value }) => value?.(row.original)));
+    const lines = table.getSortedRowModel().rows.map((row) => exported.map(({ value }) => value?.(row.original.item)));
     return [exported.map(({ title }) => title), ...lines];
   };
 
@@ -140,11 +151,11 @@ export function Table<T>({
             </tr>
           </thead>
           <tbody>
-            {table.getRowModel().rows.map(({ id, original }) => (
-              <tr key={id} className={selected.has(id) ? 'selected' : undefined} onClick={() => onRowClick?.(original)}>
+            {table.getRowModel().rows.map(({ id, original: { item } }) => (
+              <tr key={id} className={selected.has(id) ? 'selected' : undefined} onClick={() => onRowClick?.(item)}>
                 {selection && <td className="select">{checkbox(t('Select {name}', { name: id }), [id])}</td>}
                 {columns.map(({ title, cell, value, kind }, index) => {
-                  const content = cell ? cell(original) : (value?.(original) ?? UNKNOWN);
+                  const content = cell ? cell(item) : (value?.(item) ?? UNKNOWN);
                   return (
                     <td key={kind === 'actions' ? kind : index} className={kind} data-title={title}>
                       {kind ? content : <span className="cell">{content}</span>}

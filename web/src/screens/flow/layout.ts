@@ -1,5 +1,5 @@
 // Positions of the map's boxes and arrows. They do not depend on rates, so the map stays still when it refreshes.
-import dagre from '@dagrejs/dagre';
+import dagre, { type EdgeLabel, type GraphLabel, type NodeLabel } from '@dagrejs/dagre';
 import type { Arrow } from './graph';
 
 export interface Point {
@@ -40,7 +40,7 @@ function pathThrough(points: Point[], columnWidths: Map<number, number>, isVerti
 export function layOut(arrows: ArrowShape[], isVertical: boolean) {
   const turned = (width: number, height: number) => (isVertical ? { width: height, height: width } : { width, height });
   const box = turned(BOX_SIZE.width, BOX_SIZE.height);
-  const graph = new dagre.graphlib.Graph();
+  const graph = new dagre.graphlib.Graph<GraphLabel, NodeLabel, EdgeLabel>();
   graph.setGraph({ rankdir: 'LR', ranksep: isVertical ? 48 : 88, nodesep: 20, edgesep: 14, marginx: 16, marginy: 32 });
   for (const { from, to, width } of arrows) {
     for (const id of [from, to]) graph.setNode(id, { ...box });
@@ -48,7 +48,8 @@ export function layOut(arrows: ArrowShape[], isVertical: boolean) {
   }
   dagre.layout(graph);
 
-  const centers = new Map<string, Point>(graph.nodes().map((id) => [id, graph.node(id)]));
+  const nodeAt = (id: string) => graph.node(id) as Point;
+  const centers = new Map<string, Point>(graph.nodes().map((id) => [id, nodeAt(id)]));
   const placed = arrows.map((arrow) => ({
     ...arrow,
     ...(graph.edge(arrow.from, arrow.to) as Point & { width: number; points: Point[] }),
@@ -58,7 +59,7 @@ export function layOut(arrows: ArrowShape[], isVertical: boolean) {
   const paths = new Map<string, string>();
   for (const { id, from, to, points, x, y } of placed) {
     centers.set(id, { x, y });
-    paths.set(id, pathThrough([graph.node(from), ...points.slice(1, -1), graph.node(to)], columnWidths, isVertical));
+    paths.set(id, pathThrough([nodeAt(from), ...points.slice(1, -1), nodeAt(to)], columnWidths, isVertical));
   }
   const centerOf = (id: string): Point => {
     const { x = 0, y = 0 } = centers.get(id) ?? {};

@@ -9,10 +9,12 @@ import { t } from '../../i18n';
 import { formatCount, ID_LIST_PATTERN, parseIds, parseNames } from '../../lib/format';
 import { useFields } from '../../lib/useFields';
 
+const DEFAULT_TARGET = 'earliest' as OffsetReset['to'];
+
 export function ResetDialog({ group }: { group: Group }) {
   const path = at({ group: group.id });
   const [form, field] = useFields({
-    to: 'earliest' as OffsetReset['to'],
+    to: DEFAULT_TARGET,
     time: String(Date.now()),
     offset: '0',
     shift: '-1',

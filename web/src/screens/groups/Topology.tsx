@@ -1,4 +1,4 @@
-import dagre from '@dagrejs/dagre';
+import dagre, { type EdgeLabel, type GraphLabel, type NodeLabel } from '@dagrejs/dagre';
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { api, at } from '../../api/client';
@@ -42,7 +42,12 @@ function edgesOf(part: Subtopology): Edge[] {
 }
 
 function layOut(edges: Edge[]) {
-  const graph = new dagre.graphlib.Graph<Vertex>().setGraph({ ranksep: 28, nodesep: 24, marginx: 2, marginy: 2 });
+  const graph = new dagre.graphlib.Graph<GraphLabel, Vertex & NodeLabel, EdgeLabel>().setGraph({
+    ranksep: 28,
+    nodesep: 24,
+    marginx: 2,
+    marginy: 2,
+  });
   const add = (vertex: Vertex) => {
     const id = `${vertex.kind} ${vertex.name}`;
     graph.setNode(id, { ...vertex, width: vertex.name.length * CHARACTER_WIDTH + 24, height: 30 });
@@ -65,13 +70,13 @@ function Graph({ subtopologies }: { subtopologies: Subtopology[] }) {
           key={index}
           points={graph
             .edge(edge)
-            .points.map(({ x, y }) => `${x},${y}`)
+            .points?.map(({ x, y }) => `${x},${y}`)
             .join(' ')}
           markerEnd="url(#arrow)"
         />
       ))}
       {graph.nodes().map((id) => {
-        const { kind, name, x, y, width, height } = graph.node(id);
+        const { kind, name, x = 0, y = 0, width, height } = graph.node(id);
         const label = (
           <text x={x} y={y}>
             {name}

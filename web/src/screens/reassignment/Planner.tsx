@@ -33,8 +33,9 @@ async function currentPlacement(topics: string[]): Promise<PlannedMove[]> {
 
 function GoalForm({ brokers }: { brokers: Broker[] }) {
   const [drained] = useQueryParam('drain');
+  const firstGoal = (drained ? 'drain' : 'balance') as PlanGoal['goal'] | 'manual';
   const [form, field] = useFields({
-    goal: (drained ? 'drain' : 'balance') as PlanGoal['goal'] | 'manual',
+    goal: firstGoal,
     broker: drained || String(brokers[0]?.id),
     factor: '3',
     topics: location.hash.slice(1).replaceAll(',', ', '),
