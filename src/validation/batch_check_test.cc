@@ -213,7 +213,7 @@ TEST_F(BatchCheckTest, AnUnavailableSchemaIsNoViolation) {
 
 TEST_F(BatchCheckTest, LimitsViolationsAndQueries) {
   std::vector<TestRecord> all(3000);
-  for (int index = 0; TestRecord & record : all) record.value = serde::id_prefix(100 + index++);
+  for (int index = 0; TestRecord& record : all) record.value = serde::id_prefix(100 + index++);
   const Slice batch = batch_of(all);
   EXPECT_EQ(verdict_on(batch, {.value_strategy = "TopicNameStrategy"}).invalid_records, 100);
   const SchemaVerdict counted = verdict_on(batch, {.value_strategy = "TopicNameStrategy", .counts_only = true});

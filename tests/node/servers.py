@@ -166,7 +166,7 @@ class Client:
     def is_served(self):
         try:
             return bool(self.call(18, 0))
-        except (ConnectionError, ssl.SSLError, struct.error):
+        except ConnectionError, ssl.SSLError, struct.error:
             return False
 
     def log_in(self, user, password):
@@ -175,7 +175,7 @@ class Client:
         message = f'\0{user}\0{password}'.encode()
         try:
             return struct.unpack_from('>h', self.call(36, 1, struct.pack('>i', len(message)) + message))[0]
-        except (ConnectionError, struct.error):
+        except ConnectionError, struct.error:
             return None
 
 

@@ -29,7 +29,7 @@ def snapshot(paths: list[str]) -> Snapshot:
 def read(record: pathlib.Path) -> Snapshot | None:
     try:
         return dict(json.loads(record.read_text()))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
 
 

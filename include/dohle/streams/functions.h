@@ -157,10 +157,10 @@ class Signature {
   template <std::size_t... kIndex>
   static decltype(auto) invoke(const F& function, const Call& call, std::index_sequence<kIndex...>) {
     if constexpr (kKeyedMask >= 0) {
-      return function(argument < kKeyedMask % 2 != 0, K > (key_or_default(call.key)),
-                      argument < ((kValueMask >> kIndex) & 1) != 0, Vs > (kIndex == 0 ? call.first : call.second)...);
+      return function(argument<kKeyedMask % 2 != 0, K>(key_or_default(call.key)),
+                      argument<((kValueMask >> kIndex) & 1) != 0, Vs>(kIndex == 0 ? call.first : call.second)...);
     } else {
-      return function(argument < ((kValueMask >> kIndex) & 1) != 0, Vs > (kIndex == 0 ? call.first : call.second)...);
+      return function(argument<((kValueMask >> kIndex) & 1) != 0, Vs>(kIndex == 0 ? call.first : call.second)...);
     }
   }
 };

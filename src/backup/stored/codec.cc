@@ -79,7 +79,7 @@ Result<std::string> Codec::encode_pack(Pack& pack, std::string batches) const {
   std::string out;
   if (!is_identity()) out.reserve(batches.size() + (pack.chunks.size() * security::kGcmOverheadBytes));
   Bytes rest = as_bytes(batches);
-  for (std::int64_t position = 0; Chunk & chunk : pack.chunks) {
+  for (std::int64_t position = 0; Chunk& chunk : pack.chunks) {
     Bytes bytes = rest.first(static_cast<std::size_t>(chunk.batch_bytes));
     rest = rest.subspan(bytes.size());
     const auto compressed = compresses_ ? compressor.compress(bytes) : std::nullopt;

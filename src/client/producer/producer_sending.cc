@@ -229,7 +229,7 @@ static void attach_record_errors(ProducerBatch& batch, const auto& record_errors
   for (const auto& error : record_errors) {
     reasons[error.batch_index] = error.batch_index_error_message.value_or(Text(batch_message)).str();
   }
-  for (std::int32_t index = 0; Producer::Callback & callback : batch.callbacks) {
+  for (std::int32_t index = 0; Producer::Callback& callback : batch.callbacks) {
     const auto own = reasons.find(index++);
     if (!callback) continue;
     std::string reason =

@@ -254,7 +254,7 @@ Handled produce_v3_batch(Call& call) {
   const std::vector<std::string_view> texts = to_vector(entries, &BatchEntry::json);
   Json successes = Json::array();
   Json failures = Json::array();
-  for (std::size_t i = 0; Outcome<Json> & report : co_await produce_v3_records(call, texts)) {
+  for (std::size_t i = 0; Outcome<Json>& report : co_await produce_v3_records(call, texts)) {
     Json entry = report ? std::move(*report) : report.error().to_json();
     entry.add("id", entries[i++].id);
     (report ? successes : failures).add(std::move(entry));

@@ -440,7 +440,7 @@ def difference(columns, texts, image):
         got = image[name]
         try:
             is_same = text is got if text is None or got is None else kind.fits(text, got)
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             is_same = False
         if not is_same:
             return f'has {str(got)[:200]!r} instead of {str(text)[:200]!r} in {name} {kind.sql[:80]}'

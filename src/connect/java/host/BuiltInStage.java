@@ -14,11 +14,11 @@ final class BuiltInStage {
     Map<String, Object> settings = new HashMap<>(given);
     Object className = settings.remove(Catalog.BUILT_IN_CLASS);
     handle = Channel.call("open",
-        Channel.object()
-            .put("type", type)
-            .putPOJO("class", className)
-            .putPOJO("settings", settings)
-            .put("is_key", isKey));
+                          Channel.object()
+                              .put("type", type)
+                              .putPOJO("class", className)
+                              .putPOJO("settings", settings)
+                              .put("is_key", isKey));
   }
 
   JsonNode call(String method, JsonNode body) {

@@ -56,7 +56,7 @@ final class Catalog {
       LoaderSwap swap = plugins.withClassLoader(plugin.loader());
       try (swap) {
         for (ConfigDef.ConfigKey key :
-            ((Connector) plugin.pluginClass().getConstructor().newInstance()).config().configKeys().values()) {
+             ((Connector) plugin.pluginClass().getConstructor().newInstance()).config().configKeys().values()) {
           if (key.type == ConfigDef.Type.PASSWORD) passwords.add(key.name);
         }
       } catch (Exception | LinkageError e) {

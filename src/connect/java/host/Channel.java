@@ -46,7 +46,8 @@ final class Channel {
     }
   }
 
-  static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder()
+  static final ObjectMapper JSON = new ObjectMapper(
+      JsonFactory.builder()
           .streamReadConstraints(StreamReadConstraints.builder().maxStringLength(Integer.MAX_VALUE).build())
           .build());
   static final ExecutorService THREADS = Executors.newCachedThreadPool();

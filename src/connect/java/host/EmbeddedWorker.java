@@ -61,7 +61,7 @@ final class EmbeddedWorker {
         settings.containsKey("group.id") ? new DistributedConfig(settings) : new StandaloneConfig(settings);
     ConnectorClientConfigOverridePolicy policy =
         catalog.plugins.newPlugin(config.getString(WorkerConfig.CONNECTOR_CLIENT_POLICY_CLASS_CONFIG), config,
-            ConnectorClientConfigOverridePolicy.class);
+                                  ConnectorClientConfigOverridePolicy.class);
     worker = new Worker("dohle", Time.SYSTEM, catalog.plugins, config, new WorkerOffsets(), policy);
     herder = new StandaloneHerder(worker, config.kafkaClusterId(), policy);
     herder.start();
@@ -130,11 +130,11 @@ final class EmbeddedWorker {
     try (swap) {
       boolean isRequired = config.getOrDefault("exactly.once.support", "").trim().equalsIgnoreCase("required");
       if (isRequired && !worker.config().exactlyOnceSourceEnabled()) {
-        errors.put(
-            "exactly.once.support", "'required' needs distributed workers with exactly.once.source.support=enabled");
+        errors.put("exactly.once.support",
+                   "'required' needs distributed workers with exactly.once.source.support=enabled");
       } else if (isRequired && source.exactlyOnceSupport(config) != ExactlyOnceSupport.SUPPORTED) {
         errors.put("exactly.once.support",
-            "the connector does not declare exactly-once support for these settings; use 'requested'");
+                   "the connector does not declare exactly-once support for these settings; use 'requested'");
       }
       if (config.getOrDefault("transaction.boundary", "").trim().equalsIgnoreCase("connector")
           && source.canDefineTransactionBoundaries(config) != ConnectorTransactionBoundaries.SUPPORTED) {

@@ -81,8 +81,8 @@ final class KafkaInternals {
     }
     String message =
         "Java plug-ins need the Connect runtime of Kafka %s. java.libs has %s, which lacks %s.%s of type %s";
-    throw new UnsupportedOperationException(String.format(
-        message, SUPPORTED_RELEASES, AppInfoParser.getVersion(), owner.getSimpleName(), name, type.getSimpleName()));
+    throw new UnsupportedOperationException(String.format(message, SUPPORTED_RELEASES, AppInfoParser.getVersion(),
+                                                          owner.getSimpleName(), name, type.getSimpleName()));
   }
 
   private static Object read(Field field, Object owner) {

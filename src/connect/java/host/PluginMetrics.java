@@ -32,7 +32,7 @@ final class PluginMetrics {
   /** The parent reports on the worker, the connectors, and the states of the tasks. */
   private static final Set<String> KAFKA_TYPES =
       Set.of("connector-task-metrics", "source-task-metrics", "sink-task-metrics", "task-error-metrics",
-          "producer-metrics", "consumer-metrics", "consumer-fetch-manager-metrics");
+             "producer-metrics", "consumer-metrics", "consumer-fetch-manager-metrics");
   private static final Set<String> STATE_RATIOS = Set.of("running-ratio", "pause-ratio");
   /** As long as the parent waits. */
   private static final long TIMEOUT_S = 5;

@@ -116,7 +116,7 @@ final class RecordCodec {
     Integer partition = json.hasNonNull("partition") ? json.get("partition").asInt() : null;
     Long timestamp = json.hasNonNull("timestamp") ? json.get("timestamp").asLong() : null;
     return origin.newRecord(json.get("topic").asText(), partition, key.schema(), key.value(), value.schema(),
-        value.value(), timestamp, headers);
+                            value.value(), timestamp, headers);
   }
 
   private SchemaAndValue decodeOrKeep(JsonNode data, Schema originSchema, Object originValue) {
@@ -156,8 +156,8 @@ final class RecordCodec {
     if (value instanceof byte[] bytes) return tagged("b").add(bytes);
     if (value instanceof ByteBuffer buffer) return tagged("b").add(Utils.toArray(buffer));
     if (value instanceof java.util.Date date) {
-      return NODES.numberNode(
-          schema != null && Date.LOGICAL_NAME.equals(schema.name()) ? Date.fromLogical(schema, date) : date.getTime());
+      return NODES.numberNode(schema != null && Date.LOGICAL_NAME.equals(schema.name()) ? Date.fromLogical(schema, date)
+                                                                                        : date.getTime());
     }
     ArrayNode out;
     if (value instanceof Collection<?> list) {
@@ -201,7 +201,7 @@ final class RecordCodec {
         Map<Object, Object> map = new LinkedHashMap<>();
         for (int i = 1; i < json.size(); i += 2) {
           map.put(decodeValue(schema == null ? null : schema.keySchema(), json.get(i)),
-              decodeValue(schema == null ? null : schema.valueSchema(), json.get(i + 1)));
+                  decodeValue(schema == null ? null : schema.valueSchema(), json.get(i + 1)));
         }
         return map;
       default:

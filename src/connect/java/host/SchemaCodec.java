@@ -20,7 +20,7 @@ final class SchemaCodec {
   private static final class SchemaOfDefault extends ConnectSchema {
     SchemaOfDefault(Schema struct) {
       super(Schema.Type.STRUCT, struct.isOptional(), null, struct.name(), struct.version(), struct.doc(),
-          struct.parameters(), struct.fields(), null, null);
+            struct.parameters(), struct.fields(), null, null);
     }
 
     @Override
@@ -71,7 +71,7 @@ final class SchemaCodec {
     json.path("parameters").properties().forEach(entry -> parameters.put(entry.getKey(), entry.getValue().asText()));
     Integer version = json.hasNonNull("version") ? json.get("version").asInt() : null;
     return new ConnectSchema(type, json.get("optional").asBoolean(), defaultValue, json.path("name").textValue(),
-        version, json.path("doc").textValue(), parameters.isEmpty() ? null : parameters,
-        type == Schema.Type.STRUCT ? fields : null, keys, values);
+                             version, json.path("doc").textValue(), parameters.isEmpty() ? null : parameters,
+                             type == Schema.Type.STRUCT ? fields : null, keys, values);
   }
 }

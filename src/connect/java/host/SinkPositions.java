@@ -62,8 +62,8 @@ final class SinkPositions implements InvocationHandler {
     // The runtime asks for the position of each newly assigned partition.
     if (name.equals("position")) return position((TopicPartition) args[0]);
     if (name.equals("seek"))
-      return seek(
-          (TopicPartition) args[0], args[1] instanceof OffsetAndMetadata given ? given.offset() : (Long) args[1]);
+      return seek((TopicPartition) args[0],
+                  args[1] instanceof OffsetAndMetadata given ? given.offset() : (Long) args[1]);
     if (name.startsWith("commit") && args != null && args[0] instanceof Map<?, ?> offsets)
       args[0] = withEpochs(offsets);
     Object result;
@@ -123,8 +123,8 @@ final class SinkPositions implements InvocationHandler {
   private void noteTruncation(TopicPartition partition, long expected, long next) {
     if (next >= expected) return;
     truncations.put(partition,
-        "%s was truncated below the task's position %d, and would be read from %d".formatted(
-            partition, expected, next));
+                    "%s was truncated below the task's position %d, and would be read from %d".formatted(
+                        partition, expected, next));
   }
 
   /** Also verifies, because the poll of an idle task lasts until its next commit. */
@@ -187,8 +187,8 @@ final class SinkPositions implements InvocationHandler {
     long start = SubscriptionAccess.logStartOffset(subscriptions, partition);
     if (position >= 0 && start - position > 1) {
       entry.put("gap",
-          "The offsets " + position + " to " + (start - 1) + " of " + partition
-              + " were deleted before the task read them");
+                "The offsets " + position + " to " + (start - 1) + " of " + partition
+                    + " were deleted before the task read them");
     }
     return entry;
   }

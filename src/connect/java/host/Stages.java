@@ -89,7 +89,8 @@ final class Stages {
     String topic = json.get("topic").asText();
     if (!json.hasNonNull("offset"))
       return codec.decodeRecord(json, new SourceRecord(Map.of(), Map.of(), topic, null, null));
-    return codec.decodeRecord(json,
+    return codec.decodeRecord(
+        json,
         new SinkRecord(topic, json.get("partition").asInt(), null, null, null, null, json.get("offset").asLong()));
   }
 

@@ -36,15 +36,16 @@ final class TaskRun extends Runs.Run implements TaskStatus.Listener {
     Map<String, String> own = Channel.strings(args.get("task_config"));
     retries = new StageRetries(config);
     progress = new TaskProgress(host, id, config);
-    ClusterConfigState state = new ClusterConfigState(0, null, Map.of(name, args.get("tasks").asInt()),
-        Map.of(name, config), Map.of(name, target), Map.of(id, own), Map.of(), Map.of(), Map.of(), Set.of(), Set.of());
+    ClusterConfigState state =
+        new ClusterConfigState(0, null, Map.of(name, args.get("tasks").asInt()), Map.of(name, config),
+                               Map.of(name, target), Map.of(id, own), Map.of(), Map.of(), Map.of(), Set.of(), Set.of());
     isSink = host.herder.connectorType(config) == ConnectorType.SINK;
     host.herder.onRestart(id);
     if (isSink) {
       host.worker.startSinkTask(id, state, config, own, this, target);
     } else if (host.worker.config().exactlyOnceSourceEnabled()) {
-      host.worker.startExactlyOnceSourceTask(
-          id, state, config, own, this, target, this::checkOwnership, this::checkOwnership);
+      host.worker.startExactlyOnceSourceTask(id, state, config, own, this, target, this::checkOwnership,
+                                             this::checkOwnership);
     } else {
       host.worker.startSourceTask(id, state, config, own, this, target);
     }

@@ -34,7 +34,7 @@ final class WorkerOffsets implements OffsetBackingStore {
       Map<ByteBuffer, ByteBuffer> out = new HashMap<>();
       for (int i = 0; i < ordered.size(); i++) {
         out.put(ordered.get(i),
-            offsets.get(i).isNull() ? null : ByteBuffer.wrap(Channel.JSON.writeValueAsBytes(offsets.get(i))));
+                offsets.get(i).isNull() ? null : ByteBuffer.wrap(Channel.JSON.writeValueAsBytes(offsets.get(i))));
       }
       return out;
     });
