@@ -29,7 +29,7 @@ USER appuser
 RUN sed -i '/^listeners=/s|//localhost:|//:|g' /opt/kafka/config/server.properties /opt/kafka/config/controller.properties
 
 FROM runtime AS prebuilt
-COPY build/image/dohle /opt/kafka/bin/dohle
+COPY build/image /opt/kafka
 RUN ["dohle", "--version"]
 
 FROM debian:12-slim AS build

@@ -131,7 +131,6 @@ package: all
 
 .PHONY: wheel
 wheel: build
-	@$(call install,release)
 	rm -rf build/wheel
 	packaging/wheel/build.sh build/wheel
 

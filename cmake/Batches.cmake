@@ -41,10 +41,13 @@ if(DOHLE_TESTS)
   target_link_libraries(dohle_precompiled_tests PRIVATE GTest::gtest)
 endif()
 
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT DOHLE_LIBRARY_ONLY AND (CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE_OPTIMIZATION))
-  # Attributes in place of -Oz, which would need a precompiled header of its own. -O1 defines the same macros as -O2, so the header fits although Clang
-  # would reject it.
-  set(DOHLE_SIZE_OPTIONS -O1 -Xclang -fno-validate-pch -fno-profile-use -fno-profile-generate -mllvm -force-attribute=minsize -mllvm -force-attribute=optsize)
+if(NOT DOHLE_LIBRARY_ONLY AND (CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE_OPTIMIZATION))
+  set(DOHLE_SIZE_OPTIONS -O1)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    # Attributes in place of -Oz, which would need a precompiled header of its own. -O1 defines the same macros as -O2, so the header fits
+    # although Clang would reject it.
+    list(APPEND DOHLE_SIZE_OPTIONS -Xclang -fno-validate-pch -fno-profile-use -fno-profile-generate -mllvm -force-attribute=minsize -mllvm -force-attribute=optsize)
+  endif()
 endif()
 
 # dohle_optimize_for_size(<glob>...)

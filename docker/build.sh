@@ -8,9 +8,11 @@ if [ "$1" = --compile ]; then
   version=$(sed -En 's/^#define DOHLE_VERSION_(MAJOR|MINOR|PATCH) //p' include/dohle/version.h | paste -sd . -)
   DOCKER_BUILDKIT=1 "$engine" build --build-arg "JOBS=${JOBS:-}" --label "org.opencontainers.image.version=$version" --tag "$2" .
 else
-  mkdir -p build/image
-  strip -o build/image/dohle "$1"
-  version=$(build/image/dohle --version | cut -d ' ' -f 2)
+  rm -rf build/image
+  mkdir -p build/image/bin
+  strip -o build/image/bin/dohle "$1"
+  packaging/copy_cxx_runtime.sh "$1" build/image >/dev/null
+  version=$(build/image/bin/dohle --version | cut -d ' ' -f 2)
   "$engine" build --target prebuilt --label "org.opencontainers.image.version=$version" --tag "$2" .
 fi
 # An image without a tag also gets the one that the Helm chart uses by default.

@@ -25,6 +25,8 @@ LIBRARY_LICENCES = {
     'mariadb': 'LGPL-2+ (libmariadb)',
     'rtmpdump': 'LGPL-2.1+ (librtmp)',
 }
+# It may come from a GCC that is newer than Debian's, and has the same licence.
+CXX_RUNTIME = re.compile(r'/lib(stdc\+\+|gcc_s)\.so')
 COMMON_LICENCES = pathlib.Path('/usr/share/common-licenses')
 
 
@@ -57,7 +59,9 @@ def owners(paths: list[str]) -> set[str]:
         name.removeprefix('/usr'): package for package, name in re.findall(r'(?m)^([^:, ]+)[:,].*? (/.*)$', found)
     }
     for name, path in names.items():
-        if name not in packages:
+        if name not in packages and CXX_RUNTIME.search(name):
+            packages[name] = 'libstdc++6'
+        elif name not in packages:
             sys.exit(f'No Debian package owns {path}, so its licence is unknown.')
     return {packages[name] for name in names}
 

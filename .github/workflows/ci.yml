@@ -32,10 +32,14 @@ jobs:
           # The lint needs the history.
           fetch-depth: 0
           persist-credentials: false
-      # For the MySQL, MinIO and Kubernetes tiers.
+      # The MySQL, MinIO and Kubernetes tiers use micromamba too.
       - uses: mamba-org/setup-micromamba@v2
         with:
+          environment-file: tools/dev/toolchain.yml
           init-shell: none
+      - name: Put the build tools on the path
+        run: |
+          for tool in cmake ctest node npm npx python3; do ln -s "$MAMBA_ROOT_PREFIX/envs/dohle/bin/$tool" /usr/local/bin; done
       - name: Build and test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -50,15 +54,10 @@ jobs:
             build/release/reports
           if-no-files-found: ignore
 
-  # Ubuntu is untested until this job has run.
-  distributions:
-    strategy:
-      fail-fast: false
-      matrix:
-        image: ["debian:13", "ubuntu:24.04"]
+  debian-13:
     runs-on: ubuntu-24.04
     container:
-      image: ${{ matrix.image }}
+      image: debian:13
       options: --init
     timeout-minutes: 90
     steps:
@@ -68,6 +67,13 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-file: tools/dev/toolchain.yml
+          init-shell: none
+      - name: Put the build tools on the path
+        run: |
+          for tool in cmake ctest node npm npx python3; do ln -s "$MAMBA_ROOT_PREFIX/envs/dohle/bin/$tool" /usr/local/bin; done
       - name: Build and test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -36,7 +36,11 @@ jobs:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
         with:
+          environment-file: tools/dev/toolchain.yml
           init-shell: none
+      - name: Put the build tools on the path
+        run: |
+          for tool in cmake ctest node npm npx python3; do ln -s "$MAMBA_ROOT_PREFIX/envs/dohle/bin/$tool" /usr/local/bin; done
       - name: Build and test
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

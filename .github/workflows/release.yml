@@ -21,6 +21,13 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-file: tools/dev/toolchain.yml
+          init-shell: none
+      - name: Put the build tools on the path
+        run: |
+          for tool in cmake ctest node npm npx python3; do ln -s "$MAMBA_ROOT_PREFIX/envs/dohle/bin/$tool" /usr/local/bin; done
       - name: Check that the tag names this version
         if: github.ref_type == 'tag'
         run: |
@@ -53,6 +60,7 @@ jobs:
         with:
           name: release
           path: build/dist
+      - uses: actions/setup-python@v6
       - name: Try the wheel
         run: |
           python3 -m venv build/venv
@@ -64,8 +72,8 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           image=ghcr.io/${GITHUB_REPOSITORY,,}:$version
-          mkdir -p build/image
-          tar -xf build/dist/*.tar.gz -C build/image --strip-components=2 "dohle-$version/lib/dohle"
+          mkdir -p build/image/bin
+          tar -xf build/dist/*.tar.gz -C build/image/bin --strip-components=2 "dohle-$version/lib/dohle"
           docker build --target prebuilt --tag "$image" --label "org.opencontainers.image.version=$version" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"

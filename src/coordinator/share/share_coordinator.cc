@@ -17,7 +17,7 @@ ShareMachine& share_machine_of(PartitionRuntime& partition) { return static_cast
 
 // If this fails, the machine tries again when it has loaded, or with its next round of cold snapshots.
 Task<void> remove_deleted_share_topics(PartitionTable<PartitionRuntime>::Pin led) {
-  co_await led.run([&](Turn& turn) { share_machine_of(*led.partition).remove_deleted_topics(turn); });
+  (void)co_await led.run([&](Turn& turn) { share_machine_of(*led.partition).remove_deleted_topics(turn); });
 }
 
 }  // namespace
