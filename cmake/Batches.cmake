@@ -42,11 +42,12 @@ if(DOHLE_TESTS)
 endif()
 
 if(NOT DOHLE_LIBRARY_ONLY AND (CMAKE_BUILD_TYPE STREQUAL "Release" OR DOHLE_SANITIZE_OPTIMIZATION))
-  set(DOHLE_SIZE_OPTIONS -O1)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     # Attributes in place of -Oz, which would need a precompiled header of its own. -O1 defines the same macros as -O2, so the header fits
     # although Clang would reject it.
-    list(APPEND DOHLE_SIZE_OPTIONS -Xclang -fno-validate-pch -fno-profile-use -fno-profile-generate -mllvm -force-attribute=minsize -mllvm -force-attribute=optsize)
+    set(DOHLE_SIZE_OPTIONS -O1 -Xclang -fno-validate-pch -fno-profile-use -fno-profile-generate -mllvm -force-attribute=minsize -mllvm -force-attribute=optsize)
+  else()
+    set(DOHLE_SIZE_OPTIONS -fno-inline-functions -fno-inline-small-functions)
   endif()
 endif()
 

@@ -9,16 +9,18 @@ if(NOT CMAKE_GENERATOR MATCHES "Ninja")
   set(DOHLE_BUILD_PREFIX ${CMAKE_BINARY_DIR}/)
 endif()
 option(DOHLE_WERROR "Treat warnings as errors, as the presets do" OFF)
-add_compile_options(-Wall -Wextra $<$<BOOL:${DOHLE_WERROR}>:-Werror> -Wshadow$<$<CXX_COMPILER_ID:GNU>:=local> -Wnon-virtual-dtor -Woverloaded-virtual
+add_compile_options(-Wall -Wextra $<$<BOOL:${DOHLE_WERROR}>:-Werror> -Wnon-virtual-dtor -Woverloaded-virtual
                     -Wimplicit-fallthrough -Wno-missing-field-initializers -fno-omit-frame-pointer -pthread)
 # Debian's Abseil includes <ciso646>, which has a #warning.
 add_compile_options(-Wno-cpp)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  add_compile_options(-Wno-missing-designated-field-initializers)
+  add_compile_options(-Wshadow -Wno-missing-designated-field-initializers)
   set(line_tables -gline-tables-only)
 else()
   # GCC transfers control between coroutines without growing the stack only as a sibling call.
-  add_compile_options(-foptimize-sibling-calls -Wno-subobject-linkage)
+  add_compile_options(-foptimize-sibling-calls)
+  # These warn about the frames of coroutines, and about GoogleTest's macros.
+  add_compile_options(-Wno-subobject-linkage -Wno-dangling-else)
   set(line_tables -g1)
 endif()
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")

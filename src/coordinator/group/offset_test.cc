@@ -102,9 +102,9 @@ TEST(OffsetCommit, CarriesEpochMetadataAndTopicId) {
 
 TEST(OffsetCommit, ThatCouldNotBeWrittenLeavesNoTrace) {
   GroupTester tester;
-  tester.commit(GroupTester::commit_request(1));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(1)));
   tester.fail_writes = ErrorCode::kKafkaStorageError;
-  tester.commit(GroupTester::commit_request(2));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(2)));
   EXPECT_EQ(tester.committed(), 1);
 }
 
@@ -114,9 +114,9 @@ TEST(OffsetFetch, OfAllTopics) {
   request.group_id = "group";
   request.topics.reset();
   EXPECT_TRUE(tester.machine->fetch_offsets(request, true)->topics.empty());
-  tester.commit(GroupTester::commit_request(1, "b", 1));
-  tester.commit(GroupTester::commit_request(2, "b", 0));
-  tester.commit(GroupTester::commit_request(3, "a", 0));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(1, "b", 1)));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(2, "b", 0)));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(3, "a", 0)));
   const auto all = tester.machine->fetch_offsets(request, true).value();
   ASSERT_EQ(all.topics.size(), 2U);
   EXPECT_EQ(all.topics[0].name.get(), "a");
@@ -126,7 +126,7 @@ TEST(OffsetFetch, OfAllTopics) {
 
 TEST(OffsetFetch, WhatATransactionHoldsIsNotStable) {
   GroupTester tester;
-  tester.commit(GroupTester::commit_request(1));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(1)));
   CommittedOffset pending{.offset = 9, .commit_timestamp_ms = 1};
   auto record = offset_record("group", "orders", 0, pending);
   UndoLog undo;
@@ -149,9 +149,9 @@ TEST(OffsetFetch, WhatATransactionHoldsIsNotStable) {
 
 TEST(OffsetExpiry, CountsFromTheCommitForThoseWithoutAGroup) {
   GroupTester tester({.offsets_retention_ms = kWeekMs});
-  tester.commit(GroupTester::commit_request(1, "old"));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(1, "old")));
   tester.advance(kWeekMs - kHourMs);
-  tester.commit(GroupTester::commit_request(2, "new"));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(2, "new")));
   tester.advance(kHourMs + 600'000);
   EXPECT_EQ(tester.committed("old"), -1);
   EXPECT_EQ(tester.committed("new"), 2);
@@ -164,7 +164,7 @@ TEST(OffsetExpiry, CountsFromTheCommitForThoseWithoutAGroup) {
 // A client may say when it was; found by record_replay_fuzz.
 TEST(OffsetExpiry, OfACommitFromTheBeginningOfTime) {
   GroupTester tester({.offsets_retention_ms = kWeekMs});
-  tester.commit(GroupTester::commit_request(1));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(1)));
   const CommittedOffset ancient{.offset = 9, .commit_timestamp_ms = std::numeric_limits<std::int64_t>::min()};
   const auto record = offset_record("group", "orders", 0, ancient);
   UndoLog undo;
@@ -178,7 +178,7 @@ TEST(OffsetExpiry, OfACommitFromTheBeginningOfTime) {
 TEST(OffsetExpiry, CountsFromWhenTheGroupBecameEmpty) {
   GroupTester tester({.offsets_retention_ms = kWeekMs});
   const auto ids = make_stable(tester, 1, subscribed({"orders"}));
-  tester.commit(of_member(GroupTester::commit_request(1), ids[0], 1));
+  EXPECT_TRUE(tester.commit(of_member(GroupTester::commit_request(1), ids[0], 1)));
   for (int i = 0; i < 8 * 24 * 4; ++i) {
     tester.advance(900'000);
     tester.heartbeat(ids[0], 1);
@@ -207,8 +207,8 @@ TEST(OffsetExpiry, LeavesAGroupThatSomebodyIsAboutToJoin) {
 TEST(OffsetExpiry, TakesTopicsThatALiveGroupNoLongerReads) {
   GroupTester tester({.offsets_retention_ms = kHourMs});
   const auto ids = make_stable(tester, 1, subscribed({"orders"}));
-  tester.commit(of_member(GroupTester::commit_request(1, "orders"), ids[0], 1));
-  tester.commit(of_member(GroupTester::commit_request(2, "payments"), ids[0], 1));
+  EXPECT_TRUE(tester.commit(of_member(GroupTester::commit_request(1, "orders"), ids[0], 1)));
+  EXPECT_TRUE(tester.commit(of_member(GroupTester::commit_request(2, "payments"), ids[0], 1)));
   for (int i = 0; i < 6; ++i) {
     tester.advance(900'000);
     tester.heartbeat(ids[0], 1);
@@ -221,7 +221,7 @@ TEST(OffsetExpiry, AnExplicitRetentionWins) {
   GroupTester tester;
   auto request = GroupTester::commit_request(1);
   request.retention_time_ms = kHourMs;
-  tester.commit(request, 2);
+  EXPECT_TRUE(tester.commit(request, 2));
   EXPECT_EQ(tester.replayed()->offsets().find("group", "orders", 0)->expire_timestamp_ms, tester.now_ms + kHourMs);
   tester.advance(kHourMs - 1);
   EXPECT_EQ(tester.committed(), 1);
@@ -233,7 +233,7 @@ TEST(OffsetExpiry, ARetentionBeyondTheEndOfTimeIsForEver) {
   GroupTester tester;
   auto request = GroupTester::commit_request(1);
   request.retention_time_ms = std::numeric_limits<std::int64_t>::max() - 1;
-  tester.commit(request, 2);
+  EXPECT_TRUE(tester.commit(request, 2));
   tester.advance(1000 * kHourMs);
   EXPECT_EQ(tester.committed(), 1);
 }
@@ -252,8 +252,8 @@ TEST(OffsetDelete, ForgetsWhatIsNotRead) {
   };
   EXPECT_EQ(remove().error(), ErrorCode::kGroupIdNotFound);
   const auto ids = make_stable(tester, 1, subscribed({"orders"}));
-  tester.commit(of_member(GroupTester::commit_request(1, "orders"), ids[0], 1));
-  tester.commit(of_member(GroupTester::commit_request(2, "payments"), ids[0], 1));
+  EXPECT_TRUE(tester.commit(of_member(GroupTester::commit_request(1, "orders"), ids[0], 1)));
+  EXPECT_TRUE(tester.commit(of_member(GroupTester::commit_request(2, "payments"), ids[0], 1)));
   const auto done = remove();
   ASSERT_TRUE(done);
   EXPECT_EQ(done->topics[0].partitions[0].error_code, number(ErrorCode::kGroupSubscribedToTopic));
@@ -275,8 +275,8 @@ TEST(TopicsDeleted, TakeTheirOffsetsAlong) {
   GroupTester tester;
   auto request = GroupTester::commit_request(1, "orders");
   request.topics[0].topic_id = Uuid{1, 1};
-  tester.commit(request);
-  tester.commit(GroupTester::commit_request(2, "payments", 0, "other"));
+  EXPECT_TRUE(tester.commit(request));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(2, "payments", 0, "other")));
   const auto gone = [&](const std::string& name, Uuid id) {
     tester.turn([&](Turn& now) { tester.machine->topics_deleted(now, {{name, TopicId{id}}}); });
   };
@@ -292,7 +292,7 @@ TEST(TopicsDeleted, RecreatedTopicHasNoOffsetsAlthoughTheDeletionWasMissed) {
   GroupTester tester;
   auto request = GroupTester::commit_request(50, "orders");
   request.topics[0].topic_id = tester.topics.set("orders", 1);
-  tester.commit(request);
+  EXPECT_TRUE(tester.commit(request));
   GroupTester::FetchGroupRequest all;
   all.group_id = "group";
   all.topics.reset();
@@ -307,8 +307,8 @@ TEST(TopicsDeleted, RecreatedTopicHasNoOffsetsAlthoughTheDeletionWasMissed) {
 TEST(DeleteGroups, OnlyEmptyOnes) {
   GroupTester tester;
   make_stable(tester, 1, {.group = "busy"});
-  tester.commit(GroupTester::commit_request(1, "orders", 0, "idle"));
-  tester.commit(GroupTester::commit_request(1, "orders", 1, "idle"));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(1, "orders", 0, "idle")));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(1, "orders", 1, "idle")));
   const auto delete_group = [&](std::string_view id) {
     return tester.turn([&](Turn& now) { return tester.machine->delete_group(now, id); });
   };
@@ -351,7 +351,7 @@ TEST(DescribeGroups, MembersWithTheirMetadataWhenStable) {
 TEST(ListGroups, FiltersByStateAndType) {
   GroupTester tester;
   make_stable(tester, 1, {.group = "busy"});
-  tester.commit(GroupTester::commit_request(1, "orders", 0, "idle"));
+  EXPECT_TRUE(tester.commit(GroupTester::commit_request(1, "orders", 0, "idle")));
   const auto list = [&](std::vector<Text> states, std::vector<Text> types) {
     protocol::ListGroupsRequest filter;
     filter.states_filter = std::move(states);
