@@ -55,7 +55,7 @@ class CompilerChoice(unittest.TestCase):
     def test_old_clang_is_not_chosen(self):
         (self.root / 'CMakeLists.txt').write_text(
             f'cmake_minimum_required(VERSION 4.4)\ninclude({ROOT}/cmake/ChooseCompiler.cmake)\n'
-            'message(FATAL_ERROR "chosen: <${CMAKE_CXX_COMPILER}>")\n'
+            'message(FATAL_ERROR "chosen: <${CMAKE_CXX_COMPILER}>")\nproject(sample NONE)\n'
         )
         clang = self.root / 'clang++'
         for version, chosen in (('21.1.0', ''), ('22.1.0', clang)):
