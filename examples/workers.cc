@@ -7,7 +7,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -49,7 +49,7 @@ dohle::Result<> work(const char* servers) {
 
 int main(int argc, char** argv) {
   const char* servers = argc > 1 ? argv[1] : "localhost:9092";
-  jobs_left = argc > 2 ? std::atol(argv[2]) : 10;
+  jobs_left = argc > 2 ? std::stol(argv[2]) : 10;
   std::vector<std::thread> workers;
   workers.reserve(4);
   for (int i = 0; i < 4; ++i) {

@@ -10,7 +10,6 @@
 
 #include <array>
 #include <cstdint>
-#include <cstdlib>
 #include <string>
 
 #include "application.h"
@@ -43,7 +42,7 @@ void serve(KafkaStreams& streams, dohle::Settings& settings) {
   const std::string self = settings["application.server"];
   sockaddr_in address{};
   address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(std::atoi(self.substr(self.rfind(':') + 1).c_str())));
+  address.sin_port = htons(static_cast<std::uint16_t>(std::stoi(self.substr(self.rfind(':') + 1))));
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   const int listener = socket(AF_INET, SOCK_STREAM, 0);
   const int on = 1;

@@ -18,7 +18,7 @@ THREADS = re.compile(r'\bstd::(?:jthread|thread|mutex|recursive_mutex|timed_mute
                      r'scoped_lock|unique_lock|shared_lock|async|call_once|this_thread)\b|\bpthread_\w+')
 RANDOM = re.compile(r'\bstd::(?:random_device|rand|srand)\b|\bgetrandom\b')
 FILES = re.compile(r'(?<![\w.>:])::(?:open|openat|creat|close|read|write|pread|pwrite|unlink|rename|stat|mkdir|fsync|fdatasync|mmap|socket|bind|connect|'
-                   r'listen|accept|accept4|send|recv|sendfile|epoll_\w+|fork|system)\s*\(|\b(?:fopen|freopen|opendir|readdir)\s*\(')
+                   r'listen|accept|accept4|send|recv|sendfile|epoll_\w+|fork|system|popen)\s*\(|\b(?:fopen|freopen|opendir|readdir)\s*\(')
 STREAMS = re.compile(r'\bstd::(?:ifstream|ofstream|fstream|filesystem)\b')
 HEADERS = re.compile(r'^[ \t]*#[ \t]*include[ \t]*<(thread|mutex|shared_mutex|condition_variable|future|fcntl\.h|unistd\.h|pthread\.h|poll\.h|dirent\.h|'
                      r'sys/(?!types\.h)[\w./]+|netinet/[\w./]+|arpa/[\w./]+|netdb\.h|boost/asio[\w./]*)>', re.MULTILINE)

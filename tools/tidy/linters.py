@@ -21,7 +21,8 @@ PLANNER = pathlib.Path(__file__).resolve().parents[1] / 'batches' / 'plan.py'
 SCOPE_PLUGIN = pathlib.Path(__file__).with_name('scope_plugin.cc')
 PLUGIN_FLAGS = ['-std=c++20', '-isystem', '/usr/lib/llvm-22/include']
 # The flags that decide how a source is parsed. A precompiled header is rejected without its optimization level and its handling of exceptions.
-_PARSER_FLAGS = ('-D', '-I', '-i', '/', '-std', '-msse', '-pthread', '-O', '-fignore-exceptions')
+# It is never built with -O1.
+_PARSER_FLAGS = ('-D', '-I', '-i', '/', '-std', '-msse', '-pthread', '-O0', '-O2', '-fignore-exceptions')
 _DIAGNOSTIC = re.compile(r'^([^:\n]+):(\d+):\d+: (?:warning|error|note(?=.*\[SC)): (.*)', re.MULTILINE)
 _SHELL = re.compile(r'#!\s*/(?:usr/)?bin/(?:env +)?(?:ba)?sh\b')
 

@@ -17,6 +17,7 @@ constexpr std::size_t kFullBatchBytes = std::size_t{4} << 20U;
 }  // namespace
 
 void TimestampMerge::add(const kafka::Records& polled) {
+  // NOLINTNEXTLINE(bugprone-dangling-handle): only the iterators are temporary
   const RecordSpan records(polled.begin(), polled.end());
   const auto owner = std::make_shared<kafka::Records>(polled);
   Queue* queue = nullptr;

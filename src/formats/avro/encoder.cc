@@ -318,6 +318,7 @@ class JsonEncoder {
   }
 
   static const Json& unwrapped(const Json& value) { return value.is_null() ? value : value.members().front().value; }
+  static const Json& unwrapped(Json&&) = delete;
 
   bool put_union(const Schema& schema, const Json& value, const Json* original) {
     const std::size_t count = schema.branches.size();
