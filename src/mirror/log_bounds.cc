@@ -16,7 +16,8 @@ runtime::Task<void> list_bound(client::Admin& admin, client::PerPartition<LogBou
     if (log) wanted[key] = timestamp;
   }
   if (wanted.empty()) co_return;
-  for (const auto& [key, listed] : co_await admin.list_offsets(std::move(wanted), isolation)) {
+  for (const auto answers = co_await admin.list_offsets(std::move(wanted), isolation);
+       const auto& [key, listed] : answers) {
     client::Answer<LogBounds>& log = logs[key];
     if (!listed) log = std::unexpected(listed.error());
     if (!log) continue;

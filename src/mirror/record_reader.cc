@@ -87,7 +87,8 @@ runtime::Task<std::int64_t> sample_marker_lead(client::Admin& admin, std::string
   for (TopicPartition key{topic, 0}; key.partition < std::min(partitions, kMaxPartitions); ++key.partition)
     keys.push_back(key);
   std::int64_t lead_ms = 0;
-  for (const auto& [key, bounds] : co_await list_log_bounds(admin, std::move(keys), kIsolation)) {
+  for (const auto logs = co_await list_log_bounds(admin, std::move(keys), kIsolation);
+       const auto& [key, bounds] : logs) {
     MarkerLead lead;
     LogBounds unread = bounds.value_or(LogBounds{});
     for (int fetches = 0; fetches < kMaxFetches && unread.start < unread.end; ++fetches) {
@@ -164,8 +165,8 @@ runtime::Task<client::Answer<>> RecordReader::refill() {
 
 runtime::Task<client::Answer<>> LogFollower::read_new(client::Admin& admin, std::vector<TopicPartition> partitions,
                                                       RecordVisitor visit) {
-  for (const auto& [key, log] :
-       co_await list_log_bounds(admin, std::move(partitions), client::IsolationLevel::kReadCommitted)) {
+  for (const auto logs = co_await list_log_bounds(admin, std::move(partitions), client::IsolationLevel::kReadCommitted);
+       const auto& [key, log] : logs) {
     if (!log) co_return std::unexpected(log.error());
     const client::TopicInfo* topic = admin.cluster().metadata().topic(key.topic);
     std::int64_t& position = positions_[{topic == nullptr ? Uuid{} : topic->id, key}];

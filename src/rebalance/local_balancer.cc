@@ -46,7 +46,8 @@ Task<Answer<>> LocalBalancer::carry_out(const placement::Decision& decision) {
   std::map<client::Replica, std::string> directories;
   for (const auto& [partition, destination] : decision.disk_moves)
     directories[{destination.broker, partition}] = destination.path;
-  for (const auto& [replica, result] : co_await admin_.alter_replica_directories(std::move(directories))) {
+  for (const auto answers = co_await admin_.alter_replica_directories(std::move(directories));
+       const auto& [replica, result] : answers) {
     if (!result && result.error().code != ErrorCode::kReplicaNotAvailable)
       failures_[replica.partition] = result.error().message;
   }

@@ -64,7 +64,8 @@ runtime::Task<int> handshake_on_all_shards(runtime::Shards* shards, SharedContex
     tasks.push_back(runtime::submit_to(shards->at(id), [=] { return handshake_in_pairs(shards, id, contexts); }));
   }
   int authenticated = 0;
-  for (const int count : co_await runtime::start_all(std::move(tasks))) authenticated += count;
+  for (const auto results = co_await runtime::start_all(std::move(tasks)); const int count : results)
+    authenticated += count;
   co_return authenticated;
 }
 

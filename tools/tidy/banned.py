@@ -19,6 +19,7 @@ THREADS = re.compile(r'\bstd::(?:jthread|thread|mutex|recursive_mutex|timed_mute
 RANDOM = re.compile(r'\bstd::(?:random_device|rand|srand)\b|\bgetrandom\b')
 FILES = re.compile(r'(?<![\w.>:])::(?:open|openat|creat|close|read|write|pread|pwrite|unlink|rename|stat|mkdir|fsync|fdatasync|mmap|socket|bind|connect|'
                    r'listen|accept|accept4|send|recv|sendfile|epoll_\w+|fork|system|popen)\s*\(|\b(?:fopen|freopen|opendir|readdir)\s*\(')
+AWAITED_RANGE = re.compile(r'\bfor \([^(){}]*[^:]:\s+[(*]*co_await\b')
 STREAMS = re.compile(r'\bstd::(?:ifstream|ofstream|fstream|filesystem)\b')
 HEADERS = re.compile(r'^[ \t]*#[ \t]*include[ \t]*<(thread|mutex|shared_mutex|condition_variable|future|fcntl\.h|unistd\.h|pthread\.h|poll\.h|dirent\.h|'
                      r'sys/(?!types\.h)[\w./]+|netinet/[\w./]+|arpa/[\w./]+|netdb\.h|boost/asio[\w./]*)>', re.MULTILINE)
@@ -47,6 +48,7 @@ def check_source(repository):
         if path.endswith('.h'):
             findings += _find(repository, path, USING, 'header', '{} in a header')
         findings += _find(repository, path, MISSING_IN_LIBRARY, 'library', '{}: libstdc++ 12 does not have it')
+        findings += _find(repository, path, AWAITED_RANGE, 'compiler', 'co_await as the range of a for crashes GCC 16.2: put the result in a variable')
         if not path.startswith('src/base/'):
             findings += _find(repository, path, HASHES, 'hash', '{}: take base/hash_map.h, or an ordered container')
         if not is_test(path):

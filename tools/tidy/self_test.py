@@ -49,6 +49,10 @@ class Banned(Sample):
             self.assertEqual(self.found(text, 'src/runtime/live/x.cc'), ['regex'], text)
             self.assertEqual(self.found(text, 'src/storage/log_test.cc'), [], text)
 
+    def test_a_range_is_not_awaited(self):
+        self.assertEqual(self.found('for (const auto& [a, b] :\n co_await c(d)) {}'), ['compiler'])
+        self.assertEqual(self.found('for (auto all = co_await c(d); auto& a : all) co_await e(a);'), [])
+
     def test_the_live_runtime_may(self):
         self.assertEqual(self.found('#include <mutex>\nstd::mutex m; int fd = ::open(p, 0);', 'src/runtime/live/x.cc'), [])
 

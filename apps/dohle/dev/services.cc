@@ -79,9 +79,9 @@ class ServiceGroup {
     co_await stopped_.wait();
     may_start_tasks_.set();
     int exit_code = 0;
-    for (const int code : co_await others_end) exit_code = std::max(exit_code, code);
+    for (const auto results = co_await others_end; const int code : results) exit_code = std::max(exit_code, code);
     registry_stopped_.stop();
-    for (const int code : co_await registry_end) exit_code = std::max(exit_code, code);
+    for (const auto results = co_await registry_end; const int code : results) exit_code = std::max(exit_code, code);
     co_return exit_code;
   }
 

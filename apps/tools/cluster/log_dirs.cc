@@ -57,7 +57,7 @@ Task<Checked<>> show(Admin& admin, std::set<std::string> topics, std::vector<std
   if (wanted.empty()) wanted = *there;
   fmt::print("Querying brokers for log directories information\n");
   Json brokers = Json::array();
-  for (const auto& [id, answer] : co_await admin.describe_log_dirs(wanted, {.topics = std::nullopt})) {
+  for (const auto answers = co_await admin.describe_log_dirs(wanted, {.topics = std::nullopt}); const auto& [id, answer] : answers) {
     DOHLE_CO_TRY(check_reply(answer));
     Json directories = Json::array();
     for (const auto& directory : answer->body.results) directories.add(directory_json(directory, topics));

@@ -82,7 +82,7 @@ Task<PartitionOffsets> uncommitted_log_starts(Admin& admin,
     }
   }
   if (starts.empty()) co_return starts;
-  for (const auto& [partition, start] : co_await admin.list_offsets(starts))
+  for (const auto answers = co_await admin.list_offsets(starts); const auto& [partition, start] : answers)
     starts[partition] = start ? start->offset : -1;
   co_return starts;
 }

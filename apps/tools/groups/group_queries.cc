@@ -123,7 +123,7 @@ Task<Answer<std::vector<ListRow>>> list_groups(Admin& admin, std::vector<std::st
   for (const std::string& state : states) request.states_filter.emplace_back(state);
   for (const std::string& type : types) request.types_filter.emplace_back(type);
   std::vector<ListRow> out;
-  for (const auto& [node, answer] : co_await admin.list_groups(std::move(request))) {
+  for (const auto answers = co_await admin.list_groups(std::move(request)); const auto& [node, answer] : answers) {
     DOHLE_CO_TRY(check_reply(answer));
     for (const auto& group : answer->body.groups) {
       out.push_back({group.group_id.str(), capitalized(group.group_type.str()), group.group_state.str(),
@@ -198,7 +198,7 @@ Task<PartitionOffsets> available_log_ends(Admin& admin, Partitions partitions) {
     const auto* info = admin.cluster().metadata().partition(partition.topic, partition.partition);
     if (info != nullptr && info->leader != client::kNoNode) wanted[partition] = client::kLatestTimestamp;
   }
-  for (const auto& [partition, listed] : co_await admin.list_offsets(std::move(wanted))) {
+  for (const auto answers = co_await admin.list_offsets(std::move(wanted)); const auto& [partition, listed] : answers) {
     if (listed) ends[partition] = listed->offset;
   }
   co_return ends;
@@ -209,7 +209,7 @@ Task<Answer<PartitionOffsets>> offsets_at(Admin& admin, Partitions partitions, s
   for (const auto& partition : partitions) wanted[partition] = timestamp;
   PartitionOffsets out;
   if (wanted.empty()) co_return out;
-  for (const auto& [partition, listed] : co_await admin.list_offsets(std::move(wanted))) {
+  for (const auto answers = co_await admin.list_offsets(std::move(wanted)); const auto& [partition, listed] : answers) {
     if (!listed) co_return std::unexpected(listed.error());
     out[partition] = listed->offset;
   }

@@ -224,7 +224,7 @@ Task<Checked<bool>> start_directory(Admin& admin, const Replica& replica, const 
 Task<Checked<>> start_directories(Admin& admin, Directories wanted, std::int64_t timeout_ms) {
   const std::int64_t deadline_ms = runtime::deadline_ms(admin.cluster().now().ms(), timeout_ms);
   for (;;) {
-    for (const auto& [replica, result] : co_await admin.alter_replica_directories(wanted)) {
+    for (const auto answers = co_await admin.alter_replica_directories(wanted); const auto& [replica, result] : answers) {
       DOHLE_CO_ASSIGN(const auto started, co_await start_directory(admin, replica, wanted.at(replica), result));
       if (!started) continue;
       fmt::print("Successfully started moving log directory to {} for replica {} with broker {} \n", wanted.at(replica),

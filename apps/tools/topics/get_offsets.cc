@@ -59,7 +59,7 @@ Task<int> show(Admin& admin, PartitionFilter filter, std::int64_t time, bool int
   }
   if (wanted.empty()) co_return fail_with("Could not match any topic-partitions with the specified filters");
   std::map<std::string, std::string> lines;  // by "topic-partition", as Kafka sorts them
-  for (const auto& [partition, listed] : co_await admin.list_offsets(std::move(wanted))) {
+  for (const auto answers = co_await admin.list_offsets(std::move(wanted)); const auto& [partition, listed] : answers) {
     const std::string name = name_of(partition);
     if (!listed) {
       fmt::print(stderr, "Skip getting offsets for topic-partition {} due to error: {}\n", name,

@@ -49,7 +49,8 @@ Task<void> count_expired(Admin& admin, const std::string& topic, const PropertyM
   // retention.bytes also counts the remote segments, whose size no API returns.
   const bool is_tiered = setting_text(settings, "remote.storage.enable") == "true";
   const auto partitions = mirror::partitions_of(admin.cluster(), {topic});
-  for (const auto& [partition, log] : co_await read_log_ranges(admin, partitions, oldest_ms)) {
+  for (const auto ranges = co_await read_log_ranges(admin, partitions, oldest_ms);
+       const auto& [partition, log] : ranges) {
     if (!log || (max_bytes >= 0 && (is_tiered || !sizes.contains(partition)))) ++count.unknown_partitions;
     if (!log) continue;
     const std::int64_t records = log->end - log->start;
@@ -109,7 +110,7 @@ Task<Consequence> measure_retention(Admin& admin, const AlterSettings& action, b
 Task<Consequence> measure_deletion(Admin& admin, const DeleteTopic& action) {
   const auto partitions = mirror::partitions_of(admin.cluster(), {action.name});
   RecordCount count;
-  for (const auto& [partition, log] : co_await read_log_ranges(admin, partitions)) {
+  for (const auto ranges = co_await read_log_ranges(admin, partitions); const auto& [partition, log] : ranges) {
     count.deleted += log ? log->end - log->start : 0;
     count.unknown_partitions += log ? 0 : 1;
   }

@@ -29,7 +29,8 @@ inline constexpr std::size_t kConcurrentNames = 32;
 template <typename Work>
 [[nodiscard]] runtime::Task<Result<>> for_each_concurrently(std::vector<std::string> names, Work work) {
   for (const auto& batch : in_batches(names, kConcurrentNames)) {
-    for (const Result<>& done : co_await runtime::start_all(to_vector(batch, work))) DOHLE_CO_TRY(done);
+    for (const auto results = co_await runtime::start_all(to_vector(batch, work)); const Result<>& done : results)
+      DOHLE_CO_TRY(done);
   }
   co_return Result<>{};
 }

@@ -96,7 +96,7 @@ class WindowTaker {
     auto results = runtime::start_all(std::move(following));
     const Result<> observed = co_await observe();
     stop.stop();
-    for (const Result<>& result : co_await results) DOHLE_CO_TRY(result);
+    for (const auto outcomes = co_await results; const Result<>& result : outcomes) DOHLE_CO_TRY(result);
     co_return observed;
   }
 

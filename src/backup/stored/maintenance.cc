@@ -61,7 +61,8 @@ Task<Result<std::int64_t>> remove_objects(Archive& archive, const std::set<std::
   for (std::size_t left = keys.size(); const std::string& key : keys) {
     removals.push_back(archive.remove(key));
     if (--left % kConcurrentRequests != 0) continue;
-    for (const Result<>& removed : co_await runtime::start_all(std::exchange(removals, {}))) {
+    for (const auto results = co_await runtime::start_all(std::exchange(removals, {}));
+         const Result<>& removed : results) {
       if (removed) continue;
       if (removed.error().code != Errc::kPermissionDenied) co_return fail(removed.error());
       ++locked;
@@ -180,7 +181,7 @@ Task<Result<std::vector<ListedPoint>>> list_summaries(Archive& archive) {
   for (std::size_t left = names.size(); const ManifestName& name : names) {
     reads.push_back(read_listed_point(archive, name));
     if (--left % kConcurrentRequests != 0) continue;
-    for (ListedPoint& point : co_await runtime::start_all(std::exchange(reads, {}))) {
+    for (auto results = co_await runtime::start_all(std::exchange(reads, {})); ListedPoint& point : results) {
       if (!point.summary && !is_damage(point.summary.error())) co_return fail(point.summary.error());
       if (point.summary || point.summary.error().code == Errc::kCorrupt) points.push_back(std::move(point));
     }

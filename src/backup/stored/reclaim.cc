@@ -112,7 +112,9 @@ class Reclaimer {
     for (Pack& pack : index) {
       if (must_rewrite(pack)) rewrites.push_back(rewrite(pack));
       if (rewrites.empty() || (rewrites.size() < kConcurrentRewrites && &pack != &index.back())) continue;
-      for (const Result<>& done : co_await runtime::start_all(std::exchange(rewrites, {}))) DOHLE_CO_TRY(done);
+      for (const auto results = co_await runtime::start_all(std::exchange(rewrites, {}));
+           const Result<>& done : results)
+        DOHLE_CO_TRY(done);
       has_changed = true;
     }
     std::erase_if(index, [](const Pack& pack) { return pack.chunks.empty(); });

@@ -99,7 +99,7 @@ Task<EpochStarts> EndOffsets::look_up_epoch_starts(Epochs epochs) {
     }
   }
   EpochStarts starts;
-  for (EpochStarts& part : co_await runtime::start_all(std::move(lookups))) starts.merge(part);
+  for (auto results = co_await runtime::start_all(std::move(lookups)); EpochStarts& part : results) starts.merge(part);
   co_return starts;
 }
 

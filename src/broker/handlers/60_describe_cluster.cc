@@ -59,7 +59,7 @@ Answer<DescribeClusterResponse> report_clients(RequestContext& ctx, const Access
     runtime::Shard& shard = ctx.broker.at(i).shard();
     auto part = co_await runtime::submit_to(shard, [&] { return tables.at(i).report(shard.clock().now().ms(), topic); });
     const auto list_failures = [&] { return tables.at(i).recent_failures(shard.clock().now().ms()); };
-    for (protocol::FailureSeries& series : co_await runtime::submit_to(shard, list_failures)) {
+    for (auto answers = co_await runtime::submit_to(shard, list_failures); protocol::FailureSeries& series : answers) {
       if (series.is_login || may_see_usage(access, series)) failures.push_back(std::move(series));
     }
     report.watching_ms = std::min(report.watching_ms, part.watching_ms);

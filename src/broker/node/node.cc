@@ -523,7 +523,7 @@ runtime::Task<Result<>> NodeOfRoles::start_all_parts() {
   std::vector<runtime::Task<Result<>>> at_once;
   at_once.push_back(logs_->scan());
   at_once.push_back(join_quorum(incarnation));
-  for (const auto& done : co_await runtime::start_all(std::move(at_once))) DOHLE_CO_TRY(done);
+  for (const auto results = co_await runtime::start_all(std::move(at_once)); const auto& done : results) DOHLE_CO_TRY(done);
   DOHLE_CO_TRY(still_wanted());
   // After the scan, which may find that the last stop no longer counts as clean.
   if (config_.is_broker()) DOHLE_CO_TRY(co_await register_broker(incarnation));

@@ -134,6 +134,12 @@ void start_range(PendingCalls<typename Called::value_type>& pending, std::size_t
   }
 }
 
+// call_partitions() is no coroutine itself, because GCC 16.2 crashes on its parameter packs.
+template <typename R, typename Start>
+runtime::Task<CallResults<R>> start_and_await(Start start) {
+  co_return co_await start();
+}
+
 }  // namespace detail
 
 // When this returns, every item is queued at its shard (those of this shard have run up to their first wait), in the
@@ -165,7 +171,10 @@ template <typename Item, typename Called, typename... Services>
 runtime::Task<CallResults<typename Called::value_type>> call_partitions(
     BrokerShard& here, std::vector<Item> items, Called (*work)(BrokerShard&, Item, Services&...),
     const runtime::PerShard<Services>&... services) {
-  co_return co_await start_calls(here, std::span(items), work, services...);
+  return detail::start_and_await<typename Called::value_type>(
+      [&here, items = std::move(items), work, &services...]() mutable {
+        return start_calls(here, std::span(items), work, services...);
+      });
 }
 
 }  // namespace dohle::broker

@@ -54,7 +54,8 @@ Task<ListedOffsets> offsets_at(Call& call, const std::string& topic, const std::
   }
   ListedOffsets offsets;
   if (wanted.empty()) co_return offsets;
-  for (const auto& [partition, listed] : co_await call.admin().list_offsets(std::move(wanted), isolation)) {
+  for (const auto answers = co_await call.admin().list_offsets(std::move(wanted), isolation);
+       const auto& [partition, listed] : answers) {
     if (!listed) errors.emplace(partition.partition, listed.error());
     if (listed && listed->offset >= 0) offsets[partition.partition] = *listed;
   }

@@ -35,7 +35,7 @@ runtime::Task<std::map<std::int32_t, std::map<TopicPartition, std::int64_t>>> st
     if (leader_of(index) != client::kNoNode) wanted[{topic, index}] = client::kEarliestTimestamp;
   }
   if (wanted.empty()) co_return starts;
-  for (const auto& [partition, start] : co_await admin.list_offsets(std::move(wanted))) {
+  for (const auto answers = co_await admin.list_offsets(std::move(wanted)); const auto& [partition, start] : answers) {
     const std::int32_t leader = leader_of(partition.partition);
     if (start && leader != client::kNoNode) starts[leader][partition] = start->offset;
   }
@@ -53,7 +53,7 @@ runtime::Task<Sample> sample_topic(client::Cluster& cluster, std::string topic) 
   constexpr std::size_t kSampleRecords = 200;
   Sample sample;
   std::size_t partitions_read = 0;
-  for (auto& [leader, starts] : co_await starts_by_leader(cluster, topic)) {
+  for (auto answers = co_await starts_by_leader(cluster, topic); auto& [leader, starts] : answers) {
     auto fetched = co_await fetch_partitions(cluster, leader, std::move(starts),
                                              {kSampleBytes, client::IsolationLevel::kReadUncommitted});
     if (!fetched) continue;

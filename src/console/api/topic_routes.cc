@@ -286,7 +286,8 @@ Reply add_partitions(Call& call) {
 runtime::Task<client::Answer<>> check_deletion(Call& call, const std::map<TopicPartition, std::int64_t>& offsets) {
   auto latest = offsets;
   for (auto& [partition, timestamp] : latest) timestamp = client::kLatestTimestamp;
-  for (const auto& [partition, end] : co_await call.admin().list_offsets(std::move(latest))) {
+  for (const auto answers = co_await call.admin().list_offsets(std::move(latest));
+       const auto& [partition, end] : answers) {
     if (!end) {
       co_return client::failure(end.error().code, fmt::format("Nothing was deleted. Partition {}: {}",
                                                               partition.partition, end.error().message));
@@ -326,7 +327,8 @@ PreviewTask preview_record_deletion(Call& call) {
   std::int64_t total = 0;
   std::int64_t deleted = 0;
   const std::int64_t before = offsets.begin()->second;
-  for (const auto& [partition, log] : co_await apply::read_log_ranges(call.admin(), map_keys(offsets))) {
+  for (const auto ranges = co_await apply::read_log_ranges(call.admin(), map_keys(offsets));
+       const auto& [partition, log] : ranges) {
     if (!log) co_return client::failure(protocol::ErrorCode::kLeaderNotAvailable);
     total += log->end - log->start;
     deleted += std::max<std::int64_t>((before == kHighWatermark ? log->end : before) - log->start, 0);
@@ -348,7 +350,8 @@ Reply delete_records(Call& call) {
   call.details = call.body.dump();
   DOHLE_CO_ASSIGN(auto offsets, co_await read_deletion(call));
   client::PerPartition<void> results;
-  for (const auto& [partition, result] : co_await call.admin().delete_records(std::move(offsets))) {
+  for (const auto answers = co_await call.admin().delete_records(std::move(offsets));
+       const auto& [partition, result] : answers) {
     results[partition] = result ? client::Answer<>() : std::unexpected(result.error());
     if (result) call.details += fmt::format(" start[{}]={}", partition.partition, *result);
     if (!result && result.error().code == protocol::ErrorCode::kPolicyViolation) {

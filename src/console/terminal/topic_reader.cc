@@ -165,7 +165,8 @@ class TopicReader {
     std::map<TopicPartition, std::int64_t> wanted;
     for (const auto& [partition, range] : ranges_) wanted[id_of(partition)] = timestamp;
     Offsets out;
-    for (const auto& [id, listed] : co_await admin_.list_offsets(std::move(wanted), isolation)) {
+    for (const auto answers = co_await admin_.list_offsets(std::move(wanted), isolation);
+         const auto& [id, listed] : answers) {
       if (!listed) co_return unreadable(id.partition, listed.error());
       out[id.partition] = listed->offset;
     }

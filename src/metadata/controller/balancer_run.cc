@@ -190,7 +190,8 @@ runtime::Task<void> Controller::BalancerRun::move_between_disks(const std::vecto
   std::vector<runtime::Task<std::map<TopicPartition, std::string>>> requests;
   requests.reserve(by_broker.size());
   for (auto& [id, own] : by_broker) requests.push_back(start_disk_moves(&term_.calls, brokers_.at(id), std::move(own)));
-  for (auto& failures : co_await runtime::start_all(std::move(requests))) failures_.merge(failures);
+  for (auto results = co_await runtime::start_all(std::move(requests)); auto& failures : results)
+    failures_.merge(failures);
 }
 
 // Adds what it can, and returns the first error.

@@ -199,7 +199,8 @@ Task<void> Copier::locate() {
   if (config.auto_offset_reset == client::OffsetReset::kByDuration) {
     const std::int64_t since_ms = options_.reading.shard().clock().wall_ms() - config.auto_offset_reset_duration_ms;
     auto wanted = at_timestamp(keys, std::max<std::int64_t>(since_ms, 0));
-    for (const auto& [key, first] : co_await options_.source.list_offsets(std::move(wanted), config.isolation_level)) {
+    for (const auto answers = co_await options_.source.list_offsets(std::move(wanted), config.isolation_level);
+         const auto& [key, first] : answers) {
       if (!first || first->offset >= 0) starts.insert_or_assign(key, first);
     }
   }
@@ -263,7 +264,8 @@ Task<void> Copier::validate() {
   for (std::size_t left = ends.size(); const auto& [key, end] : ends) {
     tasks.push_back(validate_partition(partitions_.at(key), end));
     if (--left % kConcurrentPartitions != 0) continue;
-    for (const client::Answer<>& validated : co_await runtime::start_all(std::exchange(tasks, {}))) {
+    for (const auto results = co_await runtime::start_all(std::exchange(tasks, {}));
+         const client::Answer<>& validated : results) {
       if (!validated) note_failure("read", next->first, validated.error());
       ++next;
     }
@@ -275,7 +277,8 @@ Task<void> Copier::resume() {
   for (const TopicPartition& key : in_state(State::kResuming))
     compacted[key] = partitions_.at(key).assignment().is_compacted;
   if (compacted.empty()) co_return;
-  for (const auto& [key, point] : co_await find_resume_points(options_.source, options_.target, std::move(compacted))) {
+  for (const auto answers = co_await find_resume_points(options_.source, options_.target, std::move(compacted));
+       const auto& [key, point] : answers) {
     if (partitions_.at(key).on_resumed(point, now_ms())) changed_.insert(key);
     start_if_ready(partitions_.at(key), point && point->is_copy_empty);
   }
@@ -288,7 +291,8 @@ Task<void> Copier::check_gaps() {
       wanted[key] = client::kEarliestTimestamp;
   }
   if (wanted.empty()) co_return;
-  for (const auto& [key, start] : co_await options_.source.list_offsets(std::move(wanted))) {
+  for (const auto answers = co_await options_.source.list_offsets(std::move(wanted));
+       const auto& [key, start] : answers) {
     if (!start) continue;
     partitions_.at(key).on_log_start(start->offset);
     changed_.insert(key);

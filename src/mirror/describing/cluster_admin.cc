@@ -157,7 +157,8 @@ Task<std::map<TopicPartition, std::int64_t>> describe_partition_sizes(client::Ad
   request.topics.reset();
   std::map<TopicPartition, std::int64_t> sizes;
   auto brokers = (co_await admin.brokers()).value_or(std::vector<std::int32_t>{});
-  for (const auto& [broker, reply] : co_await admin.describe_log_dirs(std::move(brokers), request)) {
+  for (const auto answers = co_await admin.describe_log_dirs(std::move(brokers), request);
+       const auto& [broker, reply] : answers) {
     if (!reply) continue;
     for (const auto& directory : reply->body.results) {
       for (const auto& topic : directory.topics) {
@@ -174,7 +175,7 @@ Task<std::map<TopicPartition, std::int64_t>> describe_partition_sizes(client::Ad
 
 Task<GroupList> list_groups(client::Admin& admin) {
   GroupList list;
-  for (const auto& [broker, reply] : co_await admin.list_groups({})) {
+  for (const auto answers = co_await admin.list_groups({}); const auto& [broker, reply] : answers) {
     if (!reply || reply->body.error_code != 0) {
       list.errors[broker] = reply ? client::failure(reply->body.error_code).error() : reply.error();
       continue;

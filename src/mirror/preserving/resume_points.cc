@@ -83,7 +83,8 @@ runtime::Task<client::PerPartition<ResumePoint>> find_resume_points(client::Admi
     tasks.push_back(find_resume_point(source.cluster(), target.cluster(), key, originals.at(key), copies.at(key),
                                       partitions.at(key)));
     if (tasks.size() < kConcurrentPartitions && key != keys.back()) continue;
-    for (auto& point : co_await runtime::start_all(std::exchange(tasks, {}))) points.emplace(*next++, std::move(point));
+    for (auto results = co_await runtime::start_all(std::exchange(tasks, {})); auto& point : results)
+      points.emplace(*next++, std::move(point));
   }
   co_return points;
 }

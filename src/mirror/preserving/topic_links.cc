@@ -16,7 +16,8 @@ constexpr std::string_view kCleanupPolicyConfig = "cleanup.policy";
 
 runtime::Task<client::Answer<bool>> has_offsets(client::Admin& admin, std::string name) {
   const auto keys = partitions_of(admin.cluster(), {name});
-  for (const auto& [key, log] : co_await list_log_bounds(admin, keys, client::IsolationLevel::kReadUncommitted)) {
+  for (const auto logs = co_await list_log_bounds(admin, keys, client::IsolationLevel::kReadUncommitted);
+       const auto& [key, log] : logs) {
     if (!log) co_return std::unexpected(log.error());
     if (log->end > 0) co_return true;
   }

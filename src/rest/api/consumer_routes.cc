@@ -86,7 +86,8 @@ Handled get_assignment(Call& /*call*/, ConsumerInstance& instance) {
 Handled seek_consumer(ConsumerInstance& instance, PartitionValues offsets, PartitionValues timestamps) {
   for (const auto& [partition, timestamp] : timestamps) DOHLE_CO_TRY(instance.check_assigned(partition));
   while (!timestamps.empty()) {
-    for (const auto& [partition, listed] : co_await instance.consumer().offsets_for(timestamps)) {
+    for (const auto answers = co_await instance.consumer().offsets_for(timestamps);
+         const auto& [partition, listed] : answers) {
       if (!listed) co_return std::unexpected(listed.error());
       if (listed->offset < 0 && timestamps[partition] >= 0) {
         timestamps[partition] = client::kLatestTimestamp;

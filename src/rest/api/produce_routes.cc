@@ -198,7 +198,7 @@ Task<Outcome<>> drain_stream(const Call& call, JsonSplitter& splitter) {
     while (texts.size() < kMaxRecordsPerRound && (next = splitter.next()) && !next->empty()) texts.push_back(*next);
     if (!texts.empty()) {
       std::string lines;
-      for (Outcome<Json>& report : co_await produce_v3_records(call, texts)) {
+      for (auto answers = co_await produce_v3_records(call, texts); Outcome<Json>& report : answers) {
         lines += Payload(report ? report->add("error_code", 200) : report.error().to_json()).text + "\r\n";
       }
       if (!co_await call.stream.write(kJsonMediaType, std::move(lines))) co_return reject(kBadRequest, "Disconnected");
@@ -254,7 +254,8 @@ Handled produce_v3_batch(Call& call) {
   const std::vector<std::string_view> texts = to_vector(entries, &BatchEntry::json);
   Json successes = Json::array();
   Json failures = Json::array();
-  for (std::size_t i = 0; Outcome<Json>& report : co_await produce_v3_records(call, texts)) {
+  auto answers = co_await produce_v3_records(call, texts);
+  for (std::size_t i = 0; Outcome<Json>& report : answers) {
     Json entry = report ? std::move(*report) : report.error().to_json();
     entry.add("id", entries[i++].id);
     (report ? successes : failures).add(std::move(entry));

@@ -106,7 +106,7 @@ Items list_groups(const Call& call) {
   std::set<std::string> ids;
   const std::string wanted = call.parameter("group");
   if (wanted.empty()) {
-    for (const auto& [broker, reply] : co_await call.admin().list_groups({})) {
+    for (const auto answers = co_await call.admin().list_groups({}); const auto& [broker, reply] : answers) {
       if (!reply) co_return std::unexpected(reply.error());
       for (const auto& group : reply->body.groups) {
         if (group.protocol_type.empty() || group.protocol_type.get() == "consumer") ids.insert(group.group_id.str());
@@ -121,7 +121,7 @@ Items list_groups(const Call& call) {
     std::vector<Task<Outcome<DescribedGroup>>> tasks;
     while (!ids.empty() && tasks.size() < kGroupsAtOnce)
       tasks.push_back(describe_group(call, ids.extract(ids.begin()).value()));
-    for (Outcome<DescribedGroup>& group : co_await runtime::start_all(std::move(tasks))) {
+    for (auto results = co_await runtime::start_all(std::move(tasks)); Outcome<DescribedGroup>& group : results) {
       if (group) items.push_back(std::move(group->item));
       // A listed group may have been deleted since.
       if (!group && (!wanted.empty() || group.error().code != kGroupNotFound)) co_return std::unexpected(group.error());
@@ -167,8 +167,8 @@ Items list_lags(const Call& call) {
   const Json nobody =
       Json::object({{"consumer_group_id", id}, {"consumer_id", ""}, {"instance_id", Json()}, {"client_id", ""}});
   std::vector<Json> items;
-  for (const auto& [partition, end] :
-       co_await call.admin().list_offsets(wanted, client::IsolationLevel::kReadCommitted)) {
+  for (const auto answers = co_await call.admin().list_offsets(wanted, client::IsolationLevel::kReadCommitted);
+       const auto& [partition, end] : answers) {
     if (!end) co_return std::unexpected(end.error());
     const std::int64_t current = committed[partition]->offset;
     Json& item = items.emplace_back(owners.contains(partition) ? *owners[partition] : nobody);

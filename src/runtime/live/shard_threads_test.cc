@@ -29,7 +29,7 @@ Task<int> sum_over_shards(Shards* shards, std::function<Task<int>(Shard*)> work)
     tasks.push_back(submit_to(shards->at(id), [&work, shard = &shards->at(id)] { return work(shard); }));
   }
   int sum = 0;
-  for (const int result : co_await start_all(std::move(tasks))) sum += result;
+  for (const auto results = co_await start_all(std::move(tasks)); const int result : results) sum += result;
   co_return sum;
 }
 

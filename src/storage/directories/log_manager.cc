@@ -294,7 +294,8 @@ runtime::Task<void> LogManager::State::checkpoint_loop(State* self) {
   const auto after = [&clock](std::int64_t interval_ms) {
     return clock.now() + (interval_ms > 0 ? runtime::from_ms(interval_ms) : std::chrono::minutes(1));
   };
-  for (auto& offsets : co_await gather(self)) self->flushed_before.push_back(std::move(offsets.recovery_points));
+  auto gathered = co_await gather(self);
+  for (auto& offsets : gathered) self->flushed_before.push_back(std::move(offsets.recovery_points));
   auto recovery_at = after(config.recovery_checkpoint_interval_ms);
   auto start_at = after(config.start_offset_checkpoint_interval_ms);
   for (;;) {

@@ -566,7 +566,7 @@ runtime::Task<Result<>> LogManager::State::load_on(State* self, ShardLogsImpl* l
     tasks.push_back(Loading::load_elsewhere(&directory));
     tasks.push_back(Loading::load_here(&directory));
   }
-  for (const auto& done : co_await runtime::start_all(std::move(tasks))) DOHLE_CO_TRY(done);
+  for (const auto results = co_await runtime::start_all(std::move(tasks)); const auto& done : results) DOHLE_CO_TRY(done);
   co_return Result<>{};
 }
 

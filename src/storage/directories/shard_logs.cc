@@ -162,7 +162,7 @@ Result<> ShardLogsImpl::load(DirectorySlot& slot, LogSetup setup) {
 
 runtime::Task<std::vector<Result<>>> ShardLogsImpl::load_waiting(DirectorySlot& slot, std::vector<LogSetup> setups) {
   std::vector<Result<>> out;
-  for (auto& opened : co_await Log::open_waiting(std::move(setups), services(*slot.directory))) {
+  for (auto answers = co_await Log::open_waiting(std::move(setups), services(*slot.directory)); auto& opened : answers) {
     out.push_back(take_in(slot, std::move(opened)));
   }
   co_return out;

@@ -69,7 +69,7 @@ runtime::Task<int> commit_logs(benchmark::State* state, runtime::LiveShards* sha
   const auto commit_all = [&]() -> runtime::Task<bool> {
     std::vector<runtime::Task<Result<>>> commits;
     for (Log* log : logs) commits.push_back(append_and_commit(log));
-    for (const auto& done : co_await runtime::start_all(std::move(commits))) {
+    for (const auto results = co_await runtime::start_all(std::move(commits)); const auto& done : results) {
       if (!done) co_return false;
     }
     co_return true;

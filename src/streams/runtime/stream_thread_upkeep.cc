@@ -84,7 +84,8 @@ runtime::Task<void> StreamThread::follow_topics() {
 
     // A limit that has been lowered is learned when a broker rejects a record.
     std::vector<std::string> limited = map_keys(output_context_.size_limits);
-    for (const auto& [topic, bytes] : co_await topic_settings(admin_, std::move(limited), "max.message.bytes")) {
+    for (const auto answers = co_await topic_settings(admin_, std::move(limited), "max.message.bytes");
+         const auto& [topic, bytes] : answers) {
       std::size_t& limit = output_context_.size_limits[topic];
       limit = std::max(limit, static_cast<std::size_t>(bytes));
     }

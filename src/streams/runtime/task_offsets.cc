@@ -200,7 +200,8 @@ runtime::Task<Result<OffsetRanges>> offset_ranges(client::Admin& admin, std::vec
 runtime::Task<std::map<std::string, std::int64_t>> topic_settings(client::Admin& admin, std::vector<std::string> topics,
                                                                   std::string name) {
   std::map<std::string, std::int64_t> values;
-  for (const auto& [topic, config] : co_await describe_topics(admin, std::move(topics), std::vector(1, name))) {
+  for (const auto answers = co_await describe_topics(admin, std::move(topics), std::vector(1, name));
+       const auto& [topic, config] : answers) {
     if (const auto value = setting_integer(find_or(config, name))) values[topic] = *value;
   }
   co_return values;
@@ -212,7 +213,8 @@ runtime::Task<std::map<std::string, std::int64_t>> tombstone_retention(client::A
   const std::vector<std::string> names = {"cleanup.policy", "delete.retention.ms"};
   std::map<std::string, std::int64_t> retention_ms;
   for (const std::string& topic : topics) retention_ms[topic] = kDefaultMs;
-  for (const auto& [topic, config] : co_await describe_topics(admin, std::move(topics), names)) {
+  for (const auto answers = co_await describe_topics(admin, std::move(topics), names);
+       const auto& [topic, config] : answers) {
     const bool is_compacted = find_or(config, names[0], "compact").contains("compact");
     retention_ms[topic] = is_compacted ? setting_integer(find_or(config, names[1])).value_or(kDefaultMs) : kEndOfTimeMs;
   }

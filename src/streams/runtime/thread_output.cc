@@ -120,7 +120,8 @@ runtime::Task<bool> ThreadOutput::learn_size_limits(client::Admin& admin) {
   for (std::string& topic : changelogs().topics()) {
     if (std::ranges::count(topics, topic) == 0) topics.push_back(std::move(topic));
   }
-  for (const auto& [topic, bytes] : co_await topic_settings(admin, std::move(topics), "max.message.bytes")) {
+  for (const auto answers = co_await topic_settings(admin, std::move(topics), "max.message.bytes");
+       const auto& [topic, bytes] : answers) {
     context_.size_limits[topic] = static_cast<std::size_t>(bytes);
   }
   co_return context_.size_limits != known;

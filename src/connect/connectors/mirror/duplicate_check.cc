@@ -215,8 +215,8 @@ Task<client::Answer<bool>> DuplicateCheck::is_on_target(const std::string& name,
     if (copy->partition(index) != nullptr) keys.push_back({remote, index});
   }
   std::size_t compared = 0;
-  for (const auto& [there, range] :
-       co_await mirror::list_log_bounds(options_.target.admin, std::move(keys), kAllRecords)) {
+  for (const auto logs = co_await mirror::list_log_bounds(options_.target.admin, std::move(keys), kAllRecords);
+       const auto& [there, range] : logs) {
     if (!range) co_return std::unexpected(range.error());
     if (range->start >= range->end) continue;
     // Retention may have deleted the oldest records on either side.

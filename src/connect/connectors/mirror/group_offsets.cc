@@ -70,7 +70,7 @@ runtime::Task<client::Answer<>> copy_share_group(client::Admin& source, client::
   }
   if (outdated.empty()) co_return client::Answer<>{};
   client::Offsets starts;
-  for (const auto& [partition, end] : co_await target.list_offsets(std::move(outdated))) {
+  for (const auto answers = co_await target.list_offsets(std::move(outdated)); const auto& [partition, end] : answers) {
     DOHLE_CO_TRY(end);
     const std::int64_t start = std::min(originals.at(partition)->start_offset, end->offset);
     if (start != copied_offset(partition)) starts[partition].offset = start;

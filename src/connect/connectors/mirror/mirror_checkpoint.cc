@@ -260,7 +260,8 @@ Task<std::set<std::string>> MirrorCheckpointTask::find_uncopied_topics(std::set<
     std::vector<TopicPartition> partitions = mirror::partitions_of(admin->cluster(), to_vector(topics, name_of));
     std::set<std::string> used;
     const auto isolation = client::IsolationLevel::kReadUncommitted;
-    for (const auto& [key, bounds] : co_await mirror::list_log_bounds(*admin, std::move(partitions), isolation)) {
+    for (const auto logs = co_await mirror::list_log_bounds(*admin, std::move(partitions), isolation);
+         const auto& [key, bounds] : logs) {
       if (!bounds || bounds->start < bounds->end) used.insert(key.topic);
     }
     std::erase_if(topics, [&](const std::string& topic) { return !used.contains(name_of(topic)); });
@@ -282,7 +283,7 @@ Task<void> MirrorCheckpointTask::find_truncations(const GroupOffsets& source) {
       }
     }
     if (epochs.empty()) co_return;
-    for (auto& [key, end] : co_await mirror::find_epoch_ends(*source_, epochs))
+    for (auto answers = co_await mirror::find_epoch_ends(*source_, epochs); auto& [key, end] : answers)
       epoch_ends_.emplace(std::pair(key, epochs.at(key)), std::move(end));
   }
 }
@@ -325,7 +326,7 @@ Task<void> MirrorCheckpointTask::start_at_log_starts(std::map<std::string, Check
   }
   log_starts_.clear();
   if (wanted.empty()) co_return;
-  for (const auto& [remote, start] : co_await target_->list_offsets(std::move(wanted))) {
+  for (const auto answers = co_await target_->list_offsets(std::move(wanted)); const auto& [remote, start] : answers) {
     if (start) log_starts_[remote] = start->offset;
     if (!start)
       read_problems_.push_back(failed_to("read the offsets of " + remote.topic, start.error()).error().message);
@@ -356,7 +357,8 @@ Task<Result<>> MirrorCheckpointTask::translate_all() {
     for (const auto& [key, commit] : offsets) topics.insert(key.topic);
   }
   std::erase_if(topics, [this](const std::string& topic) { return !policy_.copies_topic(topic); });
-  for (const std::string& topic : co_await find_uncopied_topics(topics)) topics.erase(topic);
+  for (const auto answers = co_await find_uncopied_topics(topics); const std::string& topic : answers)
+    topics.erase(topic);
   for (auto& [group, offsets] : source.offsets)
     std::erase_if(offsets, [&topics](const auto& entry) { return !topics.contains(entry.first.topic); });
   co_await find_truncations(source);

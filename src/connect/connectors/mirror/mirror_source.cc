@@ -437,7 +437,8 @@ Task<Result<>> MirrorSourceTask::measure() {
 
 Task<Result<>> MirrorSourceTask::check_open_transactions(std::map<TopicPartition, std::int64_t> stalled) {
   if (stalled.empty() || configured_.isolation_level != client::IsolationLevel::kReadCommitted) co_return Result<>{};
-  for (const auto& [key, stable] : co_await source_->list_offsets(std::move(stalled), configured_.isolation_level)) {
+  for (const auto answers = co_await source_->list_offsets(std::move(stalled), configured_.isolation_level);
+       const auto& [key, stable] : answers) {
     if (!stable || stable->offset > partitions_.at(key).measured_offset) continue;
     co_return fail(Errc::kWouldBlock, fmt::format("An open transaction holds back {}-{} on {} at offset {}", key.topic,
                                                   key.partition, policy_.source(), stable->offset));

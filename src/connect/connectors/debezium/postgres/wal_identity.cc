@@ -1,7 +1,7 @@
 #include "connectors/debezium/postgres/wal_identity.h"
 
 #include <algorithm>
-#include <cstdio>
+#include <cstdint>
 #include <sstream>
 #include <vector>
 
@@ -35,10 +35,11 @@ std::int64_t end_of_timeline(const std::string& history, std::int64_t timeline) 
 }  // namespace
 
 std::int64_t lsn_of(std::string_view text) {
-  const std::string owned(text);
-  unsigned high = 0;
-  unsigned low = 0;
-  if (std::sscanf(owned.c_str(), "%X/%X", &high, &low) != 2) return 0;
+  std::istringstream in{std::string(text)};
+  std::uint32_t high = 0;
+  std::uint32_t low = 0;
+  char slash = 0;
+  if (!(in >> std::hex >> high >> slash >> low) || slash != '/') return 0;
   return static_cast<std::int64_t>((std::uint64_t{high} << 32U) | low);
 }
 

@@ -187,8 +187,9 @@ Task<Result<>> ClusterVerifier::read_logs(client::Admin& admin, std::vector<std:
                                              .retention_bytes = limit("retention.bytes")};
     }
   }
-  for (const auto& [key, bounds] :
-       co_await mirror::list_log_bounds(admin, map_keys(state.logs), client::IsolationLevel::kReadCommitted)) {
+  for (const auto logs =
+           co_await mirror::list_log_bounds(admin, map_keys(state.logs), client::IsolationLevel::kReadCommitted);
+       const auto& [key, bounds] : logs) {
     if (!bounds) co_return failed_to(fmt::format("read {} on {}", partition_name(key), side_of(admin)), bounds.error());
     mirror::LogState& log = state.logs.at(key);
     log.start = bounds->start;
