@@ -12,7 +12,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 LINK = re.compile(r'!?\[(?P<label>[^][]*)\]\((?P<file>[^):#\s]+)(?:#[^)\s]*)?\)')
-CLONE_COMMANDS = re.compile(r'(?s)In a clone .*?`make` lists the other commands\.\n')
+CLONE_COMMANDS = re.compile(r'(?s)In a clone\b.*?`make` lists the other commands\.\n')
 PACKAGE_COMMANDS = """Start a broker on localhost:9092 and all other servers, and watch the sample data at http://localhost:9000:
 
 ```sh
