@@ -44,7 +44,9 @@ class CountedCluster(SpreadCluster):
             address = self.metrics_addresses[member.number] = f'127.0.0.1:{brokers.free_port()}'
             member.config.write_text(f'{member.config.read_text()}metrics.listener={address}\n')
             (member.directory / 'sends').write_bytes(bytes(8))
-            preloaded = f'{member.environment.get("LD_PRELOAD", "")} {brokers.PROGRAMS / "libdohle_sends.so"}'
+            # The loader ignores a missing library, and the count would be 0.
+            counter = (brokers.PROGRAMS / 'libdohle_sends.so').resolve(strict=True)
+            preloaded = f'{member.environment.get("LD_PRELOAD", "")} {counter}'
             member.environment.update(LD_PRELOAD=preloaded.strip(), DOHLE_SENDS=str(member.directory / 'sends'))
         super().start()
 
