@@ -29,7 +29,8 @@ TEST(MemoryPlan, TheRemoteCacheReducesOnlyTheBuffers) {
 TEST(MemoryPlan, HasBounds) {
   const auto large = plan_memory(512ULL << 30U, 4);
   EXPECT_EQ(large.request_bytes, 256 * kMiB);
-  EXPECT_EQ(large.tail_cache_bytes, 32 * kMiB);
+  EXPECT_EQ(large.tail_cache_bytes * 4, 32 * kMiB);
+  EXPECT_EQ(plan_memory(512ULL << 30U, 64).tail_cache_bytes, 4 * kMiB);
   EXPECT_GE(plan_memory(0, 4).request_bytes, kMiB);
   EXPECT_GE(plan_memory(1, 0).tail_cache_bytes, kMiB);
 }
