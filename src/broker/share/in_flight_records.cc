@@ -150,13 +150,15 @@ std::int64_t InFlightRecords::acquire_new(Acquisition& acquisition, std::int64_t
   return last + 1;
 }
 
+std::int32_t InFlightRecords::throttling_threshold() const { return std::max(2, (limits_.delivery_count + 1) / 2); }
+
 // Takes the available records of the unit that ranges_[index] belongs to. From half the delivery count limit on, they
 // are delivered apart from others, in portions that halve with each attempt, and alone in the last attempt: a record
 // that crashes its consumer does not take its neighbours with it.
 std::int64_t InFlightRecords::acquire_again(Acquisition& acquisition, std::size_t index) {
   const std::int64_t unit_size = ranges_[index].unit_size;
   const std::int64_t last = std::min(ranges_[index].unit_first + unit_size - 1, acquisition.last);
-  const std::int32_t threshold = std::max(2, (limits_.delivery_count + 1) / 2);
+  const std::int32_t threshold = throttling_threshold();
   std::vector<AcquiredRange> candidates;
   for (; index < ranges_.size() && ranges_[index].first <= last; ++index) {
     const Range& range = ranges_[index];
@@ -169,7 +171,7 @@ std::int64_t InFlightRecords::acquire_again(Acquisition& acquisition, std::size_
   }
   const bool is_throttled =
       std::ranges::max(candidates, {}, &AcquiredRange::delivery_count).delivery_count >= threshold;
-  if (is_throttled && !acquisition.acquired.empty()) {
+  if (is_throttled && (!acquisition.acquired.empty() || acquisition.request.follows_others)) {
     acquisition.remaining = 0;
     return last + 1;
   }

@@ -73,6 +73,7 @@ struct AcquireLimits {
   std::int64_t max_records = 0;
   std::int32_t batch_size = 0;
   bool is_record_limit = false;  // max_records is exact (KIP-1206); otherwise it is rounded up to whole batches
+  bool follows_others = false;   // the response already has records of another partition
 };
 
 struct AcknowledgeResult {
@@ -108,6 +109,8 @@ class InFlightRecords {
   // Aborted batches are archived. The result is sorted.
   [[nodiscard]] std::vector<AcquiredRange> acquire(std::string_view member, const AcquireLimits& request,
                                                    std::span<const LogBatch> batches, runtime::MonotonicTime now);
+  // A record that has had this many deliveries no longer shares a response with other units or partitions.
+  [[nodiscard]] std::int32_t throttling_threshold() const;
   // The log has no records in [first, last]: compaction has removed them. `first` is at most end_offset().
   void archive_missing(std::int64_t first, std::int64_t last);
   // Forgets everything below the log start offset. While a record there may still need a dead letter, it only archives

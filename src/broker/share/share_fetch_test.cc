@@ -315,6 +315,48 @@ TEST_P(ShareFetch, ClosingASessionOrItsConnectionReleasesRecords) {
   EXPECT_EQ(fetch(2), "INVALID_SHARE_SESSION_EPOCH");
 }
 
+TEST_P(ShareFetch, PoisonRecordExhaustsNoAttemptsOfOtherPartitions) {
+  constexpr std::int64_t kRecords = 4;
+  for (std::int32_t i = 0; i < kPartitions; ++i) world.produce("t", i, {.records = kRecords});
+  pass(1s);
+  std::int64_t accepted = 0;
+  std::int16_t poison_deliveries = 0;
+  // A member that receives the first record of partition 2 acknowledges nothing; otherwise it accepts everything.
+  for (int round = 0; round < 100; ++round) {
+    const auto response = world.call(fetch_request(0), kVersion, 1);
+    bool is_poisoned = false;
+    std::int64_t count = 0;
+    protocol::ShareAcknowledgeRequest request;
+    request.group_id = Text("g");
+    request.member_id = Text("0");
+    request.topics.push_back({.topic_id = topic_id});
+    for (const auto& topic : response.responses) {
+      for (const auto& row : topic.partitions) {
+        if (row.acquired_records.empty()) continue;
+        auto& acknowledged = request.topics[0].partitions.emplace_back();
+        acknowledged.partition_index = row.partition_index;
+        for (const auto& range : row.acquired_records) {
+          acknowledged.acknowledgement_batches.push_back(
+              {.first_offset = range.first_offset, .last_offset = range.last_offset, .acknowledge_types = {1}});
+          count += range.last_offset - range.first_offset + 1;
+          if (row.partition_index != 2 || range.first_offset != 0) continue;
+          is_poisoned = true;
+          poison_deliveries = range.delivery_count;
+        }
+      }
+    }
+    if (is_poisoned) {
+      pass(31s);
+    } else if (count > 0) {
+      request.share_session_epoch = epochs[0]++;
+      ASSERT_EQ(world.call(request, kVersion, 1).error_code, 0);
+      accepted += count;
+    }
+  }
+  EXPECT_EQ(poison_deliveries, 5);
+  EXPECT_EQ(accepted, (kPartitions * kRecords) - 1);
+}
+
 TEST_P(ShareFetch, FollowsAnOffsetReset) {
   world.produce("t", 0, {.records = 10});
   EXPECT_EQ(fetch(0), "0:0-9*1");

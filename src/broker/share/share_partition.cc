@@ -302,7 +302,13 @@ Task<ShareRead> SharePartition::read_and_acquire(std::string_view member, ShareR
       arm_lock_timer();
       auto fragments = acquired_fragments(read.records, *batches, acquired);
       const std::uint64_t bytes = runtime::size_of(fragments);
-      co_return ShareRead{.acquired = std::move(acquired), .records = std::move(fragments), .bytes = bytes};
+      const std::int32_t deliveries = std::ranges::max(acquired, {}, &AcquiredRange::delivery_count).delivery_count;
+      co_return ShareRead{.is_throttled = deliveries > records_.throttling_threshold(),
+                          .acquired = std::move(acquired),
+                          .records = std::move(fragments),
+                          .bytes = bytes};
+    } else if (request.limits.follows_others && readable_offset() == from) {
+      break;  // throttled records wait for a fetch that starts at this partition
     }
     min_read_bytes = 0;
   }

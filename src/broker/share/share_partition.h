@@ -47,6 +47,7 @@ struct ShareRead {
   protocol::ErrorCode error = protocol::ErrorCode::kNone;
   bool is_load_error = false;  // the fetch goes on waiting, so that the client does not retry in a tight loop
   bool was_read = false;       // the state is loaded and the limit of record locks is not reached
+  bool is_throttled = false;   // the records are near the delivery count limit, so the response takes no others
   std::vector<AcquiredRange> acquired{};
   runtime::Fragments records{};
   std::uint64_t bytes = 0;  // of `records`, or as counted

@@ -129,6 +129,8 @@ class SharePoll {
       left_.min_one_batch = false;
       left_.max_bytes -= static_cast<std::uint32_t>(std::min<std::uint64_t>(read.bytes, left_.max_bytes));
       for (const AcquiredRange& range : read.acquired) left_.limits.max_records -= range.last - range.first + 1;
+      left_.limits.follows_others = true;
+      if (read.is_throttled) left_.limits.max_records = 0;
     }
     if (visit->waiter != nullptr) {
       if (is_done_) visit->waiter->leave();
