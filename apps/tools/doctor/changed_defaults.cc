@@ -1,5 +1,6 @@
 #include "doctor/changed_defaults.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string_view>
@@ -9,7 +10,7 @@
 namespace dohle::app {
 namespace {
 
-enum class AffectedRole : std::uint8_t { kAny, kBroker, kController };
+enum class AffectedRole : std::uint8_t { kAny, kBroker, kController, kSaslServer };
 
 struct ChangedDefault {
   AffectedRole role;
@@ -35,16 +36,22 @@ constexpr std::array kChangedDefaults = std::to_array<ChangedDefault>({
      "A compacted topic is compacted a week after a segment's last write"},
     {AffectedRole::kBroker, "log.erase.delay.ms", "-1",
      "A segment with deleted records is rewritten without them after a day"},
+    {AffectedRole::kSaslServer, "connections.max.reauth.ms", "0", "A login with LDAP or Kerberos is valid for an hour"},
 });
+
+bool has_affected_role(const broker::config::ServerConfig& config, AffectedRole role) {
+  if (role == AffectedRole::kSaslServer) {
+    return std::ranges::any_of(config.originals(), [](const auto& entry) { return entry.first.contains("sasl."); });
+  }
+  return role == AffectedRole::kAny || (role == AffectedRole::kBroker ? config.is_broker() : config.is_controller());
+}
 
 }  // namespace
 
 std::vector<std::string> changed_defaults_in_effect(const broker::config::ServerConfig& config) {
   std::vector<std::string> sentences;
   for (const ChangedDefault& change : kChangedDefaults) {
-    const bool has_role = change.role == AffectedRole::kAny ||
-                          (change.role == AffectedRole::kBroker ? config.is_broker() : config.is_controller());
-    if (has_role && !config.is_set(change.setting)) {
+    if (has_affected_role(config, change.role) && !config.is_set(change.setting)) {
       sentences.push_back(fmt::format("{}. To keep the previous behaviour: {}={}", change.effect, change.setting,
                                       change.previous_value));
     }

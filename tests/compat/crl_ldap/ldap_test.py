@@ -158,6 +158,19 @@ def test_only_the_right_name_and_password_are_admitted():
     assert '-secret' not in node.log + configs('--describe', '--all')[1]
 
 
+def test_sessions_last_an_hour_unless_the_lifetime_is_set():
+    lifetimes = {'UNSET': 3_600_000, 'UNLIMITED': 0, 'LONG': 86_400_000}
+    settings = [f'ldap.{each}' for each in (URL, *ACCOUNT)]
+    for name, lifetime in lifetimes.items():
+        settings += oauth_listener(name.lower(), 'plain', HANDLER, '')
+        if name != 'UNSET':
+            settings.append(f'listener.name.{name.lower()}.connections.max.reauth.ms={lifetime}')
+    node = Node(dict.fromkeys(lifetimes, 'SASL_PLAINTEXT'), settings)
+    assert node.start(), node.log
+    logins = {name: Client(port).plain('anna', 'anna-secret') for name, port in node.ports.items()}
+    assert {name: client.session_lifetime_ms for name, client in logins.items()} == lifetimes
+
+
 def test_tls_verifies_the_directory():
     certificate('other', 'other', None, 'basicConstraints=CA:TRUE')
     replace('directory.crl', crl('ca', 'directory'))

@@ -153,6 +153,8 @@ class Client:
         response = self.call(36, 1, struct.pack('>i', len(message.encode())) + message.encode())
         if not response or response[:2] != b'\0\0' or b'status' in response:
             self.socket = None
+        else:
+            self.session_lifetime_ms = int.from_bytes(response[-8:], 'big')
         return self
 
     def bearer(self, token):

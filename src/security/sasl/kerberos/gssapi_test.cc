@@ -41,6 +41,11 @@ TEST_F(DISABLED_GssapiWithKdc, KeytabTicketCacheAndRules) {
   EXPECT_THAT(as(keytab_login("server", "kafka/localhost")), HasSubstr("no rule"));
 }
 
+TEST_F(DISABLED_GssapiWithKdc, SessionsLastAnHourByDefault) {
+  listen().value();
+  EXPECT_EQ(server->max_reauth_ms(SaslMechanism::kGssapi), 3'600'000);
+}
+
 TEST_F(DISABLED_GssapiWithKdc, RejectsWrongKeytabsServicesAndReplays) {
   EXPECT_THAT(listen("other").error().message, HasSubstr("other.keytab"));
   listen().value();

@@ -8,6 +8,7 @@
 #include <base/property_lists.h>
 #include <fmt/format.h>
 
+#include "sasl/ldap/ldap_settings.h"
 #include "sasl/server/jwks_cache.h"
 #include "sasl/server/server_mechanism.h"
 
@@ -32,6 +33,13 @@ Result<ServerMechanismFactory> configure_server_mechanism(const MechanismSetting
   if (settings.mechanism() == SaslMechanism::kOAuthBearer) return configure_oauth_server(settings);
   if (settings.mechanism() == SaslMechanism::kGssapi) return configure_gssapi_server(settings);
   return configure_scram_server(settings);
+}
+
+// Only a new login shows that a user was disabled in LDAP or Kerberos.
+std::int64_t default_max_reauth_ms(const MechanismSettings& settings) {
+  constexpr std::int64_t kOneHourMs = 3'600'000;
+  const bool uses_ldap = settings.scoped_text(kServerHandlerSetting) == kLdapHandlerClass;
+  return uses_ldap || settings.mechanism() == SaslMechanism::kGssapi ? kOneHourMs : 0;
 }
 
 // Adds what all mechanisms share: an exchange ends once, and a failure has a text for the client.
@@ -75,7 +83,7 @@ Result<std::shared_ptr<const SaslServerConfig>> read_sasl_server_config(const Se
     auto factory = configure_server_mechanism(own);
     if (!factory && !enabled) factory.error().message += " (GSSAPI is the default of sasl.enabled.mechanisms)";
     if (!factory) return fail(factory.error());
-    std::int64_t max_reauth_ms = 0;
+    std::int64_t max_reauth_ms = default_max_reauth_ms(own);
     DOHLE_TRY(own.read({config_key("connections.max.reauth.ms", max_reauth_ms, INT64_MIN, INT64_MAX, "0: no limit.")}));
     config->mechanisms.push_back(mechanism);
     config->factories.push_back(std::move(*factory));
