@@ -79,7 +79,54 @@ Task<EpochStarts> remote_epoch_starts(std::shared_ptr<transport::Peer> leader, m
   co_return starts;
 }
 
+Task<EndOffsets::Timestamps> remote_timestamps(std::shared_ptr<transport::Peer> leader, metadata::ImageRef image,
+                                               std::map<TopicIdPartition, std::int64_t> offsets,
+                                               runtime::Duration timeout) {
+  protocol::ListOffsetsRequest request;
+  request.replica_id = -2;
+  for (const auto& [id, offset] : offsets) {
+    const std::string_view name = image->topics().find(id.topic)->name;
+    if (request.topics.empty() || request.topics.back().name.get() != name) request.topics.emplace_back().name = name;
+    auto& row = request.topics.back().partitions.emplace_back();
+    row.partition_index = id.partition;
+    row.timestamp = kTimestampAtOffsetZero + offset;
+  }
+  EndOffsets::Timestamps timestamps;
+  const auto reply = co_await leader->call(request, timeout);
+  if (!reply) co_return timestamps;
+  for (const auto& topic : reply->message.topics) {
+    const auto* known = image->topics().find(topic.name.get());
+    for (const auto& row : topic.partitions) {
+      if (known == nullptr || row.error_code != 0) continue;
+      timestamps[{TopicIdPartition{known->id, row.partition_index}, row.offset}] = row.timestamp;
+    }
+  }
+  co_return timestamps;
+}
+
 }  // namespace
+
+Task<EndOffsets::Timestamps> EndOffsets::look_up_timestamps(std::set<Position> positions, runtime::Duration timeout) {
+  const auto pass = gate_.enter();
+  const metadata::ImageRef image = here_.image();
+  // A request can name a partition only once, so its second offset goes into its leader's second request.
+  std::map<TopicIdPartition, int> counts;
+  std::map<std::pair<std::int32_t, int>, std::map<TopicIdPartition, std::int64_t>> requests;
+  for (const auto& [id, offset] : positions) {
+    const auto* registration = image->topics().find(id);
+    if (registration == nullptr || !registration->has_leader() || offset < 0) continue;
+    requests[{registration->leader, counts[id]++}][id] = offset;
+  }
+  std::vector<Task<Timestamps>> lookups;
+  for (auto& [key, offsets] : requests) {
+    if (auto peer = peers_.to(key.first)) {
+      lookups.push_back(remote_timestamps(std::move(peer), image, std::move(offsets), timeout));
+    }
+  }
+  Timestamps found;
+  for (auto results = co_await runtime::start_all(std::move(lookups)); Timestamps& part : results) found.merge(part);
+  co_return found;
+}
 
 Task<EpochStarts> EndOffsets::look_up_epoch_starts(Epochs epochs) {
   const auto pass = gate_.enter();

@@ -10,7 +10,9 @@
 #include <replication/cleaned_end_query.h>
 #include <runtime/future.h>
 #include <runtime/turn.h>
+#include <storage/batch_time.h>
 
+#include "groups/end_offsets.h"
 #include "handlers/controller_requests.h"
 #include "handlers/handlers.h"
 #include "shard/pending_rows.h"
@@ -57,7 +59,7 @@ bool is_known_timestamp(std::int64_t timestamp, std::int16_t version, std::int32
     case replication::kPurgedEndTimestamp:
       return replica_id == kDebuggingReplicaId;
     default:
-      return false;
+      return is_timestamp_at_offset(timestamp) && replica_id == kDebuggingReplicaId;
   }
 }
 
@@ -98,6 +100,12 @@ runtime::Task<RowResult<storage::TimestampOffset>> look_up(BrokerShard& shard, I
   }
   if (item.timestamp == replication::kPurgedEndTimestamp) {
     co_return storage::TimestampOffset{replication::kPurgedEndTimestamp, partition->purged_end(), kNoLeaderEpoch};
+  }
+  if (is_timestamp_at_offset(item.timestamp)) {
+    const Offset offset(item.timestamp - kTimestampAtOffsetZero);
+    const auto found = co_await storage::timestamp_at(partition->log(), std::max(offset, partition->log().local_log_start()));
+    if (!found) co_return std::unexpected(protocol::error_code_of(found.error(), protocol::ErrorFamily::kPartition));
+    co_return storage::TimestampOffset{*found, offset, kNoLeaderEpoch};
   }
   const bool wants_start = item.timestamp == storage::kEarliestTimestamp;
   replication::LeadershipCheck& check = shard.leadership_check();

@@ -196,7 +196,7 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
      "Rebalances of these streams groups since this node became their coordinator.",
      "kafka.server:type=group-coordinator-metrics#streams-group-rebalance-count"},
     {kGroupAge, "dohle_consumergroup_lag_seconds", kGauge, "consumergroup, topic, partition",
-     "Age of a group's first unread record, if this node has an in-sync replica of the partition; 0 without lag."},
+     "Age of a group's first unread record; 0 without lag."},
     {kGroupDrain, "dohle_consumergroup_drain_seconds", kGauge, "consumergroup, topic, partition",
      "Estimated time to catch up, from the lag trend of the last minute or two; +Inf while the lag is not shrinking."},
     {kOpenTransactions, "dohle_open_transactions", kGauge, "",

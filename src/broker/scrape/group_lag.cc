@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <iterator>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
@@ -29,6 +30,7 @@ struct Reader {
   TopicIdPartition partition;
   CommittedPosition position;
   std::optional<std::int64_t> leader_end = {};  // the high watermark, if this node has no in-sync replica
+  std::optional<std::int64_t> leader_timestamp = {};  // of the first unread record, likewise
 };
 
 // What a scrape may take of a shard to look for the times of records. Groups whose turn does not come are older than
@@ -46,6 +48,25 @@ PartitionRef current_replica(BrokerShard& shard, const TopicIdPartition& id) {
   return registration->is_in_sync(shard.broker().id().value()) ? found->second : nullptr;
 }
 
+Task<void> add_leader_timestamps(EndOffsets& leaders, LagMemory& memory, std::vector<std::vector<Reader>>& by_shard) {
+  memory.begin();
+  std::vector<Reader*> behind;
+  std::set<EndOffsets::Position> unknown;
+  for (Reader& reader : std::views::join(by_shard)) {
+    const std::int64_t offset = reader.position.offset;
+    if (!reader.leader_end || *reader.leader_end <= offset) continue;
+    behind.push_back(&reader);
+    if (!memory.timestamp(reader.partition, Offset(offset))) unknown.emplace(reader.partition, offset);
+  }
+  const auto found = co_await leaders.look_up_timestamps(std::move(unknown), kLeaderTimeout);
+  for (const auto& [position, timestamp] : found) memory.remember(position.first, Offset(position.second), timestamp);
+  for (Reader* reader : behind) {
+    const Offset unread(reader->position.offset);
+    reader->leader_timestamp = memory.timestamp(reader->partition, unread);
+    if (!reader->leader_timestamp) reader->leader_timestamp = memory.timestamp_before(reader->partition, unread);
+  }
+}
+
 Task<Samples> lag_on(BrokerShard* shard, LagMemory* memory, std::vector<Reader> readers) {
   Samples out;
   memory->begin();
@@ -56,7 +77,7 @@ Task<Samples> lag_on(BrokerShard* shard, LagMemory* memory, std::vector<Reader> 
   for (std::size_t i = 0; i < readers.size(); ++i) {
     co_await runtime::maybe_yield();
     const std::size_t index = (first + i) % readers.size();
-    const auto& [id, position, leader_end] = readers[index];
+    const auto& [id, position, leader_end, leader_timestamp] = readers[index];
     const std::string labels = label_text({{"consumergroup", position.group},
                                            {"topic", position.partition.topic},
                                            {"partition", std::to_string(position.partition.partition)}});
@@ -70,23 +91,25 @@ Task<Samples> lag_on(BrokerShard* shard, LagMemory* memory, std::vector<Reader> 
             static_cast<double>(lag));
     const auto drains_in = memory->seconds_to_drain(labels, lag, static_cast<double>(began.ms()) / 1000);
     if (drains_in) out.put_real(Metric::kGroupDrain, labels, *drains_in);
-    if (!replica) continue;
     if (lag == 0) {
       out.put(Metric::kGroupAge, labels, 0);
       continue;
     }
-    storage::Log& log = replica->log();
-    const Offset unread = std::max(Offset(position.offset), log.local_log_start());  // remote records are older
-    auto written = memory->timestamp(id, unread);
-    if (!written && has_time && clock.now() - began >= kLookUpTime) {
-      has_time = false;
-      memory->next = index;
+    auto written = leader_timestamp;
+    if (replica) {
+      storage::Log& log = replica->log();
+      const Offset unread = std::max(Offset(position.offset), log.local_log_start());  // remote records are older
+      written = memory->timestamp(id, unread);
+      if (!written && has_time && clock.now() - began >= kLookUpTime) {
+        has_time = false;
+        memory->next = index;
+      }
+      if (!written && has_time) {
+        if (const auto found = co_await storage::timestamp_at(log, unread)) written = *found;
+        if (written) memory->remember(id, unread, *written);
+      }
+      if (!written) written = memory->timestamp_before(id, unread);
     }
-    if (!written && has_time) {
-      if (const auto found = co_await storage::timestamp_at(log, unread)) written = *found;
-      if (written) memory->remember(id, unread, *written);
-    }
-    if (!written) written = memory->timestamp_before(id, unread);
     if (!written || *written < 0) continue;
     const std::int64_t age_ms = std::max<std::int64_t>(shard->settled_clock().wall_ms() - *written, 0);
     out.put_real(Metric::kGroupAge, labels, static_cast<double>(age_ms) / 1000);
@@ -100,7 +123,7 @@ Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGro
                                 std::vector<LagMemory>& memories) {
   std::vector<std::vector<Reader>> by_shard(broker.shard_count());
   std::set<TopicIdPartition> elsewhere;
-  memories.resize(broker.shard_count());
+  memories.resize(broker.shard_count() + 1);
   for (std::size_t i = 0; i < broker.shard_count(); ++i) {
     BrokerShard& shard = broker.at(i);
     auto positions =
@@ -117,12 +140,13 @@ Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGro
     }
   }
   const auto ends = co_await groups.at(0).end_offsets().look_up(to_vector(elsewhere), kLeaderTimeout);
+  for (Reader& reader : std::views::join(by_shard)) {
+    if (const auto end = ends.find(reader.partition); end != ends.end() && end->second) reader.leader_end = *end->second;
+  }
+  co_await add_leader_timestamps(groups.at(0).end_offsets(), memories.back(), by_shard);
   Samples out;
   for (std::size_t i = 0; i < by_shard.size(); ++i) {
     if (by_shard[i].empty()) continue;
-    for (Reader& reader : by_shard[i]) {
-      if (const auto end = ends.find(reader.partition); end != ends.end() && end->second) reader.leader_end = *end->second;
-    }
     BrokerShard& shard = broker.at(i);
     out.merge(co_await runtime::submit_to(shard.shard(),
                                           [&shard, memory = &memories[i], mine = std::move(by_shard[i])]() mutable {

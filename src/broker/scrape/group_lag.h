@@ -14,7 +14,7 @@
 namespace dohle::broker {
 
 // From shard 0. Commits are gathered from the coordinators, then their partitions' high watermarks where those live.
-// `memories`: what the last call left there, one a shard.
+// `memories`: what the last call left there, one a shard, and one for the partitions of other brokers.
 [[nodiscard]] runtime::Task<Samples> group_lag_samples(Broker& broker, const runtime::PerShard<ShardGroups>& groups,
                                                        std::vector<LagMemory>& memories);
 
