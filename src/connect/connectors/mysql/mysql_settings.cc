@@ -139,7 +139,8 @@ ConfigKeys conversion_keys() {
 
 ConfigKeys binlog_keys(ConfigKey ssl_mode) {
   ssl_mode.name = "database.ssl.mode";
-  ssl_mode.about = "Whether the connection is encrypted, and how the server's certificate is checked.";
+  ssl_mode.about = "Whether the connection is encrypted, and how the server's certificate is checked. If unset, "
+                   "only a server on the loopback interface may lack TLS.";
   return joined_keys({shared_settings(), server_keys(), history_keys(), conversion_keys(), {std::move(ssl_mode)}});
 }
 
@@ -147,13 +148,13 @@ ConfigKeys binlog_keys(ConfigKey ssl_mode) {
 
 const ConfigKeys& mysql_keys() {
   static const ConfigKeys kKeys = binlog_keys(
-      {.otherwise = "preferred", .allowed = {"disabled", "preferred", "required", "verify_ca", "verify_identity"}});
+      {.otherwise = "", .allowed = {"disabled", "preferred", "required", "verify_ca", "verify_identity"}});
   return kKeys;
 }
 
 const ConfigKeys& mariadb_keys() {
   static const ConfigKeys kKeys =
-      binlog_keys({.otherwise = "preferred", .allowed = {"disable", "preferred", "trust", "verify-ca", "verify-full"}});
+      binlog_keys({.otherwise = "", .allowed = {"disable", "preferred", "trust", "verify-ca", "verify-full"}});
   return kKeys;
 }
 

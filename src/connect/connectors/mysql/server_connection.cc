@@ -37,6 +37,7 @@ MariaDbOptions login_options(const Config& config) {
                  .certificate_file = config.text("database.ssl.keystore"),
                  .key_file = config.text("database.ssl.keystore"),
                  .key_password = config.text("database.ssl.keystore.password")};
+  if (mode.empty()) tls.mode = Mode::kUnset;
   if (mode.starts_with("disable")) tls.mode = Mode::kDisabled;
   if (mode == "preferred") tls.mode = Mode::kPreferred;
   if (mode.starts_with("verify"))

@@ -3,6 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include <base/collections.h>
+
+#include "sql/url/postgres_options.h"
+
 namespace dohle::connect {
 namespace {
 
@@ -44,12 +48,24 @@ Result<PGconn*> connect_libpq(const ConnectionSettings& settings) {
     names.push_back(name.c_str());
     values.push_back(value.c_str());
   }
+  std::string default_mode;
+  if (find_by(settings, &ConnectionSettings::value_type::first, "sslmode") == nullptr) {
+    const auto* host = find_by(settings, &ConnectionSettings::value_type::first, "host");
+    default_mode = default_sslmode(host == nullptr ? "" : host->second);
+    names.push_back("sslmode");
+    values.push_back(default_mode.c_str());
+  }
   names.push_back(nullptr);
   values.push_back(nullptr);
   PGconn* out = pq->connect(names.data(), values.data(), 0);
   if (pq->status(out) == CONNECTION_OK) return out;
-  const std::string why = one_line(pq->error(out));
+  std::string why = one_line(pq->error(out));
   pq->finish(out);
+  // libpq has no error codes for connecting.
+  if (default_mode == "require" && why.contains("SSL")) {
+    why += ". A remote server needs TLS by default; sslmode=prefer in connection.url, or database.sslmode=prefer for "
+           "change data capture, allows an unencrypted connection";
+  }
   return fail(is_refusal(why) ? Errc::kPermissionDenied : Errc::kClosed, why);
 }
 

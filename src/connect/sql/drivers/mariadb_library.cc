@@ -94,6 +94,13 @@ Result<std::shared_ptr<MYSQL>> log_in(const MariaDbOptions& options, const JdbcU
     const std::string_view why = lib.error(out.get());
     const bool is_about_tls = number == kTlsError && (why.contains("certificate") || why.contains("not support"));
     Errc code = is_about_tls ? tls_error : Errc::kClosed;
+    if (number == kTlsError && options.tls.mode == TlsMode::kUnset && mode == TlsMode::kRequired) {
+      return fail(code, fmt::format("MariaDB at {}:{}: {}. A remote server needs TLS by default; {} allows an "
+                                    "unencrypted connection",
+                                    name, port, why,
+                                    options.reads_binlog ? "database.ssl.mode=preferred"
+                                                         : "sslMode=PREFERRED in connection.url"));
+    }
     if (options.fails_on_tls_errors && why.contains("SSL is required")) code = Errc::kWrongProtocol;
     return fail(is_login_rejected(number) ? Errc::kPermissionDenied : code,
                 fmt::format("MariaDB at {}:{}: {}", name, port, why));
@@ -122,7 +129,7 @@ Result<std::shared_ptr<MYSQL>> connect_mariadb(const MariaDbOptions& options, st
   }
   Result<std::shared_ptr<MYSQL>> out = fail(Errc::kInvalidConfig, "connection.url has no host");
   for (const JdbcUrl::Host& host : options.hosts) {
-    out = log_in(options, host, options.tls.mode, timeout_ms);
+    out = log_in(options, host, options.tls.mode_for(host.name), timeout_ms);
     if (out) break;
   }
   return out;

@@ -62,7 +62,7 @@ struct MariaDbLibrary : LibraryFunctions {
 // Logs in to the first host that accepts, with the TLS that `options` demand. Runs no statement. Reads and writes fail
 // after `timeout_ms` of silence; 0 is no limit. kPermissionDenied if the login is rejected, kInvalidConfig if the
 // server or its certificate does not meet the TLS mode and `options.fails_on_tls_errors`, otherwise kClosed. With that
-// option, kWrongProtocol if the server offers no TLS.
+// option, kWrongProtocol if the server offers no TLS and the mode is set.
 [[nodiscard]] Result<std::shared_ptr<MYSQL>> connect_mariadb(const MariaDbOptions& options, std::int64_t timeout_ms);
 
 }  // namespace dohle::connect

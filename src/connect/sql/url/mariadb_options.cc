@@ -7,6 +7,7 @@
 #include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
+#include <http/browser_guard.h>
 
 #include "sql/types/time_zone.h"
 #include "sql/url/url_parameters.h"
@@ -71,7 +72,7 @@ MariaDbTls::Mode tls_mode_of(UrlParameters& parameters, bool is_connector_j, boo
   const auto mode = parameters.word("sslMode", {"disabled", "disable", "preferred", "required", "trust", "verify-ca",
                                                 "verify-identity", "verify-full", "true", "false", "1", "0"});
   const auto uses = parameters.flag("useSSL");
-  const bool is_required = parameters.flag("requireSSL").value_or(false);
+  const auto is_required = parameters.flag("requireSSL");
   const bool verifies = parameters.flag("verifyServerCertificate").value_or(false);
   const bool trusts = parameters.flag("trustServerCertificate").value_or(false);
   const bool skips_name = parameters.flag("disableSslHostnameVerification").value_or(false);
@@ -87,7 +88,8 @@ MariaDbTls::Mode tls_mode_of(UrlParameters& parameters, bool is_connector_j, boo
     return skips_name ? kVerifyCa : kVerifyIdentity;
   }
   if (verifies || has_ca_file) return kVerifyCa;
-  return is_required ? kRequired : kPreferred;
+  if (!is_required) return kUnset;
+  return *is_required ? kRequired : kPreferred;
 }
 
 MariaDbTls tls_options_of(UrlParameters& parameters, bool is_connector_j) {
@@ -184,6 +186,11 @@ MariaDbTypeOptions type_options_of(UrlParameters& parameters) {
 }
 
 }  // namespace
+
+MariaDbTls::Mode MariaDbTls::mode_for(std::string_view host) const {
+  if (mode != Mode::kUnset) return mode;
+  return host.empty() || http::is_loopback(host) ? Mode::kPreferred : Mode::kRequired;
+}
 
 Result<MariaDbOptions> MariaDbOptions::of(const JdbcUrl& url) {
   UrlParameters parameters(url);

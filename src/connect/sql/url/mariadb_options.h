@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <base/result.h>
@@ -14,13 +15,16 @@ namespace dohle::connect {
 
 struct MariaDbTls {
   // Connector/J's sslMode. From kRequired on, nothing is sent to a server without TLS.
-  enum class Mode : std::uint8_t { kDisabled, kPreferred, kRequired, kVerifyCa, kVerifyIdentity };
+  enum class Mode : std::uint8_t { kDisabled, kUnset, kPreferred, kRequired, kVerifyCa, kVerifyIdentity };
   Mode mode = Mode::kDisabled;
   std::string ca_file = {};           // PEM; empty: the system's certificates
   std::string certificate_file = {};  // the client's, PEM
   std::string key_file = {};
   std::string key_password = {};
   std::string versions = {};  // "TLSv1.2,TLSv1.3"; empty: the library's default
+
+  // `mode`, in which kUnset stands for kPreferred on the loopback interface, and for kRequired elsewhere.
+  [[nodiscard]] Mode mode_for(std::string_view host) const;
 };
 
 // How columns are read.

@@ -55,8 +55,9 @@ TEST(SqlServerUrl, BecomesAConnectionString) {
 TEST(SqlServerUrl, MayBeOneOfJtds) {
   EXPECT_EQ(
       odbc_string("jdbc:jtds:sqlserver://db:1444/shop;user=me;password={a;appName=x"),
-      "DRIVER={ODBC Driver 18 for SQL Server};Server=tcp:db,1444;Encrypt=no;TrustServerCertificate=yes;Database=shop;"
+      "DRIVER={ODBC Driver 18 for SQL Server};Server=tcp:db,1444;Encrypt=yes;TrustServerCertificate=yes;Database=shop;"
       "APP=x;ConnectRetryCount=0;UID=me;PWD={{a};");
+  EXPECT_THAT(odbc_string("jdbc:jtds:sqlserver://db;ssl=off"), HasSubstr(";Encrypt=no;"));
   EXPECT_THAT(odbc_string("jdbc:jtds:sqlserver://db:1;instance=first;ssl=authenticate"),
               HasSubstr(R"(Server=tcp:db\first;Encrypt=yes;TrustServerCertificate=no;)"));
   EXPECT_EQ(odbc_options_of("jdbc:jtds:sqlserver://db;socketTimeout=2").value().call_timeout_ms, 2000);

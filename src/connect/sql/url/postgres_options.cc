@@ -6,7 +6,9 @@
 #include <array>
 #include <utility>
 
+#include <base/property_lists.h>
 #include <fmt/format.h>
+#include <http/browser_guard.h>
 
 #include "sql/url/url_parameters.h"
 
@@ -54,9 +56,10 @@ void add_postgres_hosts(ConnectionSettings& out, const std::vector<JdbcUrl::Host
 }
 
 void add_postgres_tls(ConnectionSettings& out, UrlParameters& parameters) {
-  const bool uses_ssl = parameters.flag("ssl").value_or(false);
-  std::string mode = parameters.word("sslmode", {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"})
-                         .value_or(uses_ssl ? "verify-full" : "prefer");
+  std::string mode;  // empty: connect_libpq() decides
+  if (const auto uses_ssl = parameters.flag("ssl")) mode = *uses_ssl ? "verify-full" : "prefer";
+  mode =
+      parameters.word("sslmode", {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}).value_or(mode);
   std::optional<std::string> authority = parameters.text("sslrootcert");
   const std::string factory = parameters.text("sslfactory").value_or("org.postgresql.ssl.LibPQFactory");
   if (factory == "org.postgresql.ssl.NonValidatingFactory") {
@@ -69,7 +72,7 @@ void add_postgres_tls(ConnectionSettings& out, UrlParameters& parameters) {
   }
   // libpq verifies in every mode if it finds a root certificate; the Java driver only in the verify modes.
   if (!mode.starts_with("verify")) authority = "/dev/null/none";
-  out.emplace_back("sslmode", mode);
+  if (!mode.empty()) out.emplace_back("sslmode", mode);
   if (authority) out.emplace_back("sslrootcert", *authority);
   const std::string key = parameters.text("sslkey").value_or("");
   if (key.ends_with(".p12") || key.ends_with(".pfx")) {
@@ -108,6 +111,15 @@ void add_startup_options(ConnectionSettings& out, UrlParameters& parameters) {
 }
 
 }  // namespace
+
+std::string_view default_sslmode(std::string_view hosts) {
+  const auto is_local = [](const std::string& host) {
+    return host.starts_with('/') || host.starts_with('@') || http::is_loopback(host);
+  };
+  // Without a host, libpq takes one from the environment.
+  const std::vector<std::string> names = list_items(hosts);
+  return !names.empty() && std::ranges::all_of(names, is_local) ? "prefer" : "require";
+}
 
 Result<PostgresOptions> PostgresOptions::of(const JdbcUrl& url) {
   UrlParameters parameters(url);

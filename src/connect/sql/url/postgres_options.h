@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <base/result.h>
@@ -11,6 +12,9 @@
 #include "sql/url/jdbc_url.h"
 
 namespace dohle::connect {
+
+// For libpq's list of hosts: "prefer" if each is a loopback address or a Unix socket, and otherwise "require".
+[[nodiscard]] std::string_view default_sslmode(std::string_view hosts);
 
 struct PostgresOptions {
   ConnectionSettings settings;  // for connect_libpq()

@@ -138,7 +138,7 @@ void read_jtds_parameters(UrlParameters& parameters, OdbcOptions& out) {
   ConnectionSettings& attributes = out.attributes;
   attributes.emplace_back("Server", sql_server_address(parameters, true));
   // `request` does not fall back to a plain connection: every supported server has TLS.
-  const std::string tls = parameters.word("ssl", {"off", "request", "require", "authenticate"}).value_or("off");
+  const std::string tls = parameters.word("ssl", {"off", "request", "require", "authenticate"}).value_or("require");
   attributes.emplace_back("Encrypt", tls == "off" ? "no" : "yes");
   attributes.emplace_back("TrustServerCertificate", tls == "authenticate" ? "no" : "yes");
   for (const auto& [name, attribute] : {std::pair("databaseName", "Database"), {"appName", "APP"}, {"wsid", "WSID"}}) {

@@ -34,14 +34,16 @@ Result<std::vector<std::string>> ignored_in(const std::string& url) {
 TEST(MariaDbOptions, TlsModeFollowsEachDriver) {
   using enum MariaDbTls::Mode;
   const std::map<std::string, MariaDbTls::Mode> modes{
-      {"mysql://a/b", kPreferred},
+      {"mysql://a/b", kUnset},
+      {"mysql://a/b?sslMode=PREFERRED", kPreferred},
       {"mysql://a/b?useSSL=false", kDisabled},
-      {"mysql://a/b?useSSL=true", kPreferred},
+      {"mysql://a/b?useSSL=true", kUnset},
+      {"mysql://a/b?useSSL=true&requireSSL=false", kPreferred},
       {"mysql://a/b?useSSL=true&requireSSL=true", kRequired},
       {"mysql://a/b?verifyServerCertificate=true", kVerifyCa},
       {"mysql://a/b?sslMode=REQUIRED&useSSL=false", kRequired},
       {"mysql://a/b?sslmode=verify_identity", kVerifyIdentity},
-      {"mariadb://a/b", kPreferred},
+      {"mariadb://a/b", kUnset},
       {"mariadb://a/b?useSsl=true", kVerifyIdentity},
       {"mariadb://a/b?useSsl&trustServerCertificate=true", kRequired},
       {"mariadb://a/b?useSsl=true&disableSslHostnameVerification=true", kVerifyCa},
@@ -50,6 +52,22 @@ TEST(MariaDbOptions, TlsModeFollowsEachDriver) {
       {"mariadb://a/b?serverSslCert=/ca.pem", kVerifyCa},
   };
   for (const auto& [url, mode] : modes) EXPECT_EQ(mariadb_options("jdbc:" + url).tls.mode, mode) << url;
+}
+
+TEST(DefaultTls, IsRequiredUnlessTheServerIsLocal) {
+  using enum MariaDbTls::Mode;
+  for (const char* host : {"localhost", "LOCALHOST", "127.0.0.1", "127.8.9.10", "::1"}) {
+    EXPECT_EQ(default_sslmode(host), "prefer") << host;
+    EXPECT_EQ(MariaDbTls{.mode = kUnset}.mode_for(host), kPreferred) << host;
+  }
+  for (const char* host : {"db", "localhost.example.com", "127.0.0.1.example.com", "192.0.2.1", "2001:db8::1"}) {
+    EXPECT_EQ(default_sslmode(host), "require") << host;
+    EXPECT_EQ(MariaDbTls{.mode = kUnset}.mode_for(host), kRequired) << host;
+    EXPECT_EQ(MariaDbTls{.mode = kPreferred}.mode_for(host), kPreferred) << host;
+  }
+  EXPECT_EQ(default_sslmode("/run/postgresql,@abstract,::1"), "prefer");
+  EXPECT_EQ(default_sslmode("localhost,db"), "require");
+  EXPECT_EQ(default_sslmode(""), "require");
 }
 
 TEST(MariaDbOptions, SetsTheSessionZoneOnlyOnRequest) {
@@ -62,7 +80,8 @@ TEST(MariaDbOptions, SetsTheSessionZoneOnlyOnRequest) {
 }
 
 TEST(PostgresOptions, TlsFollowsTheDriver) {
-  EXPECT_EQ(libpq_settings("")["sslmode"], "prefer");
+  EXPECT_FALSE(libpq_settings("").contains("sslmode"));
+  EXPECT_EQ(libpq_settings("ssl=false")["sslmode"], "prefer");
   EXPECT_EQ(libpq_settings("ssl")["sslmode"], "verify-full");
   EXPECT_EQ(libpq_settings("sslmode=require&ssl=true")["sslmode"], "require");
   EXPECT_EQ(libpq_settings("ssl=true&sslfactory=org.postgresql.ssl.NonValidatingFactory")["sslmode"], "require");
