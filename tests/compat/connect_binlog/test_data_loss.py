@@ -100,6 +100,22 @@ def test_dropped_partition_is_reported_until_accepted(server, cdc):
     cdc.wait_for(health='HEALTHY')
 
 
+@pytest.mark.parametrize('sql', ['drop table t', 'drop database shop; create database shop'], ids=['table', 'database'])
+def test_dropped_table_is_reported_until_it_is_created_again(server, cdc, sql):
+    server.run(f'{sql}; create table shop.other (id int primary key); insert into shop.other values (1)')
+    cdc.wait_for('The table shop.t was dropped', health='FAILING')
+    cdc.restart()
+    cdc.wait_for('The table shop.t was dropped', health='FAILING')
+    for accepting in {'unlogged.changes.handling.mode': 'ignore'}, {'table.exclude.list': 'shop.t'}:
+        cdc.configure(accepting)
+        cdc.wait_for(health='HEALTHY')
+        cdc.configure(dict.fromkeys(accepting))
+        cdc.wait_for(health='FAILING')
+    server.run('create table t (id int primary key)')
+    eventually_equal(lambda: cdc.operations('t'), ['c', 't'])
+    cdc.wait_for(health='HEALTHY')
+
+
 def test_zero_date_does_not_become_the_epoch(server, cdc):
     server.run(
         "set sql_mode = ''; create table days (id int primary key, day date not null); insert into days values (1, 0)"

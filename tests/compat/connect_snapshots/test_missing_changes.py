@@ -1,7 +1,7 @@
 """Whatever keeps rows, columns or changes from Debezium's PostgreSQL connector is reported."""
 
 import pytest
-from fixtures import eventually_equal
+from fixtures import eventually, eventually_equal
 from fixtures.debezium import required_settings
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors, pytest.mark.asan, pytest.mark.tsan]
@@ -99,7 +99,71 @@ def test_new_and_re_created_tables_are_published_and_read(postgres, capture):
     eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r'])
     postgres.run('drop table t; alter table t2 rename to t')
     eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r', 't', 'r', 'r'])
+    cdc.wait_for('The table public.t2 was dropped or renamed', health='FAILING')
+    cdc.configure({'table.include.list': 'public.t'})
     cdc.wait_for(health='HEALTHY')
+
+
+def test_dropped_table_is_reported_until_it_is_created_again(postgres, capture):
+    postgres.run('create table u (id int primary key); insert into u values (1)')
+    cdc = capture(postgres)
+    cdc.wait_for_snapshot()
+    postgres.run('drop table u')
+    cdc.wait_for('The table public.u was dropped', health='FAILING')
+    cdc.restart()
+    cdc.wait_for('The table public.u was dropped', health='FAILING')
+    cdc.configure({'unlogged.changes.handling.mode': 'ignore'})
+    cdc.wait_for(health='HEALTHY')
+    cdc.configure({'unlogged.changes.handling.mode': None})
+    postgres.run('create table u (id int primary key); insert into u values (2)')
+    eventually_equal(lambda: cdc.operations('u'), ['r', 't', 'r'])
+    cdc.wait_for(health='HEALTHY')
+
+
+def test_table_that_gets_its_name_back_is_read_again(postgres, capture):
+    cdc = capture(postgres, {'table.include.list': 'public.t'})
+    cdc.wait_for_snapshot()
+    postgres.run('alter table t rename to hidden; insert into hidden values (2)')
+    cdc.wait_for('The table public.t was dropped or renamed', health='FAILING')
+    postgres.run('alter table hidden rename to t')
+    eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r', 'r'])
+
+
+@pytest.mark.parametrize(
+    ('via_root', 'is_stopped', 'sql', 'message'),
+    [
+        (True, False, 'drop table low', 'Rows of public.p have no records'),
+        (True, True, 'alter table middle detach partition low', 'Rows of public.p have no records'),
+        (False, True, 'drop table low', 'The table public.low was dropped'),
+    ],
+    ids=['dropped', 'detached', 'dropped_with_own_topic'],
+)
+def test_lost_partition_is_reported_until_accepted(postgres, capture, via_root, is_stopped, sql, message):
+    postgres.run("""
+        create table p (id int primary key) partition by range (id);
+        create table middle partition of p for values from (0) to (20) partition by range (id);
+        create table low partition of middle for values from (0) to (10);
+        insert into p values (1)""")
+    cdc = capture(postgres, {'publish.via.partition.root': via_root})
+    cdc.wait_for_snapshot()
+    postgres.run('create table high partition of p for values from (20) to (30); insert into p values (21)')
+    cdc.topic('p' if via_root else 'high').wait_for('{"id":21}')
+    high = postgres.value("select 'high'::regclass::oid")
+    eventually(lambda: cdc.offset()['table_oids'], lambda oids: str(high) in oids)
+    cdc.restart()
+    cdc.wait_for(health='HEALTHY')
+
+    if is_stopped:
+        cdc.stop()
+    postgres.run(sql)
+    cdc.resume()
+    cdc.wait_for(message, health='FAILING')
+    eventually(cdc.offset, lambda offset: 'unlogged_table' in offset or not via_root)
+    cdc.restart()
+    cdc.wait_for(message, health='FAILING')
+    cdc.configure({'unlogged.changes.handling.mode': 'ignore'})
+    cdc.wait_for(health='HEALTHY')
+    eventually(cdc.offset, lambda offset: 'unlogged_table' not in offset)
 
 
 def test_table_without_a_replica_identity_stays_writable_and_is_reported(postgres, capture):

@@ -50,7 +50,7 @@ BinlogChanges::BinlogChanges(const CaptureRules& rules, ServerInfo server, Schem
   if (is_located_) position_.server = server_.identity;
   if (skip_until_ == 0) end_pos_ = position_.pos;
   position_.in_snapshot = false;
-  if (!rules.reports_unlogged_changes()) position_.unlogged_table.clear();
+  if (!reports_unlogged_changes(rules.config)) position_.unlogged_table.clear();
   const bool has_annotations = server_.is_mariadb && includes_query_;
   if (position_.counts_annotations && !has_annotations) position_.restart_transaction();
   // Between transactions, Debezium's offsets have event=1.
@@ -384,7 +384,7 @@ Result<> BinlogChanges::on_statement(const Step& step, const QueryEvent& query) 
   }
   if (!is_replayed() && !is_source_excluded_) DOHLE_TRY(check_indirect_write(statement));
   for (const TableName& table : tables_with_moved_rows(statement, server_.is_mariadb)) {
-    if (rules_.reports_unlogged_changes() && is_captured(table)) position_.unlogged_table = table.text();
+    if (reports_unlogged_changes(rules_.config) && is_captured(table)) position_.unlogged_table = table.text();
   }
   if (changes_schema) record_history(step, statement);
   return {};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -66,6 +67,7 @@ Result<> BinlogStream::measure_if_due(const runtime::Clock& clock) {
     const std::string missing = session_.rules.filter.missing_tables(to_vector(tables, &TableName::text));
     if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
     DOHLE_ASSIGN(cascades_, find_cascades(tables));
+    dropped_table_ = find_dropped_table(tables);
     catalog_check_at_ = next_catalog_check(now, clock.now());
   }
   DOHLE_ASSIGN(end_, read_end());
@@ -75,9 +77,21 @@ Result<> BinlogStream::measure_if_due(const runtime::Clock& clock) {
   return {};
 }
 
+// The schema history remembers dropped tables across restarts. It may lack a table that was not always captured, and
+// the server may hide one from the user, so both must agree.
+std::string BinlogStream::find_dropped_table(const std::vector<TableName>& tables) const {
+  if (!reports_unlogged_changes(session_.rules.config)) return "";
+  const std::set<TableName> present(tables.begin(), tables.end());
+  for (const TableName& table : session_.catalog.former_tables()) {
+    if (present.contains(table) || session_.catalog.find(table)) continue;
+    if (session_.rules.filter.takes(table.schema, table.table)) return describe_dropped_table(table.text());
+  }
+  return "";
+}
+
 // The information schema hides foreign keys from a user who may only read.
 Result<std::string> BinlogStream::find_cascades(const std::vector<TableName>& tables) {
-  if (!session_.rules.reports_unlogged_changes()) return std::string();
+  if (!reports_unlogged_changes(session_.rules.config)) return std::string();
   DOHLE_ASSIGN(const auto native,
                session_.connection->query("SHOW GLOBAL VARIABLES LIKE 'innodb_native_foreign_keys'"));
   if (!native.empty() && native.front()[1] == "OFF") return std::string();  // MySQL 9.6 logs these changes
@@ -98,12 +112,11 @@ SourceHealth BinlogStream::health(const runtime::Clock& clock) const {
                    .unknown_because = joined_warnings({replication_.unknown_because, missing_tables_, cascades_}),
                    .measured_at = measured_at_,
                    .measure_interval = kMeasureInterval,
-                   .position = changes_.progress()};
+                   .position = changes_.progress(),
+                   .incomplete_because = dropped_table_};
   if (const std::string& table = changes_.position().unlogged_table; !table.empty()) {
-    out.incomplete_because = fmt::format(
-        "Rows of {} have no records, because a table was renamed to it, or a partition was dropped, truncated or "
-        "exchanged. Rebuild the copy, or accept this with unlogged.changes.handling.mode=ignore",
-        table);
+    constexpr std::string_view kCause = "a table was renamed to it, or a partition was dropped, truncated or exchanged";
+    out.incomplete_because = joined_warnings({describe_moved_rows(table, kCause), dropped_table_});
   }
   if (!measured_at_) return out;
   const LogPosition converted = converted_up_to();

@@ -28,8 +28,6 @@ struct CaptureRules {
   RecordStyle style;
   Envelope envelope{style};
 
-  [[nodiscard]] bool reports_unlogged_changes() const { return !config.is("unlogged.changes.handling.mode", "ignore"); }
-
   // kInvalidConfig names the setting.
   [[nodiscard]] static Result<CaptureRules> of(const Config& config, bool is_mariadb_connector);
 };

@@ -40,11 +40,6 @@ ConfigKeys server_keys() {
        .about = "When existing rows are read. recovery rebuilds a lost schema history from the current tables.",
        .allowed = {"initial", "initial_only", "when_needed", "always", "no_data", "schema_only", "never", "recovery",
                    "schema_only_recovery"}},
-      {.name = "unlogged.changes.handling.mode",
-       .otherwise = "report",
-       .about = "Whether the task's health reports changes that the binlog lacks: cascades, moved partitions, and "
-                "renamed tables.",
-       .allowed = {"report", "ignore"}},
       {.name = "boolean.handling.mode",
        .otherwise = "",
        .about = "A BOOLEAN is always an INT16 with integer. With declared, it is a boolean if the binlog has its "
@@ -139,16 +134,17 @@ ConfigKeys conversion_keys() {
 
 ConfigKeys binlog_keys(ConfigKey ssl_mode) {
   ssl_mode.name = "database.ssl.mode";
-  ssl_mode.about = "Whether the connection is encrypted, and how the server's certificate is checked. If unset, "
-                   "only a server on the loopback interface may lack TLS.";
+  ssl_mode.about =
+      "Whether the connection is encrypted, and how the server's certificate is checked. If unset, "
+      "only a server on the loopback interface may lack TLS.";
   return joined_keys({shared_settings(), server_keys(), history_keys(), conversion_keys(), {std::move(ssl_mode)}});
 }
 
 }  // namespace
 
 const ConfigKeys& mysql_keys() {
-  static const ConfigKeys kKeys = binlog_keys(
-      {.otherwise = "", .allowed = {"disabled", "preferred", "required", "verify_ca", "verify_identity"}});
+  static const ConfigKeys kKeys =
+      binlog_keys({.otherwise = "", .allowed = {"disabled", "preferred", "required", "verify_ca", "verify_identity"}});
   return kKeys;
 }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <base/collections.h>
+#include <base/property_lists.h>
 #include <connect/connector.h>
 
 #include "connectors/debezium/shared_settings.h"
@@ -72,13 +73,17 @@ Result<std::vector<TableId>> list_tables(Postgres& database, const Config& confi
   // Rows of partitions come as those of one or of the other, never of both.
   DOHLE_ASSIGN(const bool as_root, come_as_root(database, config));
   const std::string kinds = as_root ? "c.relkind IN ('r', 'p') AND NOT c.relispartition" : "c.relkind = 'r'";
+  // pg_partition_tree() would wait for locks.
+  const std::string tree =
+      as_root ? "CASE WHEN c.relkind = 'p' THEN (WITH RECURSIVE tree AS (SELECT c.oid AS member UNION ALL SELECT inhrelid "
+                "FROM pg_inherits JOIN tree ON inhparent = member) SELECT string_agg(member::text, ',' ORDER BY member) "
+                "FROM tree) END"
+              : "NULL";
   auto rows = database.run(
       "SELECT n.nspname, c.relname, c.relkind = 'p', c.oid, c.relreplident IN ('f', 'i') OR "
       "(c.relreplident = 'd' AND EXISTS (SELECT 1 FROM pg_index i WHERE i.indrelid = c.oid AND i.indisprimary "
-      "AND i.indimmediate)), c.relreplident, pg_has_role(c.relowner, 'USAGE') "
-      "FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace "
-      "WHERE c.relpersistence = 'p' AND " +
-      kinds);
+      "AND i.indimmediate)), c.relreplident, pg_has_role(c.relowner, 'USAGE'), " +
+      tree + " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relpersistence = 'p' AND " + kinds);
   if (!rows) return fail(rows.error());
   std::vector<TableId> out;
   for (std::size_t row = 0; row < rows->size(); ++row) {
@@ -88,6 +93,8 @@ Result<std::vector<TableId>> list_tables(Postgres& database, const Config& confi
                   .replica_identity = rows->text(row, 5),
                   .names_rows = rows->at(row, 4) == "t",
                   .is_owned = rows->at(row, 6) == "t"};
+    for (const std::string& oid : list_items(rows->text(row, 7)))
+      table.partition_tree.push_back(parse_number<std::uint32_t>(oid).value_or(0));
     if (filter.takes(table.name.schema, table.name.table)) out.push_back(std::move(table));
   }
   std::ranges::sort(out, {}, [&](const TableId& table) {

@@ -24,6 +24,8 @@ struct TableId {
   std::string replica_identity = "d";  // as the catalog has it: d, n, f or i
   bool names_rows = true;  // it has a replica identity, without which rows cannot be changed while they are published
   bool is_owned = true;    // by the user, who can then publish it
+  // With has_partitions: the OIDs of the table and of its partitions at all levels, in ascending order.
+  std::vector<std::uint32_t> partition_tree = {};
 };
 
 [[nodiscard]] std::string qualified_name(const TableName& table);

@@ -86,10 +86,10 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
                      .measured_at = measured_at_,
                      .measure_interval = kMeasureInterval,
                      .position = fmt::format("LSN {}", position.lsn.value_or(0)),
-                     .incomplete_because = untracked_key_};
+                     .incomplete_because = joined_warnings({untracked_key_, unlogged_changes_})};
     // With no_tables, the user decides what is published.
     if (!config_.is("publication.autocreate.mode", "no_tables"))
-      out.incomplete_because = joined_warnings({untracked_key_, publication_gap_});
+      out.incomplete_because = joined_warnings({out.incomplete_because, publication_gap_});
     if (position.committed) out.lag_bytes = behind;
     if (behind == 0) out.lag_ms = 0;
     // The time of the last transaction says nothing once only other databases and tables are being passed.
@@ -183,7 +183,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     new_tables_ = std::move(unpublished.addable);
     for (const TableId& table : tables) {
       // A table that is published already can replace another, by a rename or in a publication FOR ALL TABLES.
-      oids_.note(table.name.text(), table.oid);
+      oids_.note(table.name.text(), table.oid, table.partition_tree);
       const bool is_replaced = oids_.is_replaced(table.name.text(), table.oid);
       if (is_replaced && !envelope_.style().skips('t') && !find_by(unpublished.others, &TableId::name, table.name))
         new_tables_.push_back(table);
@@ -198,6 +198,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     publication_gap_ = warning ? problem : "";
     publication_trouble_ = warning ? "" : problem;
     catalog_check_at_ = next_catalog_check(now, context_.clock.now());
+    tables_check_at_ = now;  // it reports what this has noted
     return {};
   }
 
@@ -205,10 +206,24 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   Result<> check_tables_if_due() {
     const runtime::MonotonicTime now = context_.clock.now();
     if (now < tables_check_at_) return {};
-    DOHLE_ASSIGN(const std::string missing, find_missing_tables(*database_, filter_));
+    DOHLE_ASSIGN(const std::vector<std::string> tables, list_table_names(*database_, filter_));
+    const std::string unlogged = find_unlogged_changes(tables);
+    if (std::exchange(unlogged_changes_, unlogged) != unlogged && !unlogged.empty()) log::warn("connect", "{}", unlogged);
+    const std::string missing = filter_.missing_tables(tables);
     if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
     tables_check_at_ = std::min(next_catalog_check(now, context_.clock.now()), context_.clock.now() + std::chrono::seconds(10));
     return {};
+  }
+
+  std::string find_unlogged_changes(const std::vector<std::string>& tables) {
+    const std::string dropped = oids_.find_dropped(tables, filter_);
+    if (!reports_unlogged_changes(config_)) {
+      oids_.accept_lost_partitions();
+      return "";
+    }
+    const std::string& parent = oids_.table_with_lost_partition();
+    return joined_warnings({parent.empty() ? "" : describe_moved_rows(parent, "a partition was dropped or detached"),
+                            dropped.empty() ? "" : describe_dropped_table(dropped)});
   }
 
   // Without a snapshot at this start, tables that the publication lacks are added later, each with its own snapshot.
@@ -407,7 +422,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
 
   // The rows of the dropped table got no delete events.
   void add_truncation_if_recreated(const TableId& id, std::vector<SourceRecord>& out) {
-    if (!oids_.replace(id.name.text(), id.oid) || !reading_) return;
+    if (!oids_.replace(id.name.text(), id.oid, id.partition_tree) || !reading_) return;
     const Value source = postgres_source_block(envelope_.style(), snapshot_position_, id.name.schema, id.name.table, "false");
     envelope_.add(*reading_, {.operation = "t"}, {source, context_.clock.wall_ms()}, out);
   }
@@ -520,6 +535,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   TableOids oids_;
   std::string untracked_key_;
   std::string missing_tables_;
+  std::string unlogged_changes_;
   runtime::MonotonicTime tables_check_at_;
 };
 

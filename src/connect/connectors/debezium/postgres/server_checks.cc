@@ -203,10 +203,10 @@ Result<std::string> find_untracked_key(Postgres& database, const Config& config,
   return std::string();
 }
 
-Result<std::string> find_missing_tables(Postgres& database, const CaptureFilter& filter) {
+Result<std::vector<std::string>> list_table_names(Postgres& database, const CaptureFilter& filter) {
   DOHLE_ASSIGN(auto tables, query_tables(database, "SELECT schemaname, tablename FROM pg_tables"));
   std::erase_if(tables, [&filter](const TableName& name) { return !filter.takes(name.schema, name.table); });
-  return filter.missing_tables(to_vector(tables, &TableName::text));
+  return to_vector(tables, &TableName::text);
 }
 
 Result<WalState> read_wal_state(Postgres& database) {

@@ -23,8 +23,9 @@ namespace dohle::connect::debezium {
 // A warning if the signal table is not among the captured `tables`, or an empty text.
 [[nodiscard]] std::string check_signal_table(const Config& config, const std::vector<TableId>& tables);
 
-// As CaptureFilter::missing_tables().
-[[nodiscard]] Result<std::string> find_missing_tables(Postgres& database, const CaptureFilter& filter);
+// The tables that `filter` selects, as schema.table. Unlike list_tables(), it also has all partitions and unlogged
+// tables.
+[[nodiscard]] Result<std::vector<std::string>> list_table_names(Postgres& database, const CaptureFilter& filter);
 // Describes a key column whose old value the server does not send. Empty if there is none.
 [[nodiscard]] Result<std::string> find_untracked_key(Postgres& database, const Config& config,
                                                      const CaptureFilter& filter);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -16,55 +17,106 @@ namespace dohle::connect::debezium {
 namespace {
 
 constexpr std::string_view kMember = "table_oids";
+constexpr std::string_view kLostPartitionMember = "unlogged_table";
 
-std::string newest_as_json(const std::map<std::string, std::uint32_t>& oids) {
+// Each value is an OID, or an array of the OID and the partition tree.
+std::string newest_as_json(const std::map<std::string, TableOids::Table>& tables) {
   constexpr std::size_t kMaxBytes = std::size_t{256} << 10U;
   constexpr std::size_t kBytesBesideName = 16;
-  auto newest = to_vector(oids, [](const auto& entry) { return std::pair(entry.second, entry.first); });
+  constexpr std::size_t kBytesPerPartition = 11;
+  auto newest = to_vector(tables, [](const auto& entry) { return std::pair(entry.second.oid, entry.first); });
   std::ranges::sort(newest, std::greater());
   Value::Map out;
   std::size_t bytes = 0;
   for (const auto& [oid, name] : newest) {
-    bytes += name.size() + kBytesBesideName;
-    if (bytes > kMaxBytes) break;
-    out.push_back({name, std::int64_t{oid}});
+    const TableOids::PartitionTree& tree = tables.at(name).partition_tree;
+    const std::size_t size = name.size() + kBytesBesideName + (tree.size() * kBytesPerPartition);
+    if (bytes + size > kMaxBytes) continue;
+    bytes += size;
+    Value::List oids{Value(std::int64_t{oid})};
+    for (const std::uint32_t member : tree) oids.emplace_back(std::int64_t{member});
+    out.push_back({name, tree.empty() ? oids.front() : Value(std::move(oids))});
   }
   return to_json(std::move(out));
+}
+
+TableOids::Table parse_table(const Value& value) {
+  const auto oid_of = [](const Value& item) {
+    const auto* oid = item.as<std::int64_t>();
+    return oid == nullptr ? 0U : static_cast<std::uint32_t>(*oid);
+  };
+  const auto* list = value.as<Value::List>();
+  if (list == nullptr || list->empty()) return {.oid = oid_of(value)};
+  TableOids::Table out{.oid = oid_of(list->front()), .partition_tree = to_vector(*list, oid_of)};
+  out.partition_tree.erase(out.partition_tree.begin());
+  std::ranges::sort(out.partition_tree);
+  return out;
+}
+
+// The name of a schema may itself contain dots.
+bool is_selected(const std::string& name, const CaptureFilter& filter) {
+  for (std::size_t dot = name.find('.'); dot != std::string::npos; dot = name.find('.', dot + 1)) {
+    if (filter.takes(name.substr(0, dot), name.substr(dot + 1))) return true;
+  }
+  return false;
 }
 
 }  // namespace
 
 TableOids::TableOids(const Value& offset) {
   if (offset.text_at(kSourceIdentity).empty()) return;
+  table_with_lost_partition_ = offset.text_at(kLostPartitionMember);
   const auto stored = parse_json(offset.text_at(kMember));
   const auto* entries = stored ? stored->as<Value::Map>() : nullptr;
   if (entries == nullptr) return;
   for (const auto& [key, value] : *entries) {
-    const auto* name = key.as<std::string>();
-    const auto* oid = value.as<std::int64_t>();
-    if (name != nullptr && oid != nullptr) oids_[*name] = static_cast<std::uint32_t>(*oid);
+    if (const auto* name = key.as<std::string>()) tables_[*name] = parse_table(value);
   }
-  text_ = newest_as_json(oids_);
+  text_ = newest_as_json(tables_);
 }
 
-void TableOids::note(const std::string& name, std::uint32_t oid) {
-  if (oids_.try_emplace(name, oid).second) has_changed_ = true;
+void TableOids::note(const std::string& name, std::uint32_t oid, const PartitionTree& tree) {
+  const auto [entry, is_new] = tables_.try_emplace(name, Table{.oid = oid});
+  if (is_new) has_changed_ = true;
+  Table& table = entry->second;
+  if (table.oid != oid || tree.empty() || tree == table.partition_tree) return;
+  if (!std::ranges::includes(tree, table.partition_tree)) table_with_lost_partition_ = name;
+  table.partition_tree = tree;
+  has_changed_ = true;
 }
 
 bool TableOids::is_replaced(const std::string& name, std::uint32_t oid) const {
-  return find_or(oids_, name, oid) != oid;
+  const Table* table = find_or_null(tables_, name);
+  return table != nullptr && table->oid != oid;
 }
 
-bool TableOids::replace(const std::string& name, std::uint32_t oid) {
+bool TableOids::replace(const std::string& name, std::uint32_t oid, const PartitionTree& tree) {
   const bool has_replaced = is_replaced(name, oid);
-  if (has_replaced) oids_.erase(name);
-  note(name, oid);
+  if (has_replaced) tables_.erase(name);
+  note(name, oid, tree);
   return has_replaced;
 }
 
+std::string TableOids::find_dropped(const std::vector<std::string>& present, const CaptureFilter& filter) {
+  const std::set<std::string_view> names(present.begin(), present.end());
+  std::string dropped;
+  for (auto& [name, table] : tables_) {
+    if (names.contains(name) || !is_selected(name, filter)) continue;
+    if (std::exchange(table, {}).oid != 0) has_changed_ = true;
+    dropped = name;
+  }
+  return dropped;
+}
+
+void TableOids::accept_lost_partitions() {
+  if (!std::exchange(table_with_lost_partition_, {}).empty()) has_changed_ = true;
+}
+
 void TableOids::save(Value& offset) {
-  if (std::exchange(has_changed_, false)) text_ = newest_as_json(oids_);
-  if (!text_.empty()) offset.as<Value::Map>()->push_back({kMember, text_});
+  if (std::exchange(has_changed_, false)) text_ = newest_as_json(tables_);
+  Value::Map& members = *offset.as<Value::Map>();
+  if (!text_.empty()) members.push_back({kMember, text_});
+  if (!table_with_lost_partition_.empty()) members.push_back({kLostPartitionMember, table_with_lost_partition_});
 }
 
 }  // namespace dohle::connect::debezium

@@ -1,34 +1,51 @@
 // TableOids: which table each captured name stood for when its rows were sent. PostgreSQL sends no changes for a table
-// that is dropped or renamed, so only another OID under the same name shows that those rows are gone. No I/O.
+// or partition that is dropped, renamed or detached, so only the catalog shows that those rows are gone. No I/O.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include <connect/value.h>
+
+#include "connectors/debezium/capture_filter.h"
 
 namespace dohle::connect::debezium {
 
 class TableOids {
  public:
+  using PartitionTree = std::vector<std::uint32_t>;  // as in TableId; empty if there is none, or if it is unknown
+  struct Table {
+    std::uint32_t oid = 0;  // 0 once its name has been missing
+    PartitionTree partition_tree = {};
+  };
+
   TableOids() = default;
   // `offset` may be null. Its OIDs are ignored if it has no source identity, because it may be of another database.
   explicit TableOids(const Value& offset);
 
-  // Remembers the OID of a name that has none yet.
-  void note(const std::string& name, std::uint32_t oid);
+  // Remembers the OID of a name that has none yet, and the current partitions of the table that it remembers.
+  void note(const std::string& name, std::uint32_t oid, const PartitionTree& tree = {});
   [[nodiscard]] bool is_replaced(const std::string& name, std::uint32_t oid) const;
   // For a table whose rows are all sent again. Returns whether it has replaced another one.
-  bool replace(const std::string& name, std::uint32_t oid);
+  bool replace(const std::string& name, std::uint32_t oid, const PartitionTree& tree = {});
+
+  // Returns a name that `filter` still selects and that `present` lacks, or an empty one. Any table that gets such a
+  // name counts as a replacement, even the original, whose changes under another name were not sent for this one.
+  [[nodiscard]] std::string find_dropped(const std::vector<std::string>& present, const CaptureFilter& filter);
+  // The last table from which a partition has disappeared, until that is accepted. Empty if there is none.
+  [[nodiscard]] const std::string& table_with_lost_partition() const { return table_with_lost_partition_; }
+  void accept_lost_partitions();
 
   // Whether something has changed since the last save().
   [[nodiscard]] bool has_changed() const { return has_changed_; }
-  // Adds a string to `offset`, which Debezium ignores. Omits the oldest tables if it would exceed 256 KiB.
+  // Adds strings to `offset`, which Debezium ignores. Omits the oldest tables if they would exceed 256 KiB.
   void save(Value& offset);
 
  private:
-  std::map<std::string, std::uint32_t> oids_;
+  std::map<std::string, Table> tables_;
+  std::string table_with_lost_partition_;
   std::string text_;
   bool has_changed_ = false;
 };

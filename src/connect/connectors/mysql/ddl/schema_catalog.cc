@@ -221,7 +221,7 @@ void SchemaCatalog::on_alter(const Context& context) {
   }
   if (edits.table_to_partition) {
     context.out.push_back({SchemaChange::Type::kDrop, folded(*edits.table_to_partition)});
-    tables_.erase(context.out.back().table);
+    remove_table(context.out.back().table);
   }
 }
 

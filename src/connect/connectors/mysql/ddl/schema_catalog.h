@@ -61,6 +61,9 @@ class SchemaCatalog {
   // Null for an unknown table. A definition is never changed, only replaced.
   [[nodiscard]] std::shared_ptr<const TableDefinition> find(const TableName& name) const;
 
+  // The names of tables that were dropped or renamed, and not created again. A rename may have reused one.
+  [[nodiscard]] const std::set<TableName>& former_tables() const { return former_tables_; }
+
   // MariaDB logs the use of a sequence as rows of a table.
   [[nodiscard]] bool is_sequence(const TableName& name) const { return sequences_.contains(folded(name)); }
 
@@ -90,7 +93,7 @@ class SchemaCatalog {
   std::string server_charset_ = "utf8mb4";
   std::map<std::string, std::string> database_charsets_;
   std::set<TableName> sequences_;
-  std::set<TableName> former_tables_;  // names of tables that were dropped or renamed
+  std::set<TableName> former_tables_;
   std::map<TableName, std::shared_ptr<const TableDefinition>> tables_;
 };
 
