@@ -206,9 +206,16 @@ struct Comparison {
     }
   }
 
-  void compare_changelogs() {
+  void compare_offsets() {
+    if (scope.keeps_offsets) return;
     for (const std::string& topic : source.renumbered_topics) {
-      if (scope.keeps_offsets || streams_topic_kind(topic) != StreamsTopic::kChangelog) continue;
+      if (streams_topic_kind(topic) != StreamsTopic::kChangelog) {
+        add("offsets:" + topic,
+            "the copy does not keep the source's offsets, so an application that stores them outside Kafka would skip "
+            "or repeat records. Either mirror into new topics of Dohle with --keep-offsets, or add --accept offsets if "
+            "no application does so");
+        continue;
+      }
       add("changelog:" + topic,
           "the copy does not keep the source's offsets, which Streams instances store with their local state, so they "
           "would compute wrong results. Either mirror into new topics with --keep-offsets, or delete the "
@@ -356,7 +363,7 @@ std::vector<Difference> find_differences(const Dependencies& source, const Depen
                                          const MigrationScope& scope) {
   Comparison comparison{source, target, scope};
   comparison.compare_topics();
-  comparison.compare_changelogs();
+  comparison.compare_offsets();
   comparison.compare_access();
   comparison.compare_brokers();
   comparison.compare_quotas();

@@ -117,6 +117,7 @@ def test_mirror_from_kafka_2_8(shards, options):
 
         command = [dohle.binary(), 'mirror', '--from', old.bootstrap_servers, '--to', new.bootstrap_servers]
         command += ['--exclude-configs', 'message.format.version', '--accept', 'setting:message.format.version']
+        command += ['--accept', 'offsets']
         mirror = new.sandbox.spawn('mirror', [*command, *options])
         mirror.wait_until(lambda: 'it is safe to switch clients' in mirror.log or 'run --promote' in mirror.log)
         assert mirror.stop() == 0

@@ -16,7 +16,7 @@ TOPICS = [ORDERS, STOCK, NOTICES, LAST_WRITE]
 def mirror_command(source, target):
     source.add_user('mirror', acls.mirror_source(TOPICS, [GROUP]))
     target.add_user('mirror', acls.mirror_target(TOPICS, [GROUP], source.cluster.cluster_id))
-    command = [dohle.binary(), 'mirror', '--topics', ','.join(TOPICS), '--groups', GROUP]
+    command = [dohle.binary(), 'mirror', '--topics', ','.join(TOPICS), '--groups', GROUP, '--accept', 'offsets']
     for option, cluster in {'--from': source.cluster, '--to': target.cluster}.items():
         command += [
             option,

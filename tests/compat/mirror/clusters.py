@@ -164,12 +164,13 @@ class Cluster:
 
 
 class Migration:
-    """A run of `dohle mirror`."""
+    """A run of `dohle mirror` that may change offsets."""
 
     def __init__(self, source, target, *options):
         self.log = WORK / f'mirror-{source.name}-to-{target.name}.log'
         self.log.write_text('')
-        self.process = spawn(self.log.name, DOHLE, 'mirror', '--from', source.address, '--to', target.address, *options)
+        clusters = ['--from', source.address, '--to', target.address]
+        self.process = spawn(self.log.name, DOHLE, 'mirror', *clusters, '--accept=offsets', *options)
 
     def last_line(self):
         return next((line for line in reversed(self.log.read_text().splitlines()) if line.startswith('Copied ')), '')

@@ -358,7 +358,7 @@ def test_a_migration_becomes_safe_and_the_applications_continue(sandbox, word_co
         source.address,
         '--to',
         target.address,
-        *['--keep-offsets'] * (seed % 2),
+        '--keep-offsets' if seed % 2 else '--accept=offsets',
     ]
 
     # Kafka does not return its super users.
@@ -433,6 +433,7 @@ def test_stricter_brokers_users_without_acls_and_a_freeze_are_differences(sandbo
     source, target, command = start_pair(
         sandbox, {'super.users': 'User:ANONYMOUS;User:root', 'group.max.size': 5}, stricter
     )
+    command.append('--accept=offsets')
     source.run('topics', '--create', '--topic', ORDERS)
     for user in ('root', 'other'):
         source.run('configs', '--alter', '--user', user, '--add-config', 'SCRAM-SHA-256=[password=secret]')
@@ -467,7 +468,7 @@ def start_replay(sandbox, topics):
         producer.produce(topic, 'x', timestamp=int(time.time() * 1000) - age_ms)
         producer.commit_transaction(WAIT_S)
 
-    return source, target, command, commit
+    return source, target, [*command, '--accept=offsets'], commit
 
 
 def test_transactional_records_with_old_timestamps_do_not_expire_early(sandbox):
@@ -551,6 +552,34 @@ def test_a_mirror_maker_file_reports_or_prevents_early_expiry(sandbox, forwards_
     source.run('configs', '--alter', '--topic', 'expired', '--add-config', f'retention.ms={4 * HOUR_MS}')
     eventually(lambda: int(target.settings('a.expired')['retention.ms']) >= 6 * HOUR_MS)
     assert int(target.settings('a.recent')['retention.ms']) == HOUR_MS and len(target.read('a.expired')) == 1
+
+
+def test_changed_offsets_block_the_switch_until_they_are_accepted(sandbox):
+    source, target, command = start_pair(sandbox, {}, {})
+    for topic in 'plain', 'transactional':
+        source.run('topics', '--create', '--topic', topic, '--partitions', '1')
+    write = [dohle.binary(), 'console-producer', '--bootstrap-server', source.address, '--topic', 'plain']
+    sandbox.run(write, input='a\n')
+    producer = Producer({'bootstrap.servers': source.address, 'transactional.id': 'writer'})
+    producer.init_transactions(WAIT_S)
+    for value in 'ab':
+        producer.begin_transaction()
+        producer.produce('transactional', value)
+        producer.commit_transaction(WAIT_S)
+
+    assert not report(command, '--plan', '--keep-offsets')[0]
+    assert report(command, '--plan')[0] == {'offsets:plain', 'offsets:transactional'}
+    mirror = sandbox.spawn('mirror', command)
+    mirror.wait_until(lambda: re.search('it is safe|offsets:transactional', mirror.log))
+    assert mirror.stop() == 0
+    assert 'it is safe' not in mirror.log and '--keep-offsets' in mirror.log and '--accept offsets' in mirror.log
+    assert [record.offset() for record in target.read('transactional')] == [0, 1]
+    assert report(command, '--promote')[0] == {'offsets:transactional'}
+    assert 'it is safe to switch' in sandbox.run([*command, '--promote', '--accept=offsets:transactional'])
+
+    # A copy that lags has not changed any offset.
+    sandbox.run(write, input='b\n')
+    assert report(command, '--verify')[0] == {'offsets:transactional', 'plain-0'}
 
 
 def test_renumbered_changelog_blocks_the_switch_and_wildcard_acl_stays_revocable(sandbox):

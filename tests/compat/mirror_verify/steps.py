@@ -102,7 +102,7 @@ def restore(cluster, topic):
 
 
 def expect(source, target, topics, status, text, *options):
-    """Runs `dohle mirror`, by default with --verify."""
+    """Runs `dohle mirror`, by default with --verify. Offsets may change."""
     ran = subprocess.run(
         [
             DOHLE,
@@ -113,6 +113,7 @@ def expect(source, target, topics, status, text, *options):
             target.address,
             '--topics',
             topics,
+            '--accept=offsets',
             *map(str, options or ['--verify']),
         ],
         capture_output=True,

@@ -514,6 +514,11 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
 
   co_await prepare_comparisons();
   co_await compare_logs(map_keys(source_.logs));
+  // An incomplete copy has another end offset, even if its records keep theirs.
+  std::set<std::string> renumbered_topics;
+  for (const TopicPartition& key : equal_partitions_) {
+    if (!comparisons_.at(key).has_equal_offsets()) renumbered_topics.insert(key.topic);
+  }
   if (!is_migration_) compare_settings();
   if (options_.checkpoints == VerifierOptions::Checkpoints::kStore) co_await store_checkpoints();
 
@@ -529,9 +534,7 @@ Task<Result<>> ClusterVerifier::compare_clusters() {
   const MigrationReport migration = report();
   DOHLE_CO_ASSIGN(mirror::MigrationState state, co_await migration.read(topics));
   state.source.marker_leads_ms = marker_leads_ms();
-  for (const auto& [key, comparison] : comparisons_) {
-    if (!comparison.has_equal_offsets()) state.source.renumbered_topics.insert(key.topic);
-  }
+  state.source.renumbered_topics = std::move(renumbered_topics);
   migration.add_differences(state, source_.all_offsets, result_);
   co_return Result<>{};
 }
