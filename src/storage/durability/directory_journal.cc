@@ -70,7 +70,8 @@ Result<> DirectoryJournal::append(std::span<CommitRun* const> runs) {
   // No room. What was cut must not come back: so it is forgotten altogether.
   DOHLE_MARK("storage.journal_started_over");
   DOHLE_TRY(sync_file_system(fs_, path_, directory_.write_buffers()));
-  return journal->start_over();
+  // A concurrent sync may have received a write error first.
+  return directory_.offline() ? Result<>{} : journal->start_over();
 }
 
 Result<> DirectoryJournal::settle() {

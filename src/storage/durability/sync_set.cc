@@ -1,8 +1,12 @@
 #include "durability/sync_set.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -10,6 +14,7 @@
 #include <runtime/io_pause.h>
 
 #include "files/ignoring.h"
+#include "files/log_files.h"
 
 namespace dohle::storage {
 namespace {
@@ -36,11 +41,46 @@ Result<> sync_by_path(runtime::FileSystem& fs, const std::string& path) {
 // A partition that was removed meanwhile needs no sync.
 Result<> unless_removed(Result<> synced) { return ignoring(Errc::kNotFound, std::move(synced)); }
 
+// Before Linux 5.8, syncfs succeeds although a write has failed. Only a sync of the file itself reports that.
+bool syncfs_hides_errors(runtime::FileSystem& fs) {
+  const std::string path = "/proc/sys/kernel/osrelease";
+  if (!fs.exists(path)) return false;
+  std::array<std::uint8_t, 32> buffer{};
+  const auto file = fs.open(path, runtime::OpenMode::kRead);
+  if (!file || !(*file)->read_at(0, buffer)) return true;
+  const std::string_view release = as_text(Bytes(buffer));
+  const char* const end = release.data() + release.size();
+  std::pair version{0, 0};
+  const char* const dot = std::from_chars(release.data(), end, version.first).ptr;
+  if (dot != end) std::from_chars(dot + 1, end, version.second);
+  return version < std::pair{5, 8};
+}
+
+Result<> sync_log_files(runtime::FileSystem& fs, const std::string& log_path) {
+  DOHLE_ASSIGN(const auto entries, fs.list(log_path, [](std::string_view) { return false; }));
+  for (const runtime::DirectoryEntry& entry : entries) {
+    const bool is_log_file =
+        begins_with_an_offset(entry.name) || entry.name == kLeaderEpochFile || entry.name == kPartitionMetadataFile;
+    if (is_log_file) DOHLE_TRY(unless_removed(sync_by_path(fs, runtime::join_path(log_path, entry.name))));
+  }
+  return fs.sync_directory(log_path);
+}
+
 }  // namespace
 
 Result<> sync_file_system(runtime::FileSystem& fs, const std::string& directory, WriteBuffers& buffers) {
   DOHLE_TRY(buffers.write_all());
-  return fs.sync_all(directory);
+  DOHLE_TRY(fs.sync_all(directory));
+  if (!syncfs_hides_errors(fs)) return {};
+  // Everything is written by now, so these syncs only collect the errors.
+  DOHLE_ASSIGN(const auto entries, fs.list(directory, [](std::string_view) { return false; }));
+  DOHLE_TRY(runtime::run_concurrently(entries.size(), [&](std::size_t index) -> Result<> {
+    const runtime::DirectoryEntry& entry = entries[index];
+    const auto name = parse_partition_directory(entry.name);
+    if (!entry.is_directory || !name || name->kind == DirectoryKind::kStray) return {};
+    return unless_removed(sync_log_files(fs, runtime::join_path(directory, entry.name)));
+  }));
+  return fs.sync_directory(directory);
 }
 
 bool may_overlap_other_syncs(const CommitSet& set) {
@@ -49,7 +89,7 @@ bool may_overlap_other_syncs(const CommitSet& set) {
 
 Result<> sync_set(runtime::FileSystem& fs, const std::string& directory, WriteBuffers& buffers, CommitSet set) {
   const auto size = [&set] { return set.files.size() + set.small_files.size() + set.directories.size(); };
-  if (size() >= kMaxSeparateSyncs) return sync_file_system(fs, directory, buffers);
+  if (size() >= kMaxSeparateSyncs && !syncfs_hides_errors(fs)) return sync_file_system(fs, directory, buffers);
   remove_duplicates(set.files);
   remove_duplicates(set.small_files);
   remove_duplicates(set.directories);
@@ -66,12 +106,13 @@ Result<> sync_set(runtime::FileSystem& fs, const std::string& directory, WriteBu
 
 Result<> sync_gradually(runtime::FileSystem& fs, const std::string& directory, WriteBuffers& buffers,
                         std::span<const std::weak_ptr<runtime::File>> files, const std::function<double()>& due_share) {
+  const bool syncs_each = syncfs_hides_errors(fs);
   // With more files than steps, each step waits for only one of its files, which is enough to pace the others.
-  const std::size_t files_per_step = (files.size() + kMaxGradualSteps - 1) / kMaxGradualSteps;
+  const std::size_t files_per_step = syncs_each ? 1 : (files.size() + kMaxGradualSteps - 1) / kMaxGradualSteps;
   bool is_all_synced = true;
   for (std::size_t i = 0; i < files.size(); ++i) {
     const double due = due_share() * static_cast<double>(files.size());
-    if (files.size() - i >= kMaxSeparateSyncs && due >= static_cast<double>(files.size()))
+    if (!syncs_each && files.size() - i >= kMaxSeparateSyncs && due >= static_cast<double>(files.size()))
       return sync_file_system(fs, directory, buffers);
     const runtime::FileRef file = files[i].lock();
     if (file && (i + 1) % files_per_step == 0) {

@@ -13,7 +13,8 @@
 
 namespace dohle::storage {
 
-// Makes everything durable that was appended to the file system of a log directory. Blocks.
+// Makes everything durable that was appended to the file system of a log directory. Blocks. Before Linux 5.8
+// it also syncs each file of the directory's logs, and the functions below avoid it where they can.
 [[nodiscard]] Result<> sync_file_system(runtime::FileSystem& fs, const std::string& directory, WriteBuffers& buffers);
 
 // Blocks. The set may name a file twice, or by a path that no longer exists. `directory` is the log directory, whose
