@@ -13,7 +13,7 @@ RUN apt-get update \
 # They also belong to the group root, in which a container with any other user runs.
 RUN useradd --uid 1000 --create-home --shell /bin/bash appuser \
  && install -d -o appuser -g root -m 775 /opt/kafka /opt/kafka/config /etc/kafka /etc/kafka/docker /etc/kafka/secrets /mnt/shared/config \
-    /var/lib/kafka /var/lib/kafka/data /var/log/kafka /bitnami /bitnami/kafka /bitnami/kafka/data /kafka /kafka/data /data \
+    /var/lib/kafka /var/lib/kafka/data /var/lib/kafka/cluster /var/log/kafka /bitnami /bitnami/kafka /bitnami/kafka/data /kafka /kafka/data /data \
     /tmp/kafka-logs /tmp/kraft-combined-logs
 ENV KAFKA_HOME=/opt/kafka
 EXPOSE 9092 8081 8082 8083 9000

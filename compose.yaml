@@ -11,7 +11,7 @@ x-node: &node
     start_period: 30s
 
 x-settings: &settings
-  CLUSTER_ID: 5L6g3nShT-eMCtK--X86sw
+  CLUSTER_ID_FILE: /var/lib/kafka/cluster/id
   KAFKA_PROCESS_ROLES: broker,controller
   KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka-1:19093,2@kafka-2:19093,3@kafka-3:19093
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
@@ -41,7 +41,7 @@ services:
     <<: *node
     build: .
     ports: ["127.0.0.1:9092:9092"]
-    volumes: ["kafka-1:/var/lib/kafka/data"]
+    volumes: ["kafka-1:/var/lib/kafka/data", "cluster:/var/lib/kafka/cluster"]
     environment:
       <<: *settings
       KAFKA_NODE_ID: 1
@@ -50,7 +50,7 @@ services:
   kafka-2:
     <<: *node
     ports: ["127.0.0.1:9093:9093"]
-    volumes: ["kafka-2:/var/lib/kafka/data"]
+    volumes: ["kafka-2:/var/lib/kafka/data", "cluster:/var/lib/kafka/cluster"]
     environment:
       <<: *settings
       KAFKA_NODE_ID: 2
@@ -59,7 +59,7 @@ services:
   kafka-3:
     <<: *node
     ports: ["127.0.0.1:9094:9094"]
-    volumes: ["kafka-3:/var/lib/kafka/data"]
+    volumes: ["kafka-3:/var/lib/kafka/data", "cluster:/var/lib/kafka/cluster"]
     environment:
       <<: *settings
       KAFKA_NODE_ID: 3
@@ -98,6 +98,7 @@ services:
       CONSOLE_ALLOW_REMOTE_ACCESS_WITHOUT_LOGIN: "true"
 
 volumes:
+  cluster:
   kafka-1:
   kafka-2:
   kafka-3:

@@ -30,11 +30,9 @@ constexpr const char* kUsage =
     "Prepares a server in the container image. `configure` writes the file PROPERTIES from variables like\n"
     "KAFKA_LOG_DIRS, which override the file MOUNTED if there is one; DEFAULTS has a single node. `format` formats\n"
     "the log directories that PROPERTIES names, for the cluster CLUSTER_ID, unless one of them is formatted already.\n"
+    "The default is a new id, or the one in CLUSTER_ID_FILE, which the first node of a cluster writes.\n"
     "`guard` runs until it finds a second broker with the same zookeeper.connect. `address` prints the broker's\n"
     "address, and `find-broker` that of the broker whose guard uses ZOOKEEPER.\n";
-
-// As in the image apache/kafka: nodes that are told none find each other.
-constexpr std::string_view kClusterId = "5L6g3nShT-eMCtK--X86sw";
 
 Result<> configure(runtime::FileSystem& files, const std::string& defaults, const std::string& mounted,
                    const std::string& properties, const std::string& default_log_dir) {
@@ -126,6 +124,34 @@ Result<std::string> broker_address(const ServerConfig& config, bool is_remote) {
   return fmt::format("{}:{}", best.host.value_or(host_name), best.port);
 }
 
+// Returns the id in `path`, a file that all nodes of a cluster mount. The first node to get there writes its `proposal`.
+Result<std::string> agree_on_cluster_id(runtime::FileSystem& files, const std::string& path, const std::string& proposal) {
+  // Spins for the duration of one small write.
+  while (!files.exists(path)) {
+    const auto lock = files.lock(path + ".lock");
+    if (!lock && lock.error().code != Errc::kLocked) return fail(lock.error());
+    if (lock && !files.exists(path)) DOHLE_TRY(runtime::write_file_atomically(files, path, proposal + "\n"));
+  }
+  DOHLE_ASSIGN(const std::string text, read_text_file(path));
+  return text.substr(0, text.find_first_of(" \r\n"));
+}
+
+// A node that is a whole cluster by itself gets a new id.
+Result<std::string> default_cluster_id(runtime::FileSystem& files, const ServerConfig& config,
+                                       const PropertyMap& environment) {
+  std::string id = runtime::make_system_random()->uuid().to_string();
+  const std::string shared(setting_text(environment, "CLUSTER_ID_FILE"));
+  if (!shared.empty()) return agree_on_cluster_id(files, shared, id);
+  const bool has_other_voters =
+      config.voters().size() > 1 || setting_text(environment, "KAFKA_INITIAL_CONTROLLERS").contains(',');
+  if (config.is_combined() && !has_other_voters) return id;
+  return fail(Errc::kInvalidConfig,
+              fmt::format("this node is one of several, and needs the id of their cluster: set CLUSTER_ID to the same "
+                          "value on all of them, for example to {}. If another node has started before, use the "
+                          "cluster.id in its meta.properties instead",
+                          id));
+}
+
 Result<int> format(runtime::FileSystem& files, const ServerConfig& config, const std::string& properties) {
   std::vector<std::string> directories = config.log_dirs();
   directories.push_back(config.metadata_log_dir());
@@ -140,14 +166,18 @@ Result<int> format(runtime::FileSystem& files, const ServerConfig& config, const
   for (const std::string& directory : directories) {
     const auto meta = storage::read_meta_properties(files, directory);
     if (!meta && meta.error().code == Errc::kNotFound) continue;
+    // For a node that is added later, or whose volume is replaced.
+    const std::string shared(setting_text(environment, "CLUSTER_ID_FILE"));
+    if (meta && meta->cluster_id && wanted.empty() && !shared.empty()) {
+      DOHLE_ASSIGN(wanted, agree_on_cluster_id(files, shared, *meta->cluster_id));
+    }
     if (meta && !wanted.empty() && meta->cluster_id != wanted) {
       fmt::print(stderr, "Ignoring CLUSTER_ID {}: {} is already formatted for cluster {}.\n", wanted, directory,
                  meta->cluster_id.value_or("(no id)"));
     }
     return 0;
   }
-  Arguments arguments = {"format", "--cluster-id", wanted.empty() ? std::string(kClusterId) : wanted, "--config",
-                         properties};
+  Arguments arguments = {"format", "--config", properties};
   if (config.is_controller() && is_bitnami(environment)) {
     DOHLE_ASSIGN(const auto users, bitnami_scram_options(environment, config.originals()));
     arguments.insert(arguments.end(), users.begin(), users.end());
@@ -168,6 +198,10 @@ Result<int> format(runtime::FileSystem& files, const ServerConfig& config, const
     }
     arguments.emplace_back("--standalone");
   }
+  if (wanted.empty()) {
+    DOHLE_ASSIGN(wanted, default_cluster_id(files, config, environment));
+  }
+  arguments.insert(arguments.end(), {"--cluster-id", wanted});
   return run_storage(arguments);
 }
 

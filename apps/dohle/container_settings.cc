@@ -268,8 +268,8 @@ std::string kraft_instructions(const TextMap& environment, const TextMap& settin
     return fmt::format("{}", fmt::join(items, ","));
   };
   return fmt::format(
-      "Brokers cannot form a cluster through ZooKeeper. Start each with an empty volume, and replace "
-      "{0}ZOOKEEPER_CONNECT "
+      "Brokers cannot form a cluster through ZooKeeper. Start each with an empty volume and the same CLUSTER_ID, which "
+      "`kafka-storage random-uuid` generates, and replace {0}ZOOKEEPER_CONNECT "
       "and {0}BROKER_ID with these lines, using its own id and listeners, and one voter for each broker:\n"
       "  {0}PROCESS_ROLES=broker,controller\n"
       "  {0}NODE_ID={1}\n"

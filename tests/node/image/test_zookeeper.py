@@ -68,6 +68,7 @@ def test_second_broker_stops_with_lines_that_form_a_cluster(sandbox, legacy):
     def advised(container, node_id):
         lines = message.replace(second.address, container.address).replace('//:19190', f'//{container.controller}')
         return dict(re.findall(r'^  (\w+)=(.*)', lines, re.M)) | {
+            'CLUSTER_ID': 'aaaaaaaaaaaaaaaaaaaaaQ',
             'KAFKA_NODE_ID': node_id,
             'KAFKA_CONTROLLER_QUORUM_VOTERS': f'1@{first.controller},2@{second.controller}',
         }
