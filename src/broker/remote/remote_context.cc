@@ -5,6 +5,7 @@
 
 #include <base/log.h>
 #include <base/mark.h>
+#include <fmt/format.h>
 #include <runtime/settled_clock.h>
 #include <storage/tiered_log.h>
 
@@ -46,6 +47,21 @@ void RemoteContext::refresh_settings() {
 Result<> RemoteContext::check_open(const replication::Partition& partition) const {
   if (stop.stopped() || partition.has_failed()) return fail(Errc::kNotLeader, "the replica is closed");
   return {};
+}
+
+Result<> RemoteContext::check_lease() const {
+  const tiering::LeaseState state = tiered.lease_state.load();
+  const std::int32_t broker = here.broker().id().value();
+  if (state == tiering::LeaseState::kHeld) return {};
+  if (state == tiering::LeaseState::kWaiting) return fail(Errc::kNotLeader, "the previous lease has not expired");
+  if (state == tiering::LeaseState::kUnreadable) {
+    return fail(Errc::kStorage, fmt::format("broker {} cannot read its lease in the store", broker));
+  }
+  return fail(Errc::kInvalidConfig,
+              fmt::format("broker {} neither uploads nor deletes objects, because a copy of its disk runs in another "
+                          "cluster with the same store. Stop the cloned cluster or give it its own copy of the objects "
+                          "(remote.log.storage.url), and restart this broker",
+                          broker));
 }
 
 tiering::RemoteLog RemoteContext::remote_log(replication::Partition& partition) const {

@@ -81,6 +81,9 @@ class RemoteContext {
 
   // Must pass after every wait before the partition's log is used.
   [[nodiscard]] Result<> check_open(const replication::Partition& partition) const;
+  // Must pass before an object that another process may have written is removed or replaced. Fails with kNotLeader
+  // while the broker only waits for its lease (tiering/store_lease.h) to expire.
+  [[nodiscard]] Result<> check_lease() const;
   // Valid until the next wait.
   [[nodiscard]] tiering::RemoteLog remote_log(replication::Partition& partition) const;
   // The same with only the segments that this broker has found in the store, and without those that it has not found.

@@ -203,10 +203,10 @@ TEST_F(RemoteReaderTest, FirstUploadWaitsForTheVolumeOfADirectoryStore) {
   start();
   write(10);
   settle();
-  EXPECT_TRUE(world_.bucket.objects.empty());
+  EXPECT_EQ(key_of(0, ".log"), "");
   ASSERT_TRUE(world_.files().open("/tier/.dohle-store", runtime::OpenMode::kCreate));
   settle();
-  EXPECT_FALSE(world_.bucket.objects.empty());
+  EXPECT_NE(key_of(0, ".log"), "");
 }
 
 TEST_F(RemoteReaderTest, StartReadsOnlyTheMetadataAfterItsSnapshot) {
@@ -440,10 +440,16 @@ TEST_F(RemoteReaderTest, DefaultPolicyDoesNotCompactATieredTopic) {
 TEST_F(RemoteReaderTest, OversizedCustomMetadataFailsBeforeTheUpload) {
   world_.set("rsm.config.custom.metadata.fields.include", "OBJECT_KEY");
   world_.set("remote.log.metadata.custom.metadata.max.bytes", "10");
+  int puts = 0;
+  world_.bucket.faults = [&puts](objects::Operation operation, std::string_view key) {
+    if (operation == objects::Operation::kPut && !key.contains("dohle-leases/")) ++puts;
+    return objects::Fault();
+  };
   start();
   write(6);
   settle();
-  EXPECT_EQ(world_.bucket.calls[objects::Operation::kPut], 0U);
+  world_.bucket.faults = {};
+  EXPECT_EQ(puts, 0);
 }
 
 TEST_F(RemoteReaderTest, UploadsALargeSegmentInParts) {

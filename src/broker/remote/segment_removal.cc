@@ -88,6 +88,7 @@ Task<Result<>> delete_segments(RemoteContext* context, tiering::RemotePartition:
     events.push_back(context->event({partition, topic, segment}, SegmentState::kDeleteStarted));
   }
   if (!events.empty()) co_return co_await context->metadata.write(partition, events);
+  DOHLE_CO_TRY(context->check_lease());
   due.resize(std::min(due.size(), kBatchSegments));
   Result<> removed;
   for (const tiering::RemoteSegment& segment : due) {
@@ -123,6 +124,7 @@ Task<Result<std::optional<tiering::RemoteSegment>>> download_description(RemoteC
 Task<Result<std::set<Uuid>>> sweep(RemoteContext* context, TopicIdPartition partition, std::string topic,
                                    std::function<Result<SweepRules>()> rules) {
   DOHLE_CO_ASSIGN(const ListedSegments listed, co_await list_unrecorded(context, partition, topic));
+  DOHLE_CO_TRY(context->check_lease());
   DOHLE_CO_ASSIGN(const SweepRules current, rules());
   std::set<Uuid> kept;
   for (const auto& entry : listed) {

@@ -34,7 +34,7 @@ struct SweepRules {
 };
 
 // Lists the partition's folder, and returns the complete segments that have no metadata and were kept. `rules` is
-// called after a sync. The folder's name has the topic id, so it has no objects of another cluster.
+// called after a sync. The folder's name has the topic id, so only a clone of this cluster shares it.
 [[nodiscard]] runtime::Task<Result<std::set<Uuid>>> sweep(RemoteContext* context, TopicIdPartition partition,
                                                           std::string topic, std::function<Result<SweepRules>()> rules);
 

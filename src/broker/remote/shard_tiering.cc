@@ -78,7 +78,10 @@ bool ShardTiering::may_delete(const replication::Partition& partition) const {
 
 Task<void> ShardTiering::run() {
   const auto pass = context_.gate.enter();
-  if (context_.here.index() == 0) runtime::spawn(report_store_problems());
+  if (context_.here.index() == 0) {
+    runtime::spawn(report_store_problems());
+    runtime::spawn(keep_lease());
+  }
   co_await context_.metadata.load_snapshot();
   runtime::MonotonicTime evicted_at = now();
   while (co_await runtime::sleep_for(std::min<runtime::Duration>(interval_, kTieringTick), &context_.stop)) {
@@ -148,7 +151,9 @@ Task<void> ShardTiering::review_source(std::int32_t source, std::set<TopicIdPart
     unavailable_sources_.erase(source);
     context_.forget_metadata_failures(partitions);
     for (const auto& entry : context_.metadata.cache(source).partitions) partitions.insert(entry.first);
-    if (context_.metadata.should_share_snapshot(source)) runtime::spawn(share_snapshot(source));
+    if (context_.metadata.should_share_snapshot(source) && context_.check_lease()) {
+      runtime::spawn(share_snapshot(source));
+    }
   } else {
     // One failure is usual while leadership moves.
     if (!unavailable_sources_.insert(source).second) {
@@ -360,7 +365,8 @@ Task<void> ShardTiering::run_deletions(PartitionRef partition) {
     has_more = !due.empty();
     if (has_more) {
       done = co_await delete_segments(&context_, std::move(due), partition->id(), partition->topic());
-    } else if (may_delete(*partition) && (is_sweep_due || !state.swept_at || !state.condemned.empty())) {
+    } else if (may_delete(*partition) && context_.check_lease() &&
+               (is_sweep_due || !state.swept_at || !state.condemned.empty())) {
       done = co_await sweep_partition(partition);
     }
   }
@@ -368,7 +374,8 @@ Task<void> ShardTiering::run_deletions(PartitionRef partition) {
     context_.report("a deletion", topic_partition_of(*partition), done.error(),
                     &context_.counts[partition->topic()].deletions);
   }
-  state.delete_error = !done && state.delete_lag_segments > 0 ? done.error().message : "";
+  const bool has_failed = !done && done.error().code != Errc::kNotLeader;
+  state.delete_error = has_failed && state.delete_lag_segments > 0 ? done.error().message : "";
   state.is_deleting = false;
 }
 

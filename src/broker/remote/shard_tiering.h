@@ -79,6 +79,7 @@ class ShardTiering final : public replication::LeadershipListener {
 
   // store_checks.cc
   runtime::Task<void> report_store_problems();
+  runtime::Task<void> keep_lease();
   runtime::Task<Result<>> check_store(PartitionRef partition);
   void start_object_checks(const PartitionRef& partition, Offset end);
   runtime::Task<void> run_object_checks(PartitionRef partition, Offset end);

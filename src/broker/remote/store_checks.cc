@@ -1,5 +1,6 @@
 // ShardTiering: compares the segment metadata with what the store has.
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -13,6 +14,8 @@
 #include <base/mark.h>
 #include <fmt/format.h>
 #include <runtime/io_thread.h>
+#include <storage/log_manager.h>
+#include <tiering/store_lease.h>
 #include <tiering/store_sample.h>
 
 #include "remote/segment_removal.h"
@@ -120,6 +123,7 @@ Task<Result<bool>> check_store_is_shared(RemoteContext* context, bool syncs) {
 // the records would be deleted from the disk although no other broker can read them. So the store must have segments
 // that the metadata lists as finished, whether or not their records are still on disk.
 Task<Result<>> ShardTiering::check_store(PartitionRef partition) {
+  if (context_.tiered.lease_state.load() == tiering::LeaseState::kContested) co_return context_.check_lease();
   const TopicIdPartition id = partition->id();
   tiering::StoreSample sample;
   sample.add(id, context_.metadata.find(id), context_.here.broker().id());
@@ -137,6 +141,41 @@ Task<Result<>> ShardTiering::check_store(PartitionRef partition) {
   const std::string log_path = partition->log().path();
   co_return co_await runtime::run_on(*context_.resources.encoder,
                                      [&] { return check_store_is_mounted(files, directory->root, log_path); });
+}
+
+// The lease is named after a directory id, which only a copy of the disk shares. Unrelated clusters can have the same
+// cluster id and broker ids.
+Task<void> ShardTiering::keep_lease() {
+  constexpr std::uint64_t kMaxLeaseBytes = 256;
+  constexpr std::chrono::seconds kTopicPollInterval{1};
+  const auto pass = context_.gate.enter();
+  while (context_.metadata.partition_count() == 0) {
+    const auto pause = std::min<runtime::Duration>(interval_, kTopicPollInterval);
+    if (!co_await runtime::sleep_for(pause, &context_.stop)) co_return;
+  }
+  objects::ObjectStore& store = *context_.resources.store;
+  const std::string key = fmt::format("{}dohle-leases/{}", context_.tiered.config.prefix,
+                                      context_.here.broker().logs().metadata_directory().id().to_string());
+  tiering::StoreLease lease(context_.here.shard().random().uuid(), interval_);
+  bool was_written = true;
+  do {
+    const auto read = co_await store.get(key, {0, kMaxLeaseBytes});
+    // Without s3:ListBucket, S3 denies access to a missing object.
+    const bool is_known = read || read.error().code == Errc::kNotFound ||
+                          read.error().code == Errc::kOffsetOutOfRange || read.error().code == Errc::kPermissionDenied;
+    if (!is_known) lease.on_read_failed();
+    const auto content = is_known ? lease.on_read(read.value_or(""), now()) : std::nullopt;
+    context_.tiered.lease_state.store(lease.state());
+    if (lease.state() == tiering::LeaseState::kContested) {
+      log::error("tiering", "{}", context_.check_lease().error().message);
+      co_return;
+    }
+    if (!content) continue;
+    const auto written = co_await store.put(key, *content, {});
+    if (std::exchange(was_written, written.has_value()) && !written && !context_.stop.stopped()) {
+      log::warn("tiering", "Cannot renew the lease in the object store: {}", written.error().message);
+    }
+  } while (co_await runtime::sleep_for(lease.interval(), &context_.stop));
 }
 
 // From the start until the store works, whether or not a topic is tiered.

@@ -360,7 +360,7 @@ TEST_F(TieredClusterTest, SweepRemovesOnlyOrphansOfThePartition) {
   write(1, 10);
   settle();
   auto& stored = world_.bucket().objects;
-  const std::string key = stored.begin()->first;
+  const std::string key = stored.lower_bound("t-")->first;
   const std::string folder = key.substr(0, key.rfind('/') + 1);
   const std::string name = "00000000000000000004-" + Uuid{5, 6}.to_string() + ".log";
   for (const std::string& other : {folder + name, folder + "notes.txt", "t-" + Uuid{1, 1}.to_string() + "/0/" + name}) {

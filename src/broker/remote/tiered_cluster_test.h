@@ -105,7 +105,11 @@ class TieredClusterTest : public testing::Test {
     world_.advance(std::chrono::seconds(45));  // two sweeps
     ASSERT_EQ(objects(), 12U);
   }
-  std::size_t objects() { return world_.bucket().objects.size(); }
+  std::size_t objects() {
+    const auto is_lease = [](const auto& each) { return each.first.starts_with("dohle-leases/"); };
+    return world_.bucket().objects.size() -
+           static_cast<std::size_t>(std::ranges::count_if(world_.bucket().objects, is_lease));
+  }
 
   // Broker 4 has the metadata topic.
   ReplicaWorld world_{4,

@@ -15,6 +15,7 @@
 #include <runtime/buffer_gauge.h>
 #include <runtime/shard.h>
 #include <tiering/encryption.h>
+#include <tiering/store_lease.h>
 
 #include "config/remote_settings.h"
 
@@ -55,7 +56,8 @@ struct TieredStorage {
   std::uint64_t cache_bytes = 0;                // of the node
   std::atomic<std::size_t> reading_shards = 0;  // those that divide the cache and the pending reads among them
   std::atomic<std::size_t> pending_reads = 0;
-  std::optional<runtime::BufferGauge> buffers;  // set by open()
+  std::atomic<tiering::LeaseState> lease_state = tiering::LeaseState::kWaiting;  // set by shard 0
+  std::optional<runtime::BufferGauge> buffers;                                   // set by open()
   replication::ReplicationQuota copy_quota;
   replication::ReplicationQuota fetch_quota;
   std::vector<ShardResources> shards;
