@@ -39,6 +39,13 @@ class CrashedReplica {
     ASSERT_TRUE(world.files().flip_bit(segment, 8 * (static_cast<std::uint64_t>(index) * batch_bytes_ + byte)));
   }
 
+  // The last segment keeps its size.
+  void zero_from(std::int64_t batch) {
+    const auto file = world.files().open("/data/t-0/00000000000000000003.log", runtime::OpenMode::kReadWrite).value();
+    const std::uint64_t at = static_cast<std::uint64_t>(batch - kBatchesPerSegment) * batch_bytes_;
+    ASSERT_TRUE(file->write_at(at, as_bytes(std::string(file->size().value() - at, '\0'))));
+  }
+
   Log& start() {
     LoadOptions options{.config_for = [](const std::string&) { return kConfig; }};
     if (is_replicated_) options.directory_of = [](const TopicPartition&) { return std::optional(Uuid{}); };
@@ -83,6 +90,16 @@ TEST(DoubtfulEnd, RecoveryMarksTheLogAndSavesTheLaterBatches) {
         EXPECT_EQ(replica.saved_offsets(), later);
       }
     }
+  }
+}
+
+TEST(DoubtfulEnd, BatchesThatReadAsZerosCauseDoubt) {
+  for (std::int64_t batch = CrashedReplica::kBatchesPerSegment; batch < CrashedReplica::kBatchCount; ++batch) {
+    CrashedReplica replica;
+    replica.zero_from(batch);
+    const Log& log = replica.start();
+    EXPECT_EQ(log.log_end(), Offset(batch));
+    EXPECT_TRUE(log.is_doubtful());
   }
 }
 

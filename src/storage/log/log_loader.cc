@@ -36,6 +36,16 @@ std::map<Offset, SegmentSizes> log_file_sizes(const std::vector<runtime::Directo
 
 bool missing_or_damaged(const Error& error) { return error.code == Errc::kNotFound || error.code == Errc::kCorrupt; }
 
+// Whether no batch was ever flushed in this range at the end of a segment. Zeros at its start do not show that: they may
+// be filler that never reached the disk, or batches that the disk has lost.
+Result<bool> is_unused_space(const runtime::FileRef& file, std::uint64_t start, std::uint64_t end) {
+  if (start == end) return true;
+  std::uint8_t first = 0;
+  DOHLE_TRY(file->read_at(start, MutableBytes(&first, 1)));
+  if (first == 0) return false;
+  return BatchFileReader(file, start, end).skip_filler();
+}
+
 }  // namespace
 
 Result<std::vector<runtime::DirectoryEntry>> LogLoader::list_or_create() {
@@ -308,7 +318,7 @@ Result<> LogLoader::recover_batches(Segment& segment, ProducerState& state, std:
   const bool is_unconfirmed = setup_.is_replicated && next > checkpointed_end();
   if (is_unconfirmed && !base_after(segment) && !log_.unverified_gap) log_.unverified_gap = gap;
   cut = segment.size() - valid;
-  DOHLE_ASSIGN(const bool grew_ahead, BatchFileReader(file, valid, segment.size()).skip_filler());
+  DOHLE_ASSIGN(const bool grew_ahead, is_unused_space(file, valid, segment.size()));
   if (cut > 0) DOHLE_MARK("storage.tail_cut");
   if (cut > 0 && !grew_ahead) {
     log::warn("storage", "{}: truncating {} bytes after offset {}: no complete valid batch follows", segment.path(),
