@@ -210,6 +210,9 @@ runtime::Task<void> ReplicaManager::apply_leadership(PartitionRef partition,
 void ReplicaManager::apply_following(const PartitionRef& partition,
                                      const metadata::PartitionRegistration& registration) {
   partition->follow(LeaderEpoch(registration.leader_epoch));
+  if (callbacks_.last_unclean_epoch) {
+    partition->log().note_unclean_election(callbacks_.last_unclean_epoch(partition->id()));
+  }
   if (registration.has_leader() && !partition->has_failed()) {
     replicator_.follow(partition, BrokerId(registration.leader), registration.is_in_sync(broker_.id().value()));
   } else {

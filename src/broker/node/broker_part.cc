@@ -88,7 +88,12 @@ runtime::Task<runtime::Unit> BrokerPart::build_on(std::size_t index) {
                            const std::string& topic) { return log_config_for(image, topic); },
       .topic_shape = [this](std::string_view topic) { return topic_shape(parts_.config, topic); },
       .tiered_storage = parts_.tiered_storage,
-      .make_record_validator = parts_.options.make_record_validator};
+      .make_record_validator = parts_.options.make_record_validator,
+      // Unlike the replicas, the groups follow the metadata while it is replayed at startup.
+      .last_unclean_epoch = [&local](const TopicIdPartition& id) {
+        const auto truncation = local.groups->metadata_view().truncation(id);
+        return truncation ? LeaderEpoch(truncation->leader_epoch) : kNoLeaderEpoch;
+      }};
   local.partitions = std::make_unique<PartitionServices>(index, parts);
   BrokerShard& here = local.partitions->shard();
   const auto& share_coordinators = services_.all<ShardShareCoordinator>();

@@ -28,7 +28,8 @@ PartitionServices::PartitionServices(std::size_t index, const Parts& parts)
                 {.log_config = parts.log_config,
                  .before_update = [this](const auto& update) { client_quotas_.on_metadata_update(update); },
                  .on_topic_deleted = [this](const TopicId& topic) { here_.metrics().forget(topic); },
-                 .wake_followers = [this] { wake_followers(); }}),
+                 .wake_followers = [this] { wake_followers(); },
+                 .last_unclean_epoch = parts.last_unclean_epoch}),
       dispatcher_(here_, services_),
       dynamic_config_(parts.broker.config(), parts.metadata,
                       [this](const config::ServerConfig& server) { apply_settings(server); }) {

@@ -43,6 +43,7 @@ class PartitionServices {
     std::function<InternalTopicShape(std::string_view topic)> topic_shape;
     TieredStorage* tiered_storage = nullptr;
     security::RecordValidatorFactory make_record_validator = nullptr;
+    std::function<LeaderEpoch(const TopicIdPartition&)> last_unclean_epoch = nullptr;  // see ReplicaManager::Callbacks
   };
   // On shard `index`. Adds the shard to the broker, and its services to the table.
   PartitionServices(std::size_t index, const Parts& parts);

@@ -201,6 +201,7 @@ class Log::State : public std::enable_shared_from_this<Log::State> {
   SegmentLayout listed_layout;    // at the last check_files()
   bool has_lost_records = false;  // see Log
   bool is_doubtful = false;       // see Log
+  LeaderEpoch unclean_epoch = kNoLeaderEpoch;  // see Log::note_unclean_election()
   Offset tiered_end{0};           // see TieredLog
   Offset saved_local_start{0};    // in .dohle-local-start
   runtime::Mutex rewriting;  // held by the cleaner or a repair: they use the same temporary files

@@ -21,6 +21,11 @@
 namespace dohle::storage {
 namespace {
 
+bool precedes_unclean_election(const Log::State& log) {
+  const auto latest = log.epochs.latest();
+  return latest && latest->epoch < log.unclean_epoch;
+}
+
 class TailCopy {
  public:
   TailCopy(std::shared_ptr<Log::State> log, Offset from, bool is_diverged)
@@ -28,7 +33,7 @@ class TailCopy {
         files_(log_->services.files),
         saved_(*log_->services.truncated_files),
         header_{log_->setup.partition, from, log_->high_watermark, log_->log_end},
-        is_committed_(is_diverged && from < log_->high_watermark),
+        is_committed_(is_diverged && (from < log_->high_watermark || precedes_unclean_election(*log_))),
         next_(from) {
     const auto epoch = log_->epochs.latest();
     stem_ = saved_.path_stem(header_, epoch ? epoch->epoch : LeaderEpoch(0), log_->topic_id);
@@ -162,6 +167,14 @@ class TailCopy {
       return;
     }
     DOHLE_MARK("storage.committed_records_saved");
+    if (header_.first >= header_.high_watermark) {
+      if (is_at_limit_) saved_.note_unsaved(header_.end - next_);
+      log::warn("storage",
+                "{}: the offsets {} to {} are truncated after an unclean election, and may have been committed. {} of "
+                "them are saved in {}; `dohle restore-records` writes them to a topic",
+                log_->path, header_.first.value(), header_.end.prev().value(), next_ - header_.first, final_path());
+      return;
+    }
     if (file_ != nullptr) {
       log::error("storage",
                  "{}: the leader lacks the committed offsets {} to {}, which are now truncated. They are saved in {}; "
@@ -197,6 +210,8 @@ class TailCopy {
 };
 
 }  // namespace
+
+void Log::note_unclean_election(LeaderEpoch epoch) { state_->unclean_epoch = epoch; }
 
 runtime::Task<Result<>> Log::save_before_truncation(Offset from, bool is_diverged, std::function<bool()> still_wanted) {
   from = std::max(from, local_log_start());

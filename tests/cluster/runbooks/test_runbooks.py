@@ -117,15 +117,20 @@ def test_page_has_no_other_section_with_commands():
     assert set(commands_by_section(PAGE)) == set(SECTIONS)
 
 
-def test_records_that_an_unclean_election_truncated_are_restored(cluster):
+@pytest.mark.parametrize('checkpoint', ['current', 'outdated'])
+def test_records_that_an_unclean_election_truncated_are_restored(cluster, checkpoint):
     stale, leader, voter = cluster.nodes
     wait_for_checkpoint(10, *cluster.nodes)
     stop_nodes(stale)
+    high_watermarks = leader.log_dirs[0] / 'replication-offset-checkpoint'
+    outdated = high_watermarks.read_bytes()
     write_orders(cluster, 10, 40)
     wait_for_checkpoint(40, leader, voter)
     cluster.run('configs', '--alter', '--topic', 'orders', '--add-config', 'unclean.leader.election.enable=true')
     stop_nodes(voter)
     leader.kill()
+    if checkpoint == 'outdated':
+        high_watermarks.write_bytes(outdated)  # as after a crash within the checkpoint interval
     shutil.rmtree(voter.log_dirs[0] / 'orders-0')  # It must vote, but its replica must not be elected.
     start_nodes(stale, voter)
     eventually(

@@ -35,6 +35,8 @@ class ReplicaManager final : public metadata::MetadataListener {
     std::function<void(const TopicId&)> on_topic_deleted;
     // Completes the waiting fetches of followers on all shards.
     std::function<void()> wake_followers;
+    // The leader epoch of the partition's last known unclean election, or kNoLeaderEpoch. May be empty.
+    std::function<LeaderEpoch(const TopicIdPartition&)> last_unclean_epoch = nullptr;
   };
   // Sets its shard's entry of `healths`. `here` and `healths` outlive the object.
   ReplicaManager(ShardReplicas& here, runtime::PerShard<ReplicaHealth>& healths, Callbacks callbacks);

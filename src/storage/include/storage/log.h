@@ -198,6 +198,9 @@ class Log {
   // records there (`is_diverged`), those below the high watermark are reported, and kNoSpace forbids the truncation.
   [[nodiscard]] runtime::Task<Result<>> save_before_truncation(Offset from, bool is_diverged,
                                                                std::function<bool()> still_wanted);
+  // A leader that may lack committed records was elected in `epoch`. While this log ends in an earlier epoch, the guard
+  // treats the records above the high watermark as committed too, because a replica learns of a commit only later.
+  void note_unclean_election(LeaderEpoch epoch);
 
   // Before a producer's first records of a transaction are appended its coordinator is asked, with this number at hand:
   // the append brings it along, and it is void once anything else ended or began a transaction of the producer

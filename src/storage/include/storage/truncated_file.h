@@ -18,7 +18,7 @@
 
 namespace dohle::storage {
 
-// Holds records from below the replica's high watermark. An operator has to decide about them.
+// Holds records from below the replica's high watermark, or from before an unclean election. They raise an alert.
 inline constexpr std::string_view kCommittedSuffix = ".truncated";
 // Holds records that the replica did not know to be committed, or that it fetches again.
 inline constexpr std::string_view kUnconfirmedSuffix = ".truncated-tail";
