@@ -192,6 +192,14 @@ def test_tls_verifies_the_directory():
     eventually(lambda: node.user('UNTRUSTED'))
 
 
+def test_plaintext_beyond_loopback_needs_an_explicit_setting():
+    remote = URL.replace('127.0.0.1', '0.0.0.0')  # not a loopback address, but it reaches the same slapd
+    node = ldap_node(REMOTE=[remote, *ACCOUNT])
+    assert not node.start() and 'ldap.starttls=false' in node.log, node.log
+    node = ldap_node(REMOTE=[remote, 'starttls=false', *ACCOUNT])
+    assert node.start() and node.user('REMOTE') == 'anna', node.log
+
+
 def test_invalid_settings_stop_the_start():
     for settings, message in [
         ([], 'needs ldap.java.naming.provider.url'),

@@ -7,6 +7,7 @@
 #include <base/percent.h>
 #include <base/trim.h>
 #include <fmt/format.h>
+#include <http/browser_guard.h>
 #include <http/url.h>
 #include <security/options.h>
 
@@ -61,6 +62,14 @@ Result<> read_ldap_servers(const MechanismSettings& settings, LdapSettings& out)
   for (const std::string_view url : split_fields(urls, ' ')) {
     if (url.empty()) continue;
     DOHLE_ASSIGN(out.servers.emplace_back(), parse_ldap_url(url, uses_ssl, uses_start_tls));
+    const LdapServer& server = out.servers.back();
+    if (server.transport == LdapTransport::kPlaintext && !http::is_loopback(server.endpoint.host) &&
+        settings.text("ldap.starttls").empty()) {
+      return invalid_ldap(
+          fmt::format("{}: passwords would reach {} unencrypted; use an ldaps:// URL or ldap.starttls=true, or accept "
+                      "that with ldap.starttls=false",
+                      kLdapUrlSetting, server.endpoint.host));
+    }
   }
   if (out.servers.empty()) return invalid_ldap(fmt::format("the LDAP callback handler needs {}", kLdapUrlSetting));
   for (const std::string_view name : split_fields(kTlsClientSettings, '|')) {

@@ -13,7 +13,7 @@ namespace {
 constexpr const char* kUrlKey = "ldap.java.naming.provider.url";
 
 Result<LdapSettings> ldap_settings_of(PropertyMap settings) {
-  settings.try_emplace(kUrlKey, "ldap://directory.test");
+  settings.try_emplace(kUrlKey, "ldaps://directory.test");
   const SettingLookup lookup = lookup_in(settings);
   const JavaEnvironment java;
   return read_ldap_settings(MechanismSettings(lookup, java, SaslMechanism::kPlain, "L"));
@@ -35,6 +35,16 @@ TEST(LdapSettings, ParsesUrls) {
        {"a.test", "ldapi://a", "ldap://", "ldap:///o=x", "ldap://u:p@a", "ldap://a/o=x??sub", "ldap://a,ldap://b"}) {
     EXPECT_FALSE(ldap_settings_of({{kUrlKey, url}})) << url;
   }
+}
+
+TEST(LdapSettings, PlaintextBeyondLoopbackNeedsAnExplicitSetting) {
+  for (const char* url : {"ldap://a.test", "ldaps://a.test ldap://b.test", "ldap://127.a.test"}) {
+    EXPECT_FALSE(ldap_settings_of({{kUrlKey, url}})) << url;
+    EXPECT_FALSE(ldap_settings_of({{kUrlKey, url}, {"ldap.starttls", " "}})) << url;
+    EXPECT_TRUE(ldap_settings_of({{kUrlKey, url}, {"listener.name.l.ldap.starttls", "false"}})) << url;
+    EXPECT_TRUE(ldap_settings_of({{kUrlKey, url}, {"ldap.java.naming.security.protocol", "SSL"}})) << url;
+  }
+  EXPECT_TRUE(ldap_settings_of({{kUrlKey, "ldap://localhost ldap://127.0.0.1:10389 ldap://[::1]"}}));
 }
 
 TEST(LdapSettings, RejectsLookupsThatCannotWork) {
