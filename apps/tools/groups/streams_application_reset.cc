@@ -1,12 +1,15 @@
 // kafka-streams-application-reset: sets an application of Kafka Streams back to the beginning of its input, and deletes
 // the topics that it made for itself.
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include <base/collections.h>
 #include <base/duration.h>
 #include <fmt/core.h>
+#include <protocol/messages/describe_cluster_request.h>
 #include <runtime/live/system.h>
+#include <security/acl.h>
 
 #include "cli/admin_calls.h"
 #include "groups/group_commands.h"
@@ -204,8 +207,13 @@ Task<Answer<int>> reset_offsets(Admin& admin, const Job& job) {
   co_return code;
 }
 
-Task<Answer<int>> delete_internal_topics(Admin& admin, const Job& job) {
-  std::vector<std::string> found;
+struct InternalTopics {
+  Names own;
+  std::map<std::string, std::string> of_neighbors;  // the application id, by topic
+};
+
+InternalTopics infer_internal_topics(const Job& job) {
+  InternalTopics out;
   for (const std::string& topic : job.topics) {
     const bool is_named = std::ranges::count(job.input, topic) > 0 || std::ranges::count(job.intermediate, topic) > 0;
     if (is_named || !has_internal_topic_name(topic, job.group)) continue;
@@ -214,10 +222,48 @@ Task<Answer<int>> delete_internal_topics(Admin& admin, const Job& job) {
       return has_internal_topic_name(topic, other) && topic.rfind('-') > other.size();
     });
     if (owner == job.neighbors.end()) {
-      found.push_back(topic);
+      out.own.push_back(topic);
     } else {
-      fmt::print("Keeping topic {}, which may belong to application '{}'. --internal-topics deletes it.\n", topic, *owner);
+      out.of_neighbors[topic] = *owner;
     }
+  }
+  return out;
+}
+
+// app-v2-counts-changelog fits a longer id than app. app-counts-changelog and generated names do not.
+bool fits_longer_id(std::string_view topic, std::string_view application_id) {
+  topic.remove_prefix(application_id.size() + 1);
+  return std::ranges::count(topic, '-') > 1 && !topic.starts_with("KSTREAM-") && !topic.starts_with("KTABLE-") &&
+         !topic.starts_with("COGROUPKSTREAM-");
+}
+
+// ListGroups silently omits groups unless the user may describe the cluster. Then only the group's topology can show
+// that a topic whose name fits a longer id is this application's.
+Task<Answer<>> check_ownership(Admin& admin, const Job& job) {
+  const Names inferred = infer_internal_topics(job).own;
+  Names uncertain = inferred;
+  std::erase_if(uncertain, [&](const std::string& topic) { return !fits_longer_id(topic, job.group); });
+  if (uncertain.empty()) co_return Answer<>{};
+  const protocol::DescribeClusterRequest request{.include_cluster_authorized_operations = true};
+  DOHLE_CO_ASSIGN(const auto cluster, check_reply(co_await admin.call(request)));
+  const auto allowed = static_cast<std::uint32_t>(cluster->cluster_authorized_operations);
+  if ((allowed & (1U << static_cast<unsigned>(security::AclOperation::kDescribe))) != 0) co_return Answer<>{};
+  if (const auto view = co_await describe_streams_group(admin, job.group)) {
+    for (const std::string& topic : view->internal_topics()) std::erase(uncertain, topic);
+  }
+  if (uncertain.empty()) co_return Answer<>{};
+  co_return client::failure(
+      ErrorCode::kClusterAuthorizationFailed,
+      fmt::format("The topics {} may belong to another application, whose group is not visible without Describe on the "
+                  "cluster. Nothing was reset. Pass those of {} that belong to '{}' to --internal-topics.",
+                  shown(uncertain), shown(inferred), job.group));
+}
+
+Task<Answer<int>> delete_internal_topics(Admin& admin, const Job& job) {
+  const InternalTopics inferred = infer_internal_topics(job);
+  const Names& found = inferred.own;
+  for (const auto& [topic, owner] : inferred.of_neighbors) {
+    fmt::print("Keeping topic {}, which may belong to application '{}'. --internal-topics deletes it.\n", topic, owner);
   }
   for (const std::string& topic : job.internal) {
     if (std::ranges::find(found, topic) != found.end()) continue;
@@ -253,6 +299,7 @@ Task<int> reset(Admin& admin, Job job) {
     for (const ListRow& row : *groups) {
       if (row.group.starts_with(job.group + "-")) job.neighbors.push_back(row.group);
     }
+    if (const auto owned = co_await check_ownership(admin, job); !owned) co_return fail_with(owned.error().message);
   }
   if (job.is_dry) {
     std::puts("----Dry run displays the actions which will be performed when running Streams Reset Tool----");

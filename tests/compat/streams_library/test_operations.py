@@ -5,6 +5,7 @@ import time
 
 import dohle
 import pytest
+from deployment import acls
 from fixtures import eventually
 
 from .applications import BROKER_SETTINGS, Applications
@@ -114,6 +115,32 @@ def test_reset_keeps_the_topics_of_an_application_with_a_longer_id(apps):
     eventually(lambda: len(apps.read('out')) == 5)
     assert 'Keeping topic app-v2-counts-changelog' in apps.cluster.run(*RESET)
     eventually(lambda: re.findall('app-.*', apps.cluster.run('topics', '--list')) == ['app-v2-counts-changelog'])
+
+
+def test_reset_without_describe_on_the_cluster_deletes_only_what_is_certain(compiled, shards):
+    settings = {**BROKER_SETTINGS, 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'}
+    with dohle.Broker(shards=shards, security='SASL_PLAINTEXT', settings=settings) as broker:
+        apps = Applications(broker, compiled)
+        user = apps.add_user('owner', acls.streams('app', 'in', 'out'))
+        own, foreign = 'app-word-counts-changelog', 'app-v2-counts-changelog'
+        for topic in ('in', 'out', foreign, 'app-old-changelog', 'app-KSTREAM-AGGREGATE-STATE-STORE-01-changelog'):
+            apps.create_topic(topic)
+        apps.write('in', {'key': 'value'})
+        instance = apps.start('one', 'monitored', {**broker.java_config(user), 'client.id': 'word-counts'})
+        eventually(lambda: apps.committed_offsets('app'))
+        instance.kill()
+        before = apps.committed_offsets('app')
+
+        with pytest.raises(dohle.CommandError, match=rf'topics \[{foreign}\] may belong to another application'):
+            broker.run(*RESET, '--force', '--input-topics', 'in', user=user)
+        assert apps.committed_offsets('app') == before
+        assert {own, foreign} < set(broker.run('topics', '--list').split())
+        assert foreign in broker.run(*RESET, '--dry-run')  # a super user sees that there is no such group
+
+        broker.run(*RESET, '--internal-topics', foreign, user=user)
+        eventually(lambda: foreign not in broker.run('topics', '--list'))
+        broker.run(*RESET, user=user)
+        eventually(lambda: 'app-' not in broker.run('topics', '--list'))
 
 
 def test_reset_rejects_an_active_share_group(apps):
