@@ -102,6 +102,7 @@ Checked<Properties> consumer_properties(const ParsedOptions& options, const Cons
   }
   DOHLE_TRY(set_offset_reset(options, out));
   out.try_emplace("client.id", "console-consumer");
+  out.try_emplace("isolation.level", "read_uncommitted");  // as in Kafka's tool
   if (options.has("isolation-level")) out["isolation.level"] = options.text("isolation-level", "");
   if (!out.contains("group.id")) {
     // Of no use after this run: its offsets are not committed.

@@ -39,6 +39,7 @@ Checked<Properties> properties_of(const ParsedOptions& options) {
   out["max.partition.fetch.bytes"] = options.text("fetch-size", "1048576");
   out["auto.offset.reset"] = options.has("from-latest") ? "latest" : "earliest";
   out.try_emplace("client.id", "perf-consumer-client");
+  out.try_emplace("isolation.level", "read_uncommitted");  // as in Kafka's tool
   return out;
 }
 

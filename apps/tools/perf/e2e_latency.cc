@@ -202,6 +202,7 @@ Checked<int> run(const ParsedOptions& options) {
   for_consumer["enable.auto.commit"] = "false";
   for_consumer["auto.offset.reset"] = "latest";
   for_consumer["fetch.max.wait.ms"] = "0";
+  for_consumer.try_emplace("isolation.level", "read_uncommitted");  // as in Kafka's tool
   DOHLE_ASSIGN(const auto producer, client::ProducerConfig::from(for_producer));
   DOHLE_ASSIGN(const auto consumer, client::ConsumerConfig::from(for_consumer));
   return with_clients(properties, [&](Session session) { return measure(session, options, producer, consumer); });

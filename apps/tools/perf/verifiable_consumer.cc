@@ -60,6 +60,7 @@ Checked<Properties> properties_of(const ParsedOptions& options) {
   }
   if (const auto timeout = options.text("session-timeout")) out["session.timeout.ms"] = *timeout;
   out["group.id"] = options.text("group-id", "");
+  out.try_emplace("isolation.level", "read_uncommitted");  // as in Kafka's tool
   if (const auto instance = options.text("group-instance-id")) out["group.instance.id"] = *instance;
   out["bootstrap.servers"] = options.text("bootstrap-server", "");
   out["enable.auto.commit"] = options.has("enable-autocommit") ? "true" : "false";

@@ -75,7 +75,7 @@ struct ConsumerTexts {
   std::string remote_assignor;
   std::string assignors = "range,cooperative-sticky";
   std::string reset;
-  std::string isolation = "read_uncommitted";
+  std::string isolation = "read_committed";  // a ConsumerConfig that is not read from settings sees the whole log
 };
 
 ConfigKeys consumer_keys(ConsumerConfig& config, ConsumerTexts& texts) {

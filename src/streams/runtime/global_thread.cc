@@ -128,7 +128,9 @@ runtime::Task<Result<>> GlobalThread::look_up() {
   }
   client::Admin admin(cluster_);
   tombstone_retention_ms_ = co_await tombstone_retention(admin, std::move(topics));
-  STREAMS_CO_ASSIGN(const auto ranges, co_await offset_ranges(admin, std::move(partitions)));
+  // A running instance cannot read past an open transaction either, so the start does not wait for one.
+  const client::IsolationLevel isolation = instance_.config.global_consumer.own.isolation_level;
+  STREAMS_CO_ASSIGN(const auto ranges, co_await offset_ranges(admin, std::move(partitions), isolation));
   for (const auto& [partition, range] : ranges) sources_.at(partition).range = range;
   co_return Result<>();
 }
@@ -233,7 +235,8 @@ runtime::Task<void> GlobalThread::watch_partitions() {
         if (!sources_.contains({topic.name, partition.index})) added.push_back({topic.name, partition.index});
       }
       if (added.empty()) continue;
-      const auto ranges = co_await offset_ranges(admin, std::move(added));
+      const auto ranges =
+          co_await offset_ranges(admin, std::move(added), instance_.config.global_consumer.own.isolation_level);
       if (!ranges) continue;
       for (const auto& [partition, range] : *ranges) {
         const std::string name = offset_name_of(subtopology, partition.partition);

@@ -183,12 +183,13 @@ runtime::Task<Result<>> require_topics(client::Cluster& cluster, std::vector<std
   co_return Result<>();
 }
 
-runtime::Task<Result<OffsetRanges>> offset_ranges(client::Admin& admin, std::vector<Partition> partitions) {
+runtime::Task<Result<OffsetRanges>> offset_ranges(client::Admin& admin, std::vector<Partition> partitions,
+                                                  client::IsolationLevel isolation) {
   OffsetRanges ranges;
   for (const std::int64_t time : {client::kEarliestTimestamp, client::kLatestTimestamp}) {
     PartitionOffsets times;
     for (const Partition& partition : partitions) times[partition] = time;
-    const auto offsets = co_await admin.list_offsets(std::move(times));
+    const auto offsets = co_await admin.list_offsets(std::move(times), isolation);
     for (const auto& [partition, listed] : offsets) {
       if (!listed) co_return to_error(listed.error());
       (time == client::kEarliestTimestamp ? ranges[partition].start : ranges[partition].end) = listed->offset;

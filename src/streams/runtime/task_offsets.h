@@ -19,7 +19,7 @@ namespace dohle::v1::streams::detail {
 
 struct OffsetRange {
   std::int64_t start = 0;
-  std::int64_t end = 0;  // the high watermark, so that a restore waits for open transactions
+  std::int64_t end = 0;  // by default the high watermark, so that a restore waits for open transactions
   [[nodiscard]] bool contains(std::int64_t offset) const { return start <= offset && offset <= end; }
 };
 
@@ -54,8 +54,10 @@ struct TaskOffsets {
                                                                 std::optional<std::vector<std::string>> names);
 // With fresh metadata. Fails if one of the topics does not exist.
 [[nodiscard]] runtime::Task<Result<>> require_topics(client::Cluster& cluster, std::vector<std::string> topics);
-[[nodiscard]] runtime::Task<Result<OffsetRanges>> offset_ranges(client::Admin& admin,
-                                                                std::vector<Partition> partitions);
+// With kReadCommitted, a range ends at the last stable offset.
+[[nodiscard]] runtime::Task<Result<OffsetRanges>> offset_ranges(
+    client::Admin& admin, std::vector<Partition> partitions,
+    client::IsolationLevel isolation = client::IsolationLevel::kReadUncommitted);
 
 // A numeric setting of these topics. Those for which the brokers do not return it are left out.
 [[nodiscard]] runtime::Task<std::map<std::string, std::int64_t>> topic_settings(client::Admin& admin,

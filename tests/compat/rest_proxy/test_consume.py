@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import dohle
 import pytest
 import requests
+from confluent_kafka import Producer
 from deployment import Clients
 from fixtures import eventually, eventually_equal
 
@@ -32,6 +33,18 @@ def events(response):
             event[name] = text
         elif 'data' in event:
             yield int(event['id']), json.loads(event.pop('data'))['value']
+
+
+def test_aborted_records_are_skipped(api, broker):
+    topic = api.topic()
+    producer = Producer({**broker.client_config(), 'transactional.id': topic})
+    producer.init_transactions()
+    for value, end in [('"aborted"', producer.abort_transaction), ('"committed"', producer.commit_transaction)]:
+        producer.begin_transaction()
+        producer.produce(topic, value)
+        producer.flush()
+        end()
+    assert values(api.poll(api.consumer(topic))) == ['committed']
 
 
 def test_first_poll_returns_what_was_produced_after_subscribing(api):

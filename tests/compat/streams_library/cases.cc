@@ -344,6 +344,28 @@ void starts_latest_before_an_open_transaction() {
   EVENTUALLY(count_of(streams, "k") == 1);
 }
 
+void skips_aborted_records_and_starts_during_a_transaction() {
+  auto producer = dohle::Producer::open({{"bootstrap.servers", bootstrap}, {"transactional.id", "undone"}});
+  REQUIRE(producer && producer->init_transactions().get());
+  for (const string key : {"aborted", "committed", "open"}) {
+    REQUIRE(producer->begin_transaction());
+    for (const char* topic : {"undone", "undone-rows"}) {
+      REQUIRE(producer->send({.topic = topic, .key = key, .value = "v"}).get());
+    }
+    if (key == "aborted") REQUIRE(producer->abort_transaction().get());
+    if (key == "committed") REQUIRE(producer->commit_transaction().get());
+  }
+  StreamsBuilder builder = counter("undone");
+  builder.global_table<string, string>("undone-rows", {.name = "rows"});
+  auto streams = start(builder, "undone", "a");
+  EVENTUALLY(count_of(streams, "committed") == 1 && (streams.get<string, string>("rows", "committed").value_or({})));
+  for (const string key : {"aborted", "open"}) {
+    REQUIRE(count_of(streams, key) == 0 && !(streams.get<string, string>("rows", key).value_or({})));
+  }
+  REQUIRE(producer->commit_transaction().get());
+  EVENTUALLY(count_of(streams, "open") == 1 && (streams.get<string, string>("rows", "open").value_or({})));
+}
+
 struct Order {
   string id;
   std::optional<string> note;
@@ -621,6 +643,7 @@ int main(int argc, char** argv) {
                                   CASE(reads_a_recreated_input_from_its_start),
                                   CASE(follows_added_partitions_of_a_global_table),
                                   CASE(starts_latest_before_an_open_transaction),
+                                  CASE(skips_aborted_records_and_starts_during_a_transaction),
                                   CASE(resolves_avro_schemas),
                                   CASE(reads_schema_ids_from_headers),
                                   CASE(writes_only_the_nulls_that_a_json_schema_allows),

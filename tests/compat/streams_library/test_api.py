@@ -18,7 +18,8 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.builds('dohle_streams_library')
 
 CASES = re.findall(r'(?m)^void (\w+)\(\) \{', Path(__file__).with_name('cases.cc').read_text())
 TOPICS_BY_PARTITIONS = {
-    1: 'single sizes encoded renewed doomed poisoned dead visits quiet idle slow blocked waiting replaced growing pending',
+    1: 'single sizes encoded renewed doomed poisoned dead visits quiet idle slow blocked waiting replaced growing '
+    'pending undone undone-rows',
     2: 'reused paused restored replicated articles sales',
 }
 
