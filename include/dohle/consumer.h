@@ -55,7 +55,7 @@ class Records {
   [[nodiscard]] auto begin() const { return detail::RecordIterator(records_.data(), 0, progress_); }
   [[nodiscard]] auto end() const { return detail::RecordIterator(records_.data(), std::ssize(records_), progress_); }
   [[nodiscard]] const ConsumerRecord& operator[](std::size_t index) const {
-    if (progress_) progress_->access(static_cast<std::ptrdiff_t>(index));
+    if (progress_) progress_->access_and_leave(static_cast<std::ptrdiff_t>(index));
     return records_[index];
   }
 
@@ -122,8 +122,8 @@ class Consumer {
   //
   // A later poll() returns the records again if an exception has left a loop over the Records or destroyed them. With
   // automatic commits, it also returns those that were not accessed before the Records were destroyed, beginning with
-  // the one before them. No automatic commit includes such records; commit() or a seek skips them. If the program
-  // has never accessed a record, but has called size() on such records, one poll() fails with kInvalidRequest first.
+  // the one at which the loop has stopped. No automatic commit includes them; commit() or a seek skips them. If the
+  // program has never accessed a record, but has called size() on them, one poll() fails with kInvalidRequest first.
   [[nodiscard]] Future<Records> poll(std::chrono::milliseconds timeout);
   // Ends a poll() that waits, or the next one, without records. From any thread.
   void wakeup();
@@ -173,8 +173,8 @@ class Consumer {
   [[nodiscard]] Metrics metrics() const;
   // Commits with enable.auto.commit, leaves the group, ends. Fails if that commit or the listener's fails; the consumer
   // is closed in any case. Like any automatic commit, it leaves out records that were not accessed. It also stops before
-  // the record that the program has accessed last, unless that is the last one of its poll, and leaves out the whole
-  // last poll if the caller is unwinding or handling an exception.
+  // the record at which the program has stopped, and leaves out the whole last poll if the caller is unwinding or
+  // handling an exception. It cannot notice a stop at a poll's last record in a loop over indexes.
   Future<> close(std::chrono::milliseconds timeout = std::chrono::seconds(30));
 
  private:

@@ -82,8 +82,8 @@ class ShareConsumer {
 
   // Sends the acknowledgements for the previous poll and returns the next records, or an empty result if `timeout`
   // passes first. With share.acknowledgement.mode=implicit, the default, it accepts the previous records that the
-  // program has accessed. It releases the others, along with the one before them, and releases all if an exception has
-  // left a loop over the Records or destroyed them.
+  // program has accessed. It releases the others, and the one at which a loop has stopped, and releases all if an
+  // exception has left a loop over the Records or destroyed them.
   //
   // Keys, values and headers are views that stay valid as long as the returned Records or a copy of it. A batch is
   // never split to meet `max.poll.records`, so a result can have more records unless share.acquire.mode=record_limit.

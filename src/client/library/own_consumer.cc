@@ -200,14 +200,12 @@ Result<> OwnConsumer::return_left() {
                "poll, or set enable.auto.commit=false"};
 }
 
-// A program that stops at the last record cannot be told from one that has finished. Before that, the record that it
-// has accessed last may have failed, even if an earlier loop has accessed all.
+// The record at which the program has stopped may have failed, even if an earlier loop has accessed all.
 void OwnConsumer::return_unprocessed() {
   return_unreceived();
   const client::ConsumerPositions unprocessed = lowest_remainder([this](const Poll& poll) {
     const auto latest = static_cast<std::size_t>(poll.reading->latest);
-    const bool has_stopped = !poll.reading->is_untracked && latest + 1 < poll.records->size();
-    return std::min(first_unprocessed(poll), has_stopped ? latest : poll.records->size());
+    return std::min(first_unprocessed(poll), poll.reading->is_untracked ? poll.records->size() : latest);
   });
   polls_.clear();
   if (consumer_.auto_commits_positions()) return read_again(unprocessed);

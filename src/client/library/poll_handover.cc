@@ -40,7 +40,8 @@ bool has_accessed_any(const ReadProgress& reading) {
 
 std::size_t processed_count(const ReadProgress& reading) {
   const std::size_t accessed = accessed_count(reading);
-  return accessed == 0 || accessed == reading.accessed.size() ? accessed : accessed - 1;
+  const bool is_finished = accessed == reading.accessed.size() && (reading.has_left_last || reading.is_untracked);
+  return accessed == 0 || is_finished ? accessed : accessed - 1;
 }
 
 }  // namespace dohle::v1::detail

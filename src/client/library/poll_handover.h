@@ -30,7 +30,7 @@ struct LastPoll {
 
 // How many records the application has accessed before the first one that it has not; 0 after an exception.
 [[nodiscard]] std::size_t accessed_count(const ReadProgress& reading);
-// The same without the last of them, at which the application has stopped, unless it has accessed all.
+// The same without the last of them, at which the application has stopped, unless it has finished the poll.
 [[nodiscard]] std::size_t processed_count(const ReadProgress& reading);
 [[nodiscard]] bool has_accessed_any(const ReadProgress& reading);
 

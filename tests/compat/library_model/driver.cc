@@ -177,8 +177,14 @@ void process_until(const dohle::Records& records, const std::string& way, std::s
     if (next == last && way.ends_with("throw")) throw std::runtime_error("a record has failed");
     return next++ == last;
   };
+  const auto has_value = [](const dohle::ConsumerRecord& record) { return !record.value.is_null(); };
   if (way == "span") std::ignore = std::ranges::any_of(std::span(records), is_last);
   if (way.starts_with("loop")) std::ignore = std::ranges::any_of(records, is_last);
+  if (way == "filter") std::ignore = std::ranges::any_of(records | std::views::filter(has_value), is_last);
+  if (way == "reverse") std::ignore = std::ranges::any_of(records | std::views::reverse, is_last);
+  if (way == "counted") std::for_each_n(records.begin(), records.size(), is_last);
+  if (way == "front") is_last(*records.begin());
+  for (auto at = records.begin(); way == "postfix" && at < records.end();) is_last(*at++);
   while (way.starts_with("index") && next < records.size() && !is_last(records[next])) {
   }
 } catch (const std::runtime_error& thrown) {
@@ -200,8 +206,8 @@ std::vector<dohle::Records>& held_polls() {
   return polls;
 }
 
-// TIMEOUT WAY LAST. Returns the number of polled records, and those that it has finished. It stops at the last record
-// of a poll only in the way `loop_throw`, because the consumer cannot notice the others there.
+// TIMEOUT WAY LAST. Returns the number of polled records, and those that it has finished. A loop over indexes does
+// not stop at the last record of a poll, because the consumer cannot notice that.
 std::string work(auto& consumer, const Call& call) {
   const auto records = consumer.poll(milliseconds(call.number(0))).get();
   if (!records) return text_of(records);
@@ -210,7 +216,7 @@ std::string work(auto& consumer, const Call& call) {
   const std::size_t last = call.number(2);
   const std::size_t size = way == "count" ? records->size() : records->end() - records->begin();
   std::string finished = "ok" + text_of(static_cast<std::int64_t>(size));
-  process_until(*records, way, last + 1 == size && way != "loop_throw" ? SIZE_MAX : last, finished);
+  process_until(*records, way, last + 1 == size && way.starts_with("index") ? SIZE_MAX : last, finished);
   return finished;
 }
 

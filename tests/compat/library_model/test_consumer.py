@@ -139,7 +139,7 @@ class Model(random.Random):
             self.positions[partition] += 1
             if name == 'poll_and_throw' or (way == 'loop_throw' and last < count):
                 self.unprocessed.setdefault(partition, offset)
-            elif way and last <= index and last < count - 1:
+            elif way and last <= index and (last < count - 1 or way == 'loop'):
                 self.unread.setdefault(partition, offset)
         return numbers
 
@@ -312,7 +312,8 @@ def test_interrupted_poll_is_not_committed(site, topic, member, calls):
         ('index_throw', 1, 1),
         ('loop', 0, 0),
         ('loop', 2, 2),
-        ('loop', 3, 4),
+        ('loop', 3, 3),
+        ('loop', 4, 4),
         ('index', 3, 4),
         ('span', 3, 4),
     ],

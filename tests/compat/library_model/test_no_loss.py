@@ -5,7 +5,7 @@ import time
 import uuid
 
 import pytest
-from confluent_kafka import admin
+from confluent_kafka import Producer, admin
 from fixtures import eventually
 
 from compat.backup.site import Site
@@ -222,6 +222,47 @@ def test_assigned_consumer_commits_what_it_has_read_or_skipped(site, topic, star
     assert site.offsets(topic) == {(topic, 0): 10}
 
 
+@pytest.mark.parametrize('polls_again', [False, True])
+@pytest.mark.parametrize('count', [1, 3])
+def test_last_record_of_a_poll_is_committed_unless_a_loop_stops_at_it(site, topic, start_driver, count, polls_again):
+    site.write(topic, ['v'] * count, partition=0)
+    driver = start_driver()
+    finishing = ['loop', 'filter', 'index', 'span', 'counted', 'postfix', *(['front', 'reverse'] if count == 1 else [])]
+    for way, stops in [('loop', True), ('filter', True), *((way, False) for way in finishing)]:
+        group = f'{topic}-{way}-{stops}'
+        driver.open('c', 'consumer', {**SETTINGS, 'group.id': group, 'auto.offset.reset': 'earliest'})
+        assert driver('c', 'assign', topic, 0)
+        assert driver('c', 'work', 60_000, way, count - 1 if stops else count).numbers[0] == count
+        if polls_again:
+            assert driver('c', 'work', 60_000 if stops else 30, 'ignore', 0).numbers == [int(stops)], way
+        driver('c', 'destroy')
+        assert site.offsets(group).get((topic, 0), 0) == count - stops, way
+
+
+def test_consumer_skips_aborted_records_unlike_kafkas_tools(site, topic, start_driver):
+    producer = Producer({'bootstrap.servers': site.address, 'transactional.id': topic})
+    producer.init_transactions(WAIT_S)
+    for end in (producer.abort_transaction, producer.commit_transaction, producer.flush):
+        producer.begin_transaction()
+        producer.produce(topic, 'v', partition=0)
+        assert producer.flush(WAIT_S) == 0
+        end(WAIT_S)
+    driver = start_driver()
+    for settings, offsets in [({}, {2}), ({'isolation.level': 'read_uncommitted'}, {0, 2, 4})]:
+        driver.open('c', 'consumer', {**SETTINGS, 'auto.offset.reset': 'earliest', **settings})
+        assert driver('c', 'assign', topic, 0)
+        assert read(driver, 'c', len(offsets)) == {(0, offset) for offset in offsets}
+        driver('c', 'destroy')
+    # Each tool ends only when it has read the open transaction, or a record after it.
+    for command in [
+        'console-consumer --from-beginning --max-messages 3',
+        'consumer-perf-test --num-records 3 --timeout 600000',
+        f'verifiable-consumer --group-id {topic} --max-messages 3',
+    ]:
+        site.cluster.run(*command.split(), '--topic', topic)
+    producer.abort_transaction(WAIT_S)
+
+
 def test_held_records_are_not_returned_twice(site, topic, start_driver):
     site.write(topic, ['v'] * 15, partition=0)
     driver = start_driver()
@@ -247,6 +288,16 @@ def test_share_consumer_releases_unfinished_records(site, topic, start_driver, w
         assert driver('s', 'commit_sync', 60_000)
         first += way == 'loop'
     assert read(driver, 's', count - first) == {(0, offset) for offset in range(first, count)}
+
+
+def test_share_consumer_releases_the_last_record_if_a_loop_stops_at_it(site, topic, start_driver):
+    site.cluster.run('configs', '--alter', '--group', topic, '--add-config', 'share.auto.offset.reset=earliest')
+    site.write(topic, ['v'], partition=0)
+    driver = start_driver()
+    driver.open('s', 'share_consumer', {'group.id': topic, 'fetch.max.wait.ms': 20})
+    assert driver('s', 'subscribe', topic)
+    assert driver('s', 'work', 60_000, 'loop', 0).numbers == [1]
+    assert read(driver, 's', 1) == {(0, 0)}
 
 
 @pytest.mark.parametrize('call', [['flush'], ['close', 30_000]])
