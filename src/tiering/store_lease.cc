@@ -4,6 +4,8 @@
 #include <cstdint>
 
 #include <base/ascii.h>
+#include <base/bytes.h>
+#include <base/crc32c.h>
 #include <fmt/format.h>
 
 namespace dohle::tiering {
@@ -18,6 +20,10 @@ runtime::Duration writer_interval(std::string_view content) {
   return interval_ms ? std::min<runtime::Duration>(std::chrono::milliseconds(*interval_ms), kMax) : kMax;
 }
 
+std::string with_checksum(std::string_view text) { return fmt::format("{} {:08x}\n", text, crc32c(as_bytes(text))); }
+
+bool is_intact(std::string_view content) { return content == with_checksum(content.substr(0, content.rfind(' '))); }
+
 }  // namespace
 
 StoreLease::StoreLease(const Uuid& process, runtime::Duration interval)
@@ -27,22 +33,22 @@ StoreLease::StoreLease(const Uuid& process, runtime::Duration interval)
 std::optional<std::string> StoreLease::on_read(std::string_view content, runtime::MonotonicTime now) {
   if (state_ == LeaseState::kContested) return std::nullopt;
   if (!content.empty() && !content.starts_with(own_prefix_)) {
-    if (content != foreign_content_) {
+    // Corruption is no sign that another process runs.
+    if (foreign_content_.empty() || (content != foreign_content_ && is_intact(content))) {
       changes_ = foreign_content_.empty() ? 0 : changes_ + 1;
       foreign_content_ = content;
       changed_at_ = now;
     }
     state_ = changes_ >= kChangesToContest ? LeaseState::kContested : LeaseState::kWaiting;
-    if (state_ == LeaseState::kContested || now - changed_at_ <= kIntervalsToExpire * writer_interval(content)) {
-      return std::nullopt;
-    }
+    const bool has_expired = now - changed_at_ > kIntervalsToExpire * writer_interval(foreign_content_);
+    if (state_ == LeaseState::kContested || !has_expired) return std::nullopt;
     changes_ = 0;
   } else {
     foreign_content_.clear();
   }
   // Whether or not the write succeeds: deletions are what frees space in a full store.
   state_ = LeaseState::kHeld;
-  return fmt::format("{}{}\n", own_prefix_, ++counter_);
+  return with_checksum(fmt::format("{}{}", own_prefix_, ++counter_));
 }
 
 void StoreLease::on_read_failed() {

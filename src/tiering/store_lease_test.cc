@@ -1,6 +1,7 @@
 #include <tiering/store_lease.h>
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -45,13 +46,27 @@ TEST(StoreLease, CloneNeverHoldsTheLeaseWhateverTheIntervals) {
 
 TEST(StoreLease, RestartedBrokerTakesOverDespiteLateWrites) {
   LeaseWorld world;
+  StoreLease previous = LeaseWorld::process(1, 30);
   StoreLease restarted = LeaseWorld::process(2, 30);
   for (std::int64_t second = 0; second <= 180; ++second) {
     EXPECT_EQ(restarted.state(), LeaseState::kWaiting);
-    if (second <= 60) world.content = "1 30000 previous " + std::to_string(second);
+    if (second <= 60) world.content = previous.on_read("", {}).value();
     world.step(restarted, second);
   }
   EXPECT_EQ(restarted.state(), LeaseState::kHeld);
+}
+
+TEST(StoreLease, CorruptReadsDoNotContestTheLease) {
+  const std::string stored = LeaseWorld::process(1, 30).on_read("", {}).value();
+  for (std::size_t at = 0; at < stored.size(); ++at) {
+    std::string corrupt = stored;
+    corrupt[at] = corrupt[at] == '2' ? '3' : '2';
+    StoreLease restarted = LeaseWorld::process(2, 30);
+    for (std::size_t read = 0; read < 10; ++read) {
+      static_cast<void>(restarted.on_read((read + at) % 2 == 0 ? corrupt : stored, {std::chrono::seconds(30 * read)}));
+    }
+    EXPECT_EQ(restarted.state(), LeaseState::kHeld) << at;
+  }
 }
 
 TEST(StoreLease, OneOfTwoHoldersYields) {

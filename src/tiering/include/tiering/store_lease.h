@@ -3,7 +3,7 @@
 //
 // A broker rewrites one small object at intervals. After a start it only reads that object, until it has stopped
 // changing. The object is one line: the format's number 1, the writer's interval in milliseconds, a random id of its
-// process, and a counter.
+// process, a counter, and a checksum.
 #pragma once
 
 #include <chrono>
