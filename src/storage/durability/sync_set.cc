@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -10,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <base/ascii.h>
 #include <runtime/concurrent_io.h>
 #include <runtime/io_pause.h>
 
@@ -49,10 +49,10 @@ bool syncfs_hides_errors(runtime::FileSystem& fs) {
   const auto file = fs.open(path, runtime::OpenMode::kRead);
   if (!file || !(*file)->read_at(0, buffer)) return true;
   const std::string_view release = as_text(Bytes(buffer));
-  const char* const end = release.data() + release.size();
-  std::pair version{0, 0};
-  const char* const dot = std::from_chars(release.data(), end, version.first).ptr;
-  if (dot != end) std::from_chars(dot + 1, end, version.second);
+  const auto leading_number = [](std::string_view text) {
+    return parse_number<int>(text.substr(0, text.find_first_not_of("0123456789"))).value_or(0);
+  };
+  const std::pair version{leading_number(release), leading_number(release.substr(release.find('.') + 1))};
   return version < std::pair{5, 8};
 }
 
