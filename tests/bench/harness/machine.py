@@ -83,7 +83,7 @@ def spin(seconds):
 def stops(seconds=2):
     """What a host does to a machine whose cores are all busy: the longest that it stopped it, in ms, and the share of the time that it did."""
     cores = os.cpu_count()
-    with multiprocessing.Pool(cores) as pool:
+    with multiprocessing.get_context('fork').Pool(cores) as pool:
         gaps = pool.map(spin, [seconds] * cores, chunksize=1)
     return max((gap for each in gaps for gap in each), default=0) * 1000, sum(sum(each) for each in gaps) / cores / seconds
 
