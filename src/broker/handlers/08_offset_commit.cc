@@ -1,4 +1,6 @@
 // OffsetCommit (8): checks that the partitions exist, and lets the group's coordinator keep the offsets.
+#include <runtime/turn.h>
+
 #include "handlers/committed_topics.h"
 #include "handlers/group_request.h"
 
@@ -24,6 +26,7 @@ Answer<OffsetCommitResponse> handle_offset_commit(RequestContext& ctx, const Off
   known.retention_time_ms = request.retention_time_ms;
   sort_out_topics(*ctx.here.image(), access, request, by_id, known, response);
   if (known.topics.empty()) co_return response;
+  co_await runtime::maybe_yield();  // a coordinator on this shard decides in the same task
   join_topics(response, by_id, co_await ask_coordinator(ctx, groups, &GroupCoordinator::commit_offsets, known));
   co_return response;
 }

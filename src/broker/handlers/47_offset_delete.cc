@@ -1,4 +1,6 @@
 // OffsetDelete (47): forgets offsets of partitions that the group does not read.
+#include <runtime/turn.h>
+
 #include "handlers/committed_topics.h"
 #include "handlers/group_request.h"
 
@@ -22,8 +24,9 @@ Answer<OffsetDeleteResponse> handle_offset_delete(RequestContext& ctx, const Off
     OffsetDeleteRequest::OffsetDeleteRequestTopic valid;
     valid.name = topic.name;
     const bool is_allowed = access.allows_topic(AclOperation::kRead, topic.name);
+    const auto* found = image->topics().find(topic.name.get());
     for (const auto& partition : topic.partitions) {
-      if (is_allowed && image->topics().find(topic.name.get(), partition.partition_index) != nullptr) {
+      if (is_allowed && found != nullptr && found->find(partition.partition_index) != nullptr) {
         valid.partitions.push_back(partition);
         continue;
       }
@@ -33,6 +36,7 @@ Answer<OffsetDeleteResponse> handle_offset_delete(RequestContext& ctx, const Off
     }
     if (!valid.partitions.empty()) known.topics.push_back(std::move(valid));
   }
+  co_await runtime::maybe_yield();  // a coordinator on this shard decides in the same task
   auto deleted = co_await ask_coordinator(ctx, groups, &GroupCoordinator::delete_offsets, known);
   // What concerns the whole group takes the place of what concerns its partitions.
   if (deleted.error_code != 0) co_return deleted;

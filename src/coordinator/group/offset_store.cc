@@ -16,37 +16,39 @@ const CommittedOffset* find_in(const OffsetStore::ByGroup& offsets, std::string_
   return by_partition == nullptr ? nullptr : find_or_null(*by_partition, partition);
 }
 
+// Stores `committed`, or removes the entry if it is empty. Returns the previous value.
+std::optional<CommittedOffset> replace(OffsetStore::ByGroup& offsets, const std::string& group,
+                                       const std::string& topic, std::int32_t partition,
+                                       std::optional<CommittedOffset> committed) {
+  const auto by_topic = offsets.try_emplace(group).first;
+  const auto by_partition = by_topic->second.try_emplace(topic).first;
+  const auto [entry, is_new] = by_partition->second.try_emplace(partition);
+  auto before = is_new ? std::nullopt : std::optional(std::move(entry->second));
+  if (committed) {
+    entry->second = std::move(*committed);
+    return before;
+  }
+  by_partition->second.erase(entry);
+  if (by_partition->second.empty()) by_topic->second.erase(by_partition);
+  if (by_topic->second.empty()) offsets.erase(by_topic);
+  return before;
+}
+
 }  // namespace
 
 const CommittedOffset* OffsetStore::find(std::string_view group, std::string_view topic, std::int32_t partition) const {
   return find_in(offsets_, group, topic, partition);
 }
 
-void OffsetStore::set(ByGroup& offsets, const std::string& group, const std::string& topic, std::int32_t partition,
-                      std::optional<CommittedOffset> committed) {
-  if (committed) {
-    offsets[group][topic][partition] = std::move(*committed);
-    return;
-  }
-  const auto by_topic = offsets.find(group);
-  if (by_topic == offsets.end()) return;
-  const auto by_partition = by_topic->second.find(topic);
-  if (by_partition == by_topic->second.end()) return;
-  by_partition->second.erase(partition);
-  if (by_partition->second.empty()) by_topic->second.erase(by_partition);
-  if (by_topic->second.empty()) offsets.erase(by_topic);
-}
-
 void OffsetStore::change(ByGroup& offsets, std::string_view group, std::string_view topic, std::int32_t partition,
                          std::optional<CommittedOffset> committed, UndoLog& undo) {
   std::string group_name(group);
   std::string topic_name(topic);
-  std::optional<CommittedOffset> before;
-  if (const auto* found = find_in(offsets, group, topic, partition)) before = *found;
-  set(offsets, group_name, topic_name, partition, std::move(committed));
-  undo.push(
-      [&offsets, group_name = std::move(group_name), topic_name = std::move(topic_name), partition,
-       before = std::move(before)]() mutable { set(offsets, group_name, topic_name, partition, std::move(before)); });
+  auto before = replace(offsets, group_name, topic_name, partition, std::move(committed));
+  undo.push([&offsets, group_name = std::move(group_name), topic_name = std::move(topic_name), partition,
+             before = std::move(before)]() mutable {
+    replace(offsets, group_name, topic_name, partition, std::move(before));
+  });
 }
 
 void OffsetStore::put(std::string_view group, std::string_view topic, std::int32_t partition, CommittedOffset committed,

@@ -44,8 +44,6 @@ class OffsetStore {
   void end_transaction(ProducerId producer, bool committed, UndoLog& undo);
 
  private:
-  static void set(ByGroup& offsets, const std::string& group, const std::string& topic, std::int32_t partition,
-                  std::optional<CommittedOffset> committed);
   void change(ByGroup& offsets, std::string_view group, std::string_view topic, std::int32_t partition,
               std::optional<CommittedOffset> committed, UndoLog& undo);
 

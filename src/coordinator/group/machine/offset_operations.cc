@@ -32,8 +32,6 @@ ErrorCode for_transactions(ErrorCode error, std::int16_t api_version) {
              : error;
 }
 
-using PartitionName = std::pair<std::string_view, std::int32_t>;
-
 // What a request commits, in a transaction or not; `committed` holds what all of it have in common. One partition that
 // is not the member's refuses all. A repeated partition gets one record, with its last offset.
 template <typename Response, typename Request>
@@ -41,8 +39,9 @@ Decision<Response> add_offsets(Turn& turn, const Request& request, CommittedOffs
                                const PartitionCheck& check) {
   Response response;
   Records records;
-  std::map<PartitionName, std::size_t> indexes;
+  std::map<std::string_view, std::map<std::int32_t, std::size_t>> indexes_by_topic;
   for (const auto& topic : request.topics) {
+    auto& indexes = indexes_by_topic[topic.name.get()];
     auto& topic_out = response.topics.emplace_back();
     topic_out.name = Text(topic.name.get());
     topic_out.topic_id = topic.topic_id;
@@ -60,7 +59,7 @@ Decision<Response> add_offsets(Turn& turn, const Request& request, CommittedOffs
       committed.offset = partition.committed_offset;
       committed.leader_epoch = partition.committed_leader_epoch;
       committed.metadata = metadata;
-      const auto [at, is_new] = indexes.try_emplace({topic.name.get(), partition.partition_index}, records.size());
+      const auto [at, is_new] = indexes.try_emplace(partition.partition_index, records.size());
       if (is_new) records.emplace_back();
       records[at->second] = offset_record(request.group_id, topic.name, partition.partition_index, committed);
     }
@@ -200,8 +199,9 @@ Decision<protocol::OffsetDeleteResponse> GroupMachine::delete_offsets(Turn& turn
   const std::string_view group_id = request.group_id;
   turn.may_split();
   protocol::OffsetDeleteResponse response;
-  std::set<PartitionName> deleted;
+  std::map<std::string_view, std::set<std::int32_t>> deleted_by_topic;
   for (const auto& topic : request.topics) {
+    auto& deleted = deleted_by_topic[topic.name.get()];
     auto& topic_out = response.topics.emplace_back();
     topic_out.name = Text(topic.name.get());
     const bool subscribed = group->is_subscribed(topic.name);
@@ -212,7 +212,7 @@ Decision<protocol::OffsetDeleteResponse> GroupMachine::delete_offsets(Turn& turn
         out.error_code = number(ErrorCode::kGroupSubscribedToTopic);
       } else if (offsets_.find(group_id, topic.name, partition.partition_index) != nullptr ||
                  offsets_.has_pending(group_id, topic.name, partition.partition_index)) {
-        const bool is_new = deleted.emplace(topic.name.get(), partition.partition_index).second;
+        const bool is_new = deleted.insert(partition.partition_index).second;
         if (is_new) turn.add(offset_tombstone(group_id, topic.name, partition.partition_index));
       }
     }
