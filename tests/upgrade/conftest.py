@@ -46,6 +46,7 @@ def old_binary(commit):
     source = ROOT / 'build/upgrade' / commit
     binary = source / 'build/dev/dohle'  # An optimized build would take three times as long.
     if not binary.exists():
+        subprocess.run(['tools/dev/packages.sh', 'tools/dev/debian-packages-upgrade.txt'], cwd=ROOT, check=True)
         source.mkdir(parents=True, exist_ok=True)
         subprocess.run(
             ['tar', '-x'], input=subprocess.check_output(['git', 'archive', commit], cwd=ROOT), cwd=source, check=True
