@@ -154,15 +154,6 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has truncated committed records that a new leader lacks"
           description: They are saved in {{ $labels.logdirectory }} for a limited time. Restore them with dohle restore-records, or delete the .truncated files.
-      # A new topic's series can begin above 0.
-      - alert: DohleRecordsArriveExpired
-        expr: >-
-          increase(dohle_expired_records_in_total{topic!=""}[1h]) > 0
-          or (dohle_expired_records_in_total{topic!=""} > 0 unless dohle_expired_records_in_total offset 1h)
-        labels: {severity: warning}
-        annotations:
-          summary: "Topic {{ $labels.topic }} receives records that are older than its retention.ms"
-          description: They are deleted after a tenth of retention.ms. Raise retention.ms now to keep them. With message.timestamp.type=LogAppendTime, later records get the full retention.
       - alert: DohleDeadLettersBlocked
         expr: increase(kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total[5m]) > 0
         for: 10m

@@ -186,9 +186,9 @@ TEST_F(TieringTest, RetentionByTimeSparesRecentUploadsAndAppends) {
   set_local({100, 200, 300});
   for (storage::LocalSegment& each : segments_) each.written_ms = kUploadMs + 50;
   local_.config.retention_ms = local_.config.tiering.local_retention_ms = 1000;
-  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs + 100), Offset(0));
-  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs + 101), Offset(100));
-  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs + 151), Offset(300));
+  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs + 1000), Offset(0));
+  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs + 1001), Offset(100));
+  EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs + 1051), Offset(300));
   EXPECT_EQ(retained_log_start(remote(), local_, kUploadMs - 1001), Offset(100)) << "the uploader's clock was wrong";
   EXPECT_EQ(local_retention_end(local_, kUploadMs + 50), Offset(300));
 }

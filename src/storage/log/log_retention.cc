@@ -80,11 +80,11 @@ Result<bool> Log::State::is_active_overdue(std::int64_t now_ms, Probe probe) {
   if (config.cleanup_compact && segments.active().written_ms().value_or(now_ms) < now_ms - config.max_dirty_ms) {
     return true;
   }
-  if (config.cleanup_delete) {
+  if (config.cleanup_delete && config.retention_ms >= 0) {
     // Timestamps that do not advance never cause a roll, and each append would extend the grace period of all records.
     DOHLE_ASSIGN(const std::int64_t largest, segments.active().retention_timestamp(probe));
-    const LocalSegment since_creation{.largest_timestamp = largest, .written_ms = segments.active().created_ms()};
-    if (since_creation.is_expired(config.retention_ms, now_ms)) return true;
+    const bool is_old = segments.active().created_ms() < now_ms - LocalSegment::min_grace_ms(config.retention_ms);
+    if (is_old && largest < now_ms - config.retention_ms) return true;
   }
   const std::int64_t max_age_ms = max_active_age_ms(config);
   if (max_age_ms == kMaxLong) return false;

@@ -61,14 +61,37 @@ class OldTimestamps : public ::testing::Test {
   Log* log_ = nullptr;
 };
 
-TEST_F(OldTimestamps, RecordsStayForATenthOfTheRetentionAfterTheirAppend) {
+TEST_F(OldTimestamps, BackfillStaysForTheWholeRetention) {
   EXPECT_TRUE(append(kOldBatch).is_expired);
-  EXPECT_EQ(check_retention(), 1);
+  // A backfill that reaches the present. Its later segments wait for the first.
+  for (int age_hours = 500; age_hours > 0; age_hours -= 50) append({.timestamp_ms = now_ms() - (age_hours * kHourMs)});
+  for (int step = 0; step < 11; ++step) {
+    pass_hours(9);
+    EXPECT_EQ(check_retention(), 11);
+  }
+  pass_hours(2);
+  EXPECT_EQ(check_retention(), 0);
+  EXPECT_FALSE(append({.timestamp_ms = now_ms()}).is_expired);
+}
+
+TEST_F(OldTimestamps, RecordsStayForATenthOfTheRetentionAfterTheirAppend) {
+  append({.timestamp_ms = now_ms() - (99 * kHourMs)});
   pass_hours(9);
   EXPECT_EQ(check_retention(), 1);
   pass_hours(2);
   EXPECT_EQ(check_retention(), 0);
-  EXPECT_FALSE(append({.timestamp_ms = now_ms()}).is_expired);
+}
+
+// As on a new replica or a mirror. The source has one record for each hour, and the oldest have just expired.
+TEST_F(OldTimestamps, CopyOfALogGrowsByAboutATenth) {
+  config_.segment_ms = kHourMs;
+  restart(true);
+  for (int age_hours = 103; age_hours > 0; --age_hours) append({.timestamp_ms = now_ms() - (age_hours * kHourMs)});
+  for (int hour = 0; hour < 60; ++hour) {
+    append({.timestamp_ms = now_ms()});
+    pass_hours(1);
+    ASSERT_LE(check_retention(), 115);
+  }
 }
 
 TEST_F(OldTimestamps, GracePeriodSurvivesRestarts) {
@@ -76,9 +99,9 @@ TEST_F(OldTimestamps, GracePeriodSurvivesRestarts) {
   for (const bool is_clean : {true, false, true}) {
     restart(is_clean);
     EXPECT_EQ(check_retention(), 1);
-    pass_hours(3);
+    pass_hours(30);
   }
-  pass_hours(5);
+  pass_hours(15);
   restart(true);
   EXPECT_EQ(check_retention(), 0);
 }
@@ -89,7 +112,7 @@ TEST_F(OldTimestamps, ModificationTimeInTheFutureDoesNotStopRetention) {
   ASSERT_TRUE(world_.files().set_modified_ms("/data/t-0/00000000000000000000.log", now_ms() + (9000 * kHourMs)));
   start();
   EXPECT_EQ(check_retention(), 1);
-  pass_hours(11);
+  pass_hours(101);
   EXPECT_EQ(check_retention(), 0);
 }
 

@@ -23,17 +23,6 @@ tests:
       - {eval_time: 41m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleUncleanLeaderElection"}', value: 1}]}
       - {eval_time: 60m, expr: ALERTS, exp_samples: []}
 
-  - name: expired records arrive in an existing topic, and in a new one before its first scrape
-    interval: 1m
-    input_series:
-      - {series: 'dohle_expired_records_in_total{job="dohle", instance="a", topic="current"}', values: 0x140}
-      - {series: 'dohle_expired_records_in_total{job="dohle", instance="a", topic="existing"}', values: 0x69 5x70}
-      - {series: 'dohle_expired_records_in_total{job="dohle", instance="a", topic="new"}', values: _x70 5x70}
-    promql_expr_test:
-      - {eval_time: 65m, expr: ALERTS, exp_samples: []}
-      - {eval_time: 75m, expr: 'count by (topic) (ALERTS{alertname="DohleRecordsArriveExpired"})', exp_samples: [{labels: '{topic="existing"}', value: 1}, {labels: '{topic="new"}', value: 1}]}
-      - {eval_time: 135m, expr: ALERTS, exp_samples: []}
-
   - name: writes of dead letters fail once, and later for twenty minutes
     interval: 1m
     input_series:

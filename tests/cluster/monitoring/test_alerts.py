@@ -66,7 +66,6 @@ RECORDED = [
     'DohleConnectTaskStalled',
     'DohleConnectTaskHealthUnknown',
     'DohleConnectRowsMissed',
-    'DohleRecordsArriveExpired',
     'DohleDeadLettersBlocked',
     'DohleRemoteUploadsFailing',
     'DohleRemoteReadsFailing',

@@ -87,9 +87,7 @@ def test_marked_values_leave_every_file_and_object(shards, tmp_path):
 @pytest.mark.shards(1)
 def test_appends_with_a_constant_old_timestamp_do_not_stop_retention(shards):
     with dohle.Broker(shards=shards, settings=QUICK) as broker, contextlib.closing(Topics(broker)) as topics:
-        broker.run(
-            'topics', '--create', '--topic', 'orders', '--config=retention.ms=30000', '--config=segment.ms=30000'
-        )
+        broker.run('topics', '--create', '--topic', 'orders', '--config=retention.ms=5000', '--config=segment.ms=5000')
         topics['orders'].write(['marked'], timestamp=1000)
 
         def append_and_search():

@@ -29,12 +29,18 @@ struct LocalSegment {
   bool is_damaged = false;
   std::int64_t written_ms = -1;  // its last append, or the upload of a remote segment; -1: unknown
 
-  // Whether its records are older than `retention_ms`, and a grace period of a tenth of that has passed since it was
-  // written. Without the grace period, records with old timestamps would be deleted before anybody could read them.
+  // Whether its records are older than `retention_ms`, and a grace period has passed since it was written. That is
+  // the whole retention for a backfill, and otherwise a tenth of it: a new replica, a mirror or a restore copies
+  // records of any age within the retention, and would grow to twice its size if each copy started the retention again.
   [[nodiscard]] bool is_expired(std::int64_t retention_ms, std::int64_t now_ms) const {
     if (retention_ms < 0 || largest_timestamp >= now_ms - retention_ms) return false;
-    return written_ms < 0 || written_ms < now_ms - (retention_ms / 10);
+    if (written_ms < 0) return true;
+    const std::int64_t min_ms = min_grace_ms(retention_ms);
+    // The margin covers the records that expire while they are copied.
+    const bool is_backfill = largest_timestamp < written_ms - retention_ms - min_ms;
+    return written_ms < now_ms - (is_backfill ? retention_ms : min_ms);
   }
+  [[nodiscard]] static std::int64_t min_grace_ms(std::int64_t retention_ms) { return retention_ms / 10; }
   // Local retention destroys no record, so it needs no grace period.
   [[nodiscard]] LocalSegment for_local_retention() const {
     LocalSegment out = *this;
