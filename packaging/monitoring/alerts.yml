@@ -154,6 +154,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has truncated committed records that a new leader lacks"
           description: They are saved in {{ $labels.logdirectory }} for a limited time. Restore them with dohle restore-records, or delete the .truncated files.
+      - alert: DohleShareRecordsStuck
+        expr: increase(dohle_share_deliveries_beyond_limit_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps redelivering records that a share group neither accepts nor rejects"
+          description: The group stops when its record locks are used up. The node's log names the group, the partition and the offset. Fix the consumer, or give the group a dead letter topic.
       - alert: DohleDeadLettersBlocked
         expr: increase(kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total[5m]) > 0
         for: 10m

@@ -221,6 +221,8 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
     {kShareLockTimeouts, "kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total", kCounter, "",
      "Records whose acquisition locks expired.",
      "kafka.server:type=SharePartitionMetrics,name=AcquisitionLockTimeoutPerSec"},
+    {kShareDeliveriesBeyondLimit, "dohle_share_deliveries_beyond_limit_total", kCounter, "",
+     "Deliveries of records that share groups have neither accepted nor rejected within the delivery count limit."},
     {kDeadLetters, "kafka_server_sharegroupmetrics_deadletterqueuerecordcount_total", kCounter, "",
      "Records that share groups wrote to dead letter topics."},
     {kDeadLetterFailures, "kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total", kCounter, "",

@@ -104,6 +104,7 @@ enum class Metric : std::uint16_t {
   kShareAcknowledgements,
   kShareInFlight,
   kShareLockTimeouts,
+  kShareDeliveriesBeyondLimit,
   kDeadLetters,
   kDeadLetterFailures,
   kDeadLettersDiscarded,

@@ -1,9 +1,11 @@
 #include "share/in_flight_records.h"
 
 #include <algorithm>
+#include <chrono>
 #include <limits>
 #include <utility>
 
+#include <base/backoff.h>
 #include <base/mark.h>
 
 namespace dohle::broker {
@@ -13,6 +15,8 @@ using protocol::ErrorCode;
 
 // Leaves room to add any count of records.
 constexpr std::int64_t kMaxShareOffset = std::numeric_limits<std::int64_t>::max() - (std::int64_t{1} << 33);
+constexpr std::chrono::seconds kFirstRedeliveryBackoff{1};
+constexpr std::chrono::seconds kMaxRedeliveryBackoff{60};
 
 bool is_terminal(DeliveryState state) {
   return state == DeliveryState::kAcknowledged || state == DeliveryState::kArchived;
@@ -36,7 +40,8 @@ struct InFlightRecords::Acquisition {
   std::vector<AcquiredRange> acquired{};
 };
 
-Result<> InFlightRecords::restore(std::int64_t start_offset, std::span<const StoredRange> stored) {
+Result<> InFlightRecords::restore(std::int64_t start_offset, std::span<const StoredRange> stored,
+                                  runtime::MonotonicTime now) {
   if (start_offset < 0) return fail(Errc::kCorrupt, "the start offset is negative");
   start_ = std::min(start_offset, kMaxShareOffset);
   ranges_.clear();
@@ -53,6 +58,8 @@ Result<> InFlightRecords::restore(std::int64_t start_offset, std::span<const Sto
                        .delivery_count = std::max<std::int16_t>(each.delivery_count, 0),
                        .state = each.state == DeliveryState::kAcquired ? DeliveryState::kAvailable : each.state,
                        .is_rejected = each.delivery_count < limits_.delivery_count});  // the cause is not stored
+    // A consumer that this record crashes gets others first, and a short-lived consumer still gets this one.
+    back_off_at_limit(ranges_.back(), 0, now);
   }
   drop_completed();
   return {};
@@ -292,15 +299,23 @@ AcknowledgeResult InFlightRecords::acknowledge(std::string_view member, std::spa
 void InFlightRecords::begin_transition(Range& range, AcknowledgeType type) const {
   range.rolls_back = false;
   range.is_rejected = type == AcknowledgeType::kReject;
+  const bool is_redelivered = range.delivery_count < limits_.delivery_count || !limits_.archives_at_limit;
   if (type == AcknowledgeType::kAccept) {
     range.pending = DeliveryState::kAcknowledged;
-  } else if (type == AcknowledgeType::kRelease && range.delivery_count < limits_.delivery_count) {
+  } else if (type == AcknowledgeType::kRelease && is_redelivered) {
     range.pending = DeliveryState::kAvailable;
   } else if (type != AcknowledgeType::kGap && limits_.has_dead_letter_topic) {
     range.pending = DeliveryState::kArchiving;
   } else {
     range.pending = DeliveryState::kArchived;
   }
+}
+
+void InFlightRecords::back_off_at_limit(Range& range, std::int64_t retries, runtime::MonotonicTime now) const {
+  if (limits_.archives_at_limit || !range.is_available() || range.delivery_count < limits_.delivery_count) return;
+  range.is_backing_off = true;
+  range.expires_at =
+      now + runtime::Duration(exponential_backoff(kFirstRedeliveryBackoff, kMaxRedeliveryBackoff, retries));
 }
 
 void InFlightRecords::release(std::string_view member) {
@@ -315,7 +330,9 @@ void InFlightRecords::release(std::string_view member) {
 std::int64_t InFlightRecords::expire_locks(runtime::MonotonicTime now) {
   std::int64_t count = 0;
   for (Range& range : ranges_) {
-    if (!range.is_held() || range.expires_at > now) continue;
+    if (range.expires_at > now) continue;
+    range.is_backing_off = false;
+    if (!range.is_held()) continue;
     DOHLE_MARK("share.lock_expired");
     begin_transition(range, AcknowledgeType::kRelease);
     count += range.size();
@@ -326,10 +343,13 @@ std::int64_t InFlightRecords::expire_locks(runtime::MonotonicTime now) {
 std::optional<runtime::MonotonicTime> InFlightRecords::next_expiry() const {
   std::optional<runtime::MonotonicTime> earliest;
   for (const Range& range : ranges_) {
-    if (range.is_held() && (!earliest || range.expires_at < *earliest)) earliest = range.expires_at;
+    if (!range.is_held() && !range.is_backing_off) continue;
+    if (!earliest || range.expires_at < *earliest) earliest = range.expires_at;
   }
   return earliest;
 }
+
+bool InFlightRecords::has_locks() const { return std::ranges::any_of(ranges_, &Range::is_held); }
 
 std::vector<DeadLetter> InFlightRecords::dead_letters(std::size_t max_count) const {
   std::vector<DeadLetter> out;
@@ -376,12 +396,13 @@ DeliveryUpdate InFlightRecords::begin_write() {
   return update;
 }
 
-void InFlightRecords::end_write(bool is_stored) {
+void InFlightRecords::end_write(bool is_stored, runtime::MonotonicTime now) {
   for (Range& range : ranges_) {
     if (!std::exchange(range.is_in_write, false)) continue;
     if (is_stored) {
       range.state = *range.pending;
       range.member.reset();
+      back_off_at_limit(range, range.delivery_count - limits_.delivery_count, now);
     }
     if (is_stored || range.rolls_back) range.pending.reset();
   }

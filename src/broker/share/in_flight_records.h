@@ -4,6 +4,9 @@
 // Acquisitions live in memory only. Every other transition is pending until the share coordinator has stored it:
 // begin_write() collects the pending transitions, and end_write() applies them or rolls them back. Records with a
 // pending transition can be neither acquired nor acknowledged.
+//
+// A record that is released at the delivery count limit and may not be archived is stored as available, which Kafka
+// can load. Its backoff lives in memory, like a lock.
 #pragma once
 
 #include <cstddef>
@@ -67,6 +70,7 @@ struct DeliveryLimits {
   runtime::Duration lock_duration = std::chrono::seconds(30);
   bool may_renew = true;
   bool has_dead_letter_topic = false;
+  bool archives_at_limit = true;  // otherwise delivery continues beyond delivery_count, with a backoff
 };
 
 struct AcquireLimits {
@@ -94,7 +98,8 @@ class InFlightRecords {
   void set_limits(const DeliveryLimits& limits) { limits_ = limits; }
 
   // Starts from what the share coordinator has stored. kCorrupt if the ranges overlap or are out of order.
-  [[nodiscard]] Result<> restore(std::int64_t start_offset, std::span<const StoredRange> stored);
+  [[nodiscard]] Result<> restore(std::int64_t start_offset, std::span<const StoredRange> stored,
+                                 runtime::MonotonicTime now);
 
   [[nodiscard]] std::int64_t start_offset() const { return start_; }
   // One past the last offset in flight.
@@ -121,10 +126,12 @@ class InFlightRecords {
   [[nodiscard]] AcknowledgeResult acknowledge(std::string_view member, std::span<const AcknowledgedRange> ranges,
                                               runtime::MonotonicTime now);
   void release(std::string_view member);
-  // Releases the records whose locks have expired, and returns their number.
+  // Releases the records whose locks have expired, and returns their number. Also ends the backoffs that are over.
   std::int64_t expire_locks(runtime::MonotonicTime now);
-  // Nothing if no record is held by a member.
+  // Of a lock or a backoff. Nothing if there is neither.
   [[nodiscard]] std::optional<runtime::MonotonicTime> next_expiry() const;
+  // Whether a member holds a record.
+  [[nodiscard]] bool has_locks() const;
 
   // The first records that wait for the dead letter topic, in order; and that they have been written there.
   [[nodiscard]] std::vector<DeadLetter> dead_letters(std::size_t max_count) const;
@@ -134,7 +141,7 @@ class InFlightRecords {
   // One write at a time.
   [[nodiscard]] DeliveryUpdate begin_write();
   // After a failure, acknowledged records return to their member. Other transitions stay pending for the next write.
-  void end_write(bool is_stored);
+  void end_write(bool is_stored, runtime::MonotonicTime now);
 
  private:
   struct Range {
@@ -144,16 +151,17 @@ class InFlightRecords {
     std::int64_t unit_first = 0;
     std::int64_t unit_size = 0;
     std::shared_ptr<const std::string> member{};
-    runtime::MonotonicTime expires_at{};
+    runtime::MonotonicTime expires_at{};  // of the lock or the backoff
     std::int16_t delivery_count = 0;
     DeliveryState state = DeliveryState::kAvailable;
     std::optional<DeliveryState> pending{};
     bool is_in_write = false;
     bool rolls_back = false;
     bool is_rejected = false;
+    bool is_backing_off = false;
 
     [[nodiscard]] std::int64_t size() const { return last - first + 1; }
-    [[nodiscard]] bool is_available() const { return state == DeliveryState::kAvailable; }
+    [[nodiscard]] bool is_available() const { return state == DeliveryState::kAvailable && !is_backing_off; }
     [[nodiscard]] bool is_held() const { return state == DeliveryState::kAcquired && !pending; }
   };
   struct Acquisition;
@@ -172,6 +180,7 @@ class InFlightRecords {
   void archive_aborted(Acquisition& acquisition);
   [[nodiscard]] AcknowledgeResult check(std::string_view member, const AcknowledgedRange& range) const;
   void begin_transition(Range& range, AcknowledgeType type) const;
+  void back_off_at_limit(Range& range, std::int64_t retries, runtime::MonotonicTime now) const;
   // Moves the start offset past the records that are done, and merges those that remain.
   void drop_completed();
 

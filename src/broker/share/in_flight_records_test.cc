@@ -26,7 +26,7 @@ std::vector<LogBatch> even_batches(std::int64_t count, std::int64_t size) {
 void acknowledge_and_store(InFlightRecords& records, const std::vector<AcknowledgedRange>& ranges) {
   ASSERT_EQ(records.acknowledge("a", ranges, {}).error, ErrorCode::kNone);
   static_cast<void>(records.begin_write());
-  records.end_write(true);
+  records.end_write(true, {});
 }
 
 TEST(InFlightRecords, RoundsUpToBatchesUnlessTheLimitIsExact) {
@@ -52,6 +52,27 @@ TEST(InFlightRecords, RedeliversInShrinkingPortionsAndArchivesAtTheLimit) {
   EXPECT_EQ(records.next_fetch_offset(), 1);
 }
 
+TEST(InFlightRecords, BacksOffAtTheLimitWhileOtherRecordsAreDelivered) {
+  const auto log = even_batches(100, 1);
+  const AcquireLimits one{.max_records = 1, .batch_size = 1};
+  InFlightRecords records({.archives_at_limit = false});
+  ASSERT_TRUE(records.restore(0, std::vector<StoredRange>{{0, 0, DeliveryState::kAvailable, 5}}, {}));
+  runtime::MonotonicTime now;
+  std::int16_t count = 5;
+  for (const int backoff_s : {1, 2, 4, 8, 16, 32, 60, 60}) {
+    const std::int64_t next = records.end_offset();
+    EXPECT_EQ(records.acquire("a", one, log, now), (Acquired{{next, next, 1}}));
+    acknowledge_and_store(records, {{next, next, kAccept}});
+    now = now + runtime::Duration(std::chrono::seconds(backoff_s));
+    ASSERT_EQ(records.next_expiry(), now);
+    EXPECT_EQ(records.expire_locks(now), 0);
+    EXPECT_EQ(records.acquire("a", one, log, now), (Acquired{{0, 0, ++count}}));
+    records.release("a");
+    EXPECT_EQ(records.begin_write().ranges.at(0).state, DeliveryState::kAvailable);
+    records.end_write(true, now);
+  }
+}
+
 TEST(InFlightRecords, OneHeldRecordStopsDeliveryAtTheLimitOfLocks) {
   const auto log = even_batches(100, 10);
   InFlightRecords records({.record_locks = 100});
@@ -65,10 +86,10 @@ TEST(InFlightRecords, OneHeldRecordStopsDeliveryAtTheLimitOfLocks) {
 
 TEST(InFlightRecords, RejectsInvalidStoredState) {
   InFlightRecords records({});
-  EXPECT_FALSE(records.restore(5, std::vector<StoredRange>{{4, 6}}));
-  EXPECT_FALSE(records.restore(0, std::vector<StoredRange>{{0, 6}, {6, 7}}));
-  EXPECT_FALSE(records.restore(0, std::vector<StoredRange>{{0, 6, static_cast<DeliveryState>(9)}}));
-  EXPECT_FALSE(records.restore(-7, {}));
+  EXPECT_FALSE(records.restore(5, std::vector<StoredRange>{{4, 6}}, {}));
+  EXPECT_FALSE(records.restore(0, std::vector<StoredRange>{{0, 6}, {6, 7}}, {}));
+  EXPECT_FALSE(records.restore(0, std::vector<StoredRange>{{0, 6, static_cast<DeliveryState>(9)}}, {}));
+  EXPECT_FALSE(records.restore(-7, {}, {}));
 }
 
 // Random operations on InFlightRecords, on one state for each offset, and on a share coordinator.
@@ -79,7 +100,8 @@ class DeliveryModel {
         limits_{.delivery_count = static_cast<std::int32_t>(2 + below(5)),
                 .record_locks = static_cast<std::int32_t>(5 + below(80)),
                 .lock_duration = std::chrono::seconds(10),
-                .has_dead_letter_topic = below(2) == 0},
+                .has_dead_letter_topic = below(2) == 0,
+                .archives_at_limit = below(2) == 0},
         records_(limits_) {
     for (std::int64_t next = 0; next < 300; next = log_.back().last + 1) {
       if (below(8) == 0) next += 1 + below(30);
@@ -129,7 +151,9 @@ class DeliveryModel {
     std::optional<DeliveryState> pending;
     bool is_in_write = false;
     bool rolls_back = false;
+    std::optional<runtime::MonotonicTime> backoff_end;
 
+    [[nodiscard]] bool is_available() const { return state == DeliveryState::kAvailable && !backoff_end; }
     [[nodiscard]] bool is_held() const { return state == DeliveryState::kAcquired && !pending; }
     [[nodiscard]] bool is_held_by(const std::string& name) const { return is_held() && member == name; }
   };
@@ -149,8 +173,13 @@ class DeliveryModel {
   }
   [[nodiscard]] DeliveryState target(const Record& record, AcknowledgeType type) const {
     if (type == kAccept) return DeliveryState::kAcknowledged;
-    if (type == kRelease && record.count < limits_.delivery_count) return DeliveryState::kAvailable;
+    const bool is_last = record.count >= limits_.delivery_count && limits_.archives_at_limit;
+    if (type == kRelease && !is_last) return DeliveryState::kAvailable;
     return type != kGap && limits_.has_dead_letter_topic ? DeliveryState::kArchiving : DeliveryState::kArchived;
+  }
+  void back_off(Record& record, int retries) const {
+    if (record.state != DeliveryState::kAvailable || record.count < limits_.delivery_count) return;
+    record.backoff_end = now_ + runtime::Duration(std::chrono::seconds(retries < 6 ? 1 << retries : 60));
   }
 
   void fetch(const std::string& member) {
@@ -158,7 +187,7 @@ class DeliveryModel {
     const auto from = records_.next_fetch_offset();
     if (!from || *from > log_.back().last) return;
     for (std::int64_t offset = std::max(records_.start_offset(), log_start_); offset < *from; ++offset) {
-      ASSERT_FALSE(has_record(offset) && at(offset).state == DeliveryState::kAvailable) << "skipped " << offset;
+      ASSERT_FALSE(has_record(offset) && at(offset).is_available()) << "skipped " << offset;
     }
     const auto first = batch_from(*from);
     if (first->first > *from) return records_.archive_missing(*from, first->first - 1);
@@ -174,15 +203,15 @@ class DeliveryModel {
     for (const AcquiredRange& range : acquired) {
       for (std::int64_t offset = range.first; offset <= range.last; ++offset, ++count) {
         Record& record = at(offset);
-        ASSERT_EQ(record.state, DeliveryState::kAvailable) << offset;
+        ASSERT_TRUE(record.is_available()) << offset;
         ASSERT_FALSE(batch_from(offset)->first <= offset && batch_from(offset)->is_aborted) << offset;
         ASSERT_EQ(range.delivery_count, ++record.count);
         record.state = DeliveryState::kAcquired;
         record.member = member;
         record.expires_at = now_ + limits_.lock_duration;
       }
-      ASSERT_LE(range.delivery_count, limits_.delivery_count);
-      if (limits_.delivery_count > 2 && range.delivery_count == limits_.delivery_count) {
+      ASSERT_TRUE(range.delivery_count <= limits_.delivery_count || !limits_.archives_at_limit);
+      if (range.delivery_count > 2 && range.delivery_count >= limits_.delivery_count) {
         ASSERT_EQ(acquired, (Acquired{{range.first, range.first, range.delivery_count}}));
       }
     }
@@ -235,6 +264,9 @@ class DeliveryModel {
     now_ = now_ + time;
     records_.expire_locks(now_);
     release_if([&](const Record& record) { return record.expires_at <= now_; });
+    for (Record& record : offsets_) {
+      if (record.backoff_end && *record.backoff_end <= now_) record.backoff_end.reset();
+    }
     ASSERT_GT(records_.next_expiry().value_or(now_ + limits_.lock_duration), now_);
   }
 
@@ -266,13 +298,14 @@ class DeliveryModel {
       }
       return;
     }
-    records_.end_write(is_stored);
+    records_.end_write(is_stored, now_);
     if (is_stored) stored_start_ = write_->start_offset;
     for (const StoredRange& range : std::exchange(write_, std::nullopt)->ranges) {
       for (std::int64_t offset = range.first; offset <= range.last; ++offset) {
         Record& record = at(offset);
         record.is_in_write = false;
         if (is_stored) record.state = range.state;
+        if (is_stored) back_off(record, record.count - limits_.delivery_count);
         if (is_stored) stored_[offset] = {offset, offset, range.state, range.delivery_count};
         if (is_stored || record.rolls_back) record.pending.reset();
       }
@@ -286,12 +319,13 @@ class DeliveryModel {
     for (const auto& [offset, range] : stored_) {
       at(offset).state = range.state;
       at(offset).count = range.delivery_count;
+      back_off(at(offset), 0);
       if (offset < stored_start_) continue;
       const bool continues = !ranges.empty() && ranges.back().last + 1 == offset &&
                              ranges.back().state == range.state && ranges.back().delivery_count == range.delivery_count;
       (continues ? ranges.back() : ranges.emplace_back(range)).last = offset;
     }
-    ASSERT_TRUE(records_.restore(stored_start_, ranges));
+    ASSERT_TRUE(records_.restore(stored_start_, ranges, now_));
   }
 
   std::mt19937_64 random_;

@@ -1,8 +1,10 @@
 #include "share/shard_shares.h"
 
+#include <chrono>
 #include <utility>
 
 #include <base/collections.h>
+#include <base/log.h>
 #include <runtime/shard.h>
 #include <runtime/start_all.h>
 
@@ -178,7 +180,7 @@ std::int32_t ShardShares::lock_duration_ms(const std::string& group) {
   const metadata::MetadataImage& image = *here_.image();
   auto& last = last_lock_duration_;
   if (!last || last->metadata_version != image.last_offset() || last->group != group) {
-    const ShareSettings settings = share_settings(here_.broker().config().from_file().values(), image, group);
+    const ShareSettings settings = share_settings(here_.broker().config().from_file(), image, group);
     const auto duration_ms = settings.limits.lock_duration / std::chrono::milliseconds(1);
     last = LockDuration{group, image.last_offset(), static_cast<std::int32_t>(duration_ms)};
   }
@@ -192,6 +194,18 @@ void ShardShares::count_acknowledged(std::span<const AcknowledgedRange> ranges) 
   }
 }
 
+void ShardShares::report_stuck_record(const SharePartition& partition, const AcquiredRange& record) {
+  ++counts_.deliveries_beyond_limit;
+  const auto now = here_.shard().clock().now();
+  if (now < next_stuck_record_log_) return;
+  next_stuck_record_log_ = now + runtime::Duration(std::chrono::minutes(1));
+  log::warn("broker",
+            "Share group {} has received offset {} of {}-{} {} times without accepting or rejecting it. To skip such "
+            "records, set the group's errors.deadletterqueue.topic.name; to discard them, share.delivery.count.limit",
+            partition.group(), record.first, partition.partition().topic(), partition.partition().id().partition,
+            record.delivery_count);
+}
+
 void ShardShares::add_samples(Samples& out) const {
   out.add(Metric::kShareSessions, static_cast<double>(sessions_.size()));
   out.add(Metric::kShareSessionPartitions, static_cast<double>(sessions_.partition_count()));
@@ -202,6 +216,7 @@ void ShardShares::add_samples(Samples& out) const {
             static_cast<double>(counts_.acknowledged.at(type++)));
   }
   out.add(Metric::kShareLockTimeouts, static_cast<double>(counts_.expired_locks));
+  out.add(Metric::kShareDeliveriesBeyondLimit, static_cast<double>(counts_.deliveries_beyond_limit));
   out.add(Metric::kDeadLetters, static_cast<double>(dead_letters_.counts().written));
   out.add(Metric::kDeadLetterFailures, static_cast<double>(dead_letters_.counts().failed_writes));
   out.add(Metric::kDeadLettersDiscarded, static_cast<double>(dead_letters_.counts().discarded));

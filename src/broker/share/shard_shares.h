@@ -34,6 +34,7 @@ class Samples;
 struct ShareCounts {
   std::array<std::uint64_t, 5> acknowledged{};  // records, by AcknowledgeType
   std::uint64_t expired_locks = 0;
+  std::uint64_t deliveries_beyond_limit = 0;
   std::uint64_t evicted_sessions = 0;
 };
 
@@ -67,6 +68,8 @@ class ShardShares final : public replication::LeadershipListener {
   // For SharePartition.
   void forget(const SharePartition& partition);
   void count_acknowledged(std::span<const AcknowledgedRange> ranges);
+  // Counts a delivery beyond the delivery count limit, and logs at most one a minute.
+  void report_stuck_record(const SharePartition& partition, const AcquiredRange& record);
   [[nodiscard]] ShareCounts& counts() { return counts_; }
   [[nodiscard]] ShareStateClient& state() { return state_; }
   [[nodiscard]] DeadLetterWriter& dead_letters() { return dead_letters_; }
@@ -114,6 +117,7 @@ class ShardShares final : public replication::LeadershipListener {
   std::optional<LockDuration> last_lock_duration_;
   DeadLetterWriter dead_letters_;
   ShareCounts counts_;
+  runtime::MonotonicTime next_stuck_record_log_;
   bool is_stopped_ = false;
   runtime::Gate gate_;
 };

@@ -203,6 +203,15 @@ class ShareFetch : public ::testing::TestWithParam<std::size_t> {
     pass(1s);
   }
 
+  // Produces the first record of partition 0, and releases it five times.
+  void release_up_to_the_default_limit() {
+    world.produce("t", 0);
+    for (int count = 1; count <= 5; ++count) {
+      EXPECT_EQ(fetch(0), fmt::format("0:0-0*{}", count));
+      EXPECT_EQ(acknowledge(0, 0, 0, AcknowledgeType::kRelease), ErrorCode::kNone);
+    }
+  }
+
   // Creates a group whose partitions start at ten times their number.
   void create_group(const char* group, const char* topic, std::int32_t partitions) {
     protocol::FindCoordinatorRequest find;
@@ -317,6 +326,7 @@ TEST_P(ShareFetch, ClosingASessionOrItsConnectionReleasesRecords) {
 
 TEST_P(ShareFetch, PoisonRecordExhaustsNoAttemptsOfOtherPartitions) {
   constexpr std::int64_t kRecords = 4;
+  set_group_config("share.delivery.count.limit", "5");
   for (std::int32_t i = 0; i < kPartitions; ++i) world.produce("t", i, {.records = kRecords});
   pass(1s);
   std::int64_t accepted = 0;
@@ -355,6 +365,45 @@ TEST_P(ShareFetch, PoisonRecordExhaustsNoAttemptsOfOtherPartitions) {
   }
   EXPECT_EQ(poison_deliveries, 5);
   EXPECT_EQ(accepted, (kPartitions * kRecords) - 1);
+}
+
+TEST_P(ShareFetch, KeepsARecordAtTheDefaultLimitUntilItIsRejected) {
+  release_up_to_the_default_limit();
+  world.produce("t", 0);
+  EXPECT_EQ(fetch(0), "0:1-1*1");
+  EXPECT_EQ(acknowledge(0, 1, 1, AcknowledgeType::kAccept), ErrorCode::kNone);
+  start_poll(0);
+  EXPECT_TRUE(polled.empty());
+  pass(1s);
+  EXPECT_EQ(polled, std::vector<std::string>{"0:0-0*6"});
+  EXPECT_EQ(world.scrape().at("dohle_share_deliveries_beyond_limit_total"), 1);
+  pass(31s);  // the lock expires
+  restart();
+  start_poll(0);
+  pass(2s);
+  EXPECT_EQ(polled, (std::vector<std::string>{"0:0-0*6", "0:0-0*7"}));
+  EXPECT_EQ(acknowledge(0, 0, 0, AcknowledgeType::kReject), ErrorCode::kNone);
+  pass(70s);
+  EXPECT_EQ(fetch(0), "");
+}
+
+TEST_P(ShareFetch, DiscardsARecordAtAnExplicitLimitOfTheBroker) {
+  world.set("group.share.delivery.count.limit", "5");
+  restart();
+  release_up_to_the_default_limit();
+  pass(70s);
+  EXPECT_EQ(fetch(0), "");
+}
+
+TEST_P(ShareFetch, StuckRecordGoesToADeadLetterTopicThatIsNamedLater) {
+  release_up_to_the_default_limit();
+  set_group_config("errors.deadletterqueue.topic.name", "dlq.g");
+  pass(2s);
+  EXPECT_EQ(fetch(0), "0:0-0*6");
+  EXPECT_EQ(acknowledge(0, 0, 0, AcknowledgeType::kRelease), ErrorCode::kNone);
+  pass(3s);
+  EXPECT_EQ(world.fetch("dlq.g", 0, 0).high_watermark, 1);
+  EXPECT_EQ(fetch(0), "");
 }
 
 TEST_P(ShareFetch, FollowsAnOffsetReset) {

@@ -82,7 +82,7 @@ runtime::MonotonicTime SharePartition::now() const { return here_.shard().clock(
 void SharePartition::refresh_settings() {
   const metadata::MetadataImage& image = *here_.image();
   if (std::exchange(settings_version_, image.last_offset()) == image.last_offset()) return;
-  settings_ = share_settings(here_.broker().config().from_file().values(), image, group_);
+  settings_ = share_settings(here_.broker().config().from_file(), image, group_);
   records_.set_limits(settings_.limits);
 }
 
@@ -105,6 +105,7 @@ Task<void> SharePartition::run_load(std::shared_ptr<SharePartition> /*self*/) {
   if (phase_ == Phase::kFenced) co_return;
   phase_ = load_error_ == ErrorCode::kNone ? Phase::kActive : Phase::kLoadFailed;
   start_required_write();
+  arm_lock_timer();
   start_dead_letters();
   wake_next_waiter();
   unload_if_retired();
@@ -138,7 +139,7 @@ Task<ErrorCode> SharePartition::read_state() {
                        batch.delivery_count};
   });
   // AlterShareGroupOffsets accepts any offset. One below the log start offset means the first record.
-  const auto restored = records_.restore(std::max<std::int64_t>(start, 0), stored);
+  const auto restored = records_.restore(std::max<std::int64_t>(start, 0), stored, now());
   if (restored) co_return ErrorCode::kNone;
   log::error("broker", "Cannot load the state of share group {} for {}-{}: {}", group_, partition_->topic(),
              partition_->id().partition, restored.error().message);
@@ -186,7 +187,7 @@ void SharePartition::resume() {
 
 void SharePartition::unload_if_retired() {
   if (!is_retired_ || phase_ == Phase::kLoading || is_writing_ || !waiters_.empty()) return;
-  if (!is_writing_dead_letters_ && !records_.next_expiry()) fence();
+  if (!is_writing_dead_letters_ && !records_.has_locks()) fence();
 }
 
 void SharePartition::fence() {
@@ -303,6 +304,7 @@ Task<ShareRead> SharePartition::read_and_acquire(std::string_view member, ShareR
       auto fragments = acquired_fragments(read.records, *batches, acquired);
       const std::uint64_t bytes = runtime::size_of(fragments);
       const std::int32_t deliveries = std::ranges::max(acquired, {}, &AcquiredRange::delivery_count).delivery_count;
+      if (deliveries > settings_.limits.delivery_count) owner_.report_stuck_record(*this, acquired.back());
       co_return ShareRead{.is_throttled = deliveries > records_.throttling_threshold(),
                           .acquired = std::move(acquired),
                           .records = std::move(fragments),
@@ -351,6 +353,7 @@ void SharePartition::arm_lock_timer() {
     self->owner_.counts().expired_locks += static_cast<std::uint64_t>(expired);
     self->arm_lock_timer();
     if (expired > 0) self->start_writing();
+    self->wake_next_waiter();  // a backoff may have ended
   });
 }
 
@@ -373,7 +376,8 @@ Task<void> SharePartition::run_writes(std::shared_ptr<SharePartition> /*self*/) 
     for (auto& waiting : acknowledgements) waiting.set(client_error_of(error));
     if (is_stale_state(error) || (error != ErrorCode::kNone && is_retired_)) fence();
     if (phase_ == Phase::kFenced) co_return;
-    records_.end_write(error == ErrorCode::kNone);
+    records_.end_write(error == ErrorCode::kNone, now());
+    arm_lock_timer();
     if (error == ErrorCode::kNone) {
       last_stored_write_ = number;
       confirmed_at_ = begun_at;
@@ -381,7 +385,6 @@ Task<void> SharePartition::run_writes(std::shared_ptr<SharePartition> /*self*/) 
       wake_next_waiter();
     } else {
       DOHLE_MARK("share.state_write_failed");
-      arm_lock_timer();
       co_await runtime::sleep_for(kStateBackoff, &fenced_);
     }
   } while (phase_ != Phase::kFenced && (!next_write_.empty() || records_.has_pending() || is_write_required()));

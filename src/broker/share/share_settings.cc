@@ -26,8 +26,9 @@ ShareOffsetReset parse_offset_reset(std::string_view text) {
 
 }  // namespace
 
-ShareSettings share_settings(const config::Values& server, const metadata::MetadataImage& image,
+ShareSettings share_settings(const config::ServerConfig& node, const metadata::MetadataImage& image,
                              std::string_view group_id) {
+  const config::Values& server = node.values();
   const ConfigMap& group = image.configs().of(ConfigResourceType::kGroup, group_id);
   const auto bounded = [&](std::string_view name, std::string_view of_broker) {
     return config::bounded_group_value(server, group, name).value_or(server.get_int(of_broker));
@@ -49,6 +50,8 @@ ShareSettings share_settings(const config::Values& server, const metadata::Metad
     out.dead_letter_topic = text("errors.deadletterqueue.topic.name");
   }
   out.limits.has_dead_letter_topic = !out.dead_letter_topic.empty();
+  out.limits.archives_at_limit = out.limits.has_dead_letter_topic || group.contains("share.delivery.count.limit") ||
+                                 node.is_set("group.share.delivery.count.limit");
   out.dead_letter_copies_record =
       stored_value<bool>(Table::kGroup, group, "errors.deadletterqueue.copy.record.enable").value_or(false);
   return out;

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include <broker/config/server_config.h>
 #include <broker/config/value.h>
 #include <metadata/image.h>
 
@@ -28,9 +29,9 @@ struct ShareSettings {
   bool dead_letter_copies_record = false;  // errors.deadletterqueue.copy.record.enable
 };
 
-// These functions parse text: keep their results for as long as the image is current. `server` is the node's static
-// configuration, Broker::config().from_file().values().
-[[nodiscard]] ShareSettings share_settings(const config::Values& server, const metadata::MetadataImage& image,
+// These functions parse text: keep their results for as long as the image is current. `node` is the static
+// configuration, Broker::config().from_file(), and `server` its values.
+[[nodiscard]] ShareSettings share_settings(const config::ServerConfig& node, const metadata::MetadataImage& image,
                                            std::string_view group_id);
 // Why the current settings do not allow dead letters in `topic`; empty if they do.
 [[nodiscard]] std::string dead_letter_topic_problem(const config::Values& server, const metadata::MetadataImage& image,

@@ -23,6 +23,15 @@ tests:
       - {eval_time: 41m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleUncleanLeaderElection"}', value: 1}]}
       - {eval_time: 60m, expr: ALERTS, exp_samples: []}
 
+  - name: records exceed the delivery limit in a short outage, and later one does for twenty minutes
+    interval: 1m
+    input_series:
+      - {series: 'dohle_share_deliveries_beyond_limit_total{job="dohle", instance="a"}', values: 0x4 900x14 901+1x20 921x20}
+    promql_expr_test:
+      - {eval_time: 18m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 35m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="DohleShareRecordsStuck"}', value: 1}]}
+      - {eval_time: 55m, expr: ALERTS, exp_samples: []}
+
   - name: writes of dead letters fail once, and later for twenty minutes
     interval: 1m
     input_series:

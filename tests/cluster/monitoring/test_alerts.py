@@ -66,6 +66,7 @@ RECORDED = [
     'DohleConnectTaskStalled',
     'DohleConnectTaskHealthUnknown',
     'DohleConnectRowsMissed',
+    'DohleShareRecordsStuck',
     'DohleDeadLettersBlocked',
     'DohleRemoteUploadsFailing',
     'DohleRemoteReadsFailing',

@@ -116,6 +116,7 @@ final class NodeSettings {
       values.put("remote.log.storage.url", "file://" + Files.createDirectories(Nodes.FILES.resolveSibling("remote")));
     }
     values.putIfAbsent("group.share.isolation.level", "read_uncommitted");  // Kafka's default
+    values.putIfAbsent("group.share.delivery.count.limit", "5");  // only an explicit limit discards records
     // Kafka then keeps no state of share groups. Dohle always does, and needs a topic that fits the cluster.
     if ("".equals(values.get("group.share.persister.class.name"))) {
       for (String key : List.of("replication.factor", "min.isr", "num.partitions")) values.putIfAbsent("share.coordinator.state.topic." + key, "1");
