@@ -25,7 +25,9 @@ runtime::Task<void> run_and_signal(runtime::Completion handler, runtime::Promise
 }  // namespace
 
 runtime::Task<void> charge_bytes(RequestContext& ctx, QuotaKind kind, std::uint64_t bytes) {
-  const Duration pause = co_await ctx.client_quotas.charge(kind, client_of(ctx), static_cast<double>(bytes));
+  bool& was_throttled = ctx.request.connection().was_throttled;
+  const Duration pause = co_await ctx.client_quotas.charge(kind, client_of(ctx), static_cast<double>(bytes), was_throttled);
+  was_throttled |= pause > Duration(0);
   ctx.throttle = std::max(ctx.throttle, pause);
 }
 
