@@ -177,6 +177,41 @@ Task<Checked<>> remove(Admin& admin, const ParsedOptions& options) {
   co_return check_items(answer->responses);
 }
 
+// Compaction works within a partition, so the last value of a key that moves is never removed, even by a tombstone.
+// The controller cannot check this: it does not know whether a topic is empty, and a mirror must follow its source.
+Task<Checked<>> check_no_compacted_keys_move(Admin& admin, const std::vector<std::string>& names, std::int64_t count) {
+  std::map<std::string, std::vector<TopicPartition>> growing;
+  protocol::DescribeConfigsRequest request;
+  for (const std::string& name : names) {
+    const auto& partitions = admin.cluster().metadata().topic(name)->partitions;
+    if (is_internal_topic(name) || count <= std::ssize(partitions)) continue;
+    for (const auto& partition : partitions) growing[name].push_back({name, partition.index});
+    add_resource(request, ConfigScope::kTopic, name, {Text("cleanup.policy")});
+  }
+  if (growing.empty()) co_return Checked<>{};
+  std::map<TopicPartition, std::int64_t> compacted;
+  DOHLE_CO_ASSIGN(const auto replies, co_await admin.describe_configs(std::move(request)));
+  for (const auto& reply : replies) {
+    // A user without DescribeConfigs gets no settings, and is not stopped.
+    for (const auto& resource : reply->results) {
+      const auto compacts = [](const auto& config) { return config.value && config.value->get().contains("compact"); };
+      if (!std::ranges::any_of(resource.configs, compacts)) continue;
+      for (const auto& each : growing[resource.resource_name.str()]) compacted[each] = client::kLatestTimestamp;
+    }
+  }
+  if (compacted.empty()) co_return Checked<>{};
+  const auto ends = co_await admin.list_offsets(std::move(compacted));
+  for (const auto& [partition, end] : ends) {
+    if (end && end->offset == 0) continue;
+    co_return client::failure(
+        ErrorCode::kInvalidPartitions,
+        fmt::format("Topic {0} is compacted, and a key that moves to another partition would keep its old value, even "
+                    "after a tombstone. To accept that, run: dohle topics set {0} --partitions {1} --yes",
+                    partition.topic, count));
+  }
+  co_return Checked<>{};
+}
+
 Task<Checked<>> alter(Admin& admin, const ParsedOptions& options) {
   DOHLE_CO_ASSIGN(const auto names, co_await matching_topics(admin, options));
   if (names.empty()) co_return Checked<>{};
@@ -193,6 +228,7 @@ Task<Checked<>> alter(Admin& admin, const ParsedOptions& options) {
     const std::size_t there = admin.cluster().metadata().topic(name)->partitions.size();
     for (std::size_t i = there; i < assignment->size(); ++i) assigned.emplace_back().broker_ids = (*assignment)[i];
   }
+  DOHLE_CO_TRY(co_await check_no_compacted_keys_move(admin, names, options.number("partitions", 0)));
   request.timeout_ms = static_cast<std::int32_t>(admin.cluster().config().request_timeout_ms);
   DOHLE_CO_ASSIGN(const auto answer, co_await admin.call(std::move(request)));
   co_return check_items(answer->results);

@@ -45,6 +45,23 @@ def test_state_topic_is_protected_until_it_is_listed(broker, topic):
         broker.run(*command)
 
 
+@pytest.mark.parametrize('policy', ['delete', 'compact', 'compact,delete'])
+def test_compacted_topic_with_records_grows_only_if_that_is_accepted(broker, policy):
+    topic = policy.replace(',', '-')
+    grow = ('topics', '--alter', '--topic', topic, '--partitions')
+    broker.run('topics', '--create', '--topic', topic, '--partitions', 1, '--config', f'cleanup.policy={policy}')
+    broker.run(*grow, 2)
+    broker.run('console-producer', '--topic', topic, '--reader-property', 'parse.key=true', input='key\tvalue\n')
+    if policy == 'delete':
+        broker.run(*grow, 3)
+    else:
+        assert 'would not be an increase' in failure_of(broker.run, *grow, 1)
+        command = re.search(r'run: dohle (.*)', failure_of(broker.run, *grow, 3))[1]
+        assert 'PartitionCount: 2' in broker.run('topics', '--describe', '--topic', topic)
+        broker.sandbox.run([dohle.binary(), *command.split(), '--bootstrap-server', broker.bootstrap_servers])
+    assert 'PartitionCount: 3' in broker.run('topics', '--describe', '--topic', topic)
+
+
 def test_state_topic_inherits_no_retention():
     settings = {'log.retention.ms': 1, 'log.retention.check.interval.ms': 100, 'log.initial.task.delay.ms': 0}
     with dohle.Broker(settings=settings) as broker:
