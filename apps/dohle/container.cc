@@ -1,5 +1,6 @@
 // dohle container: what the scripts in docker/ do before they start a server in a container.
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <string_view>
 #include <tuple>
@@ -7,7 +8,9 @@
 
 #include <broker/config/server_config.h>
 #include <fmt/format.h>
+#include <runtime/live/live_shards.h>
 #include <runtime/live/system.h>
+#include <runtime/sync.h>
 #include <storage/meta_properties.h>
 
 #include "dohle/command.h"
@@ -124,13 +127,27 @@ Result<std::string> broker_address(const ServerConfig& config, bool is_remote) {
   return fmt::format("{}:{}", best.host.value_or(host_name), best.port);
 }
 
+runtime::Task<int> pause_for(runtime::Duration time) {
+  co_await runtime::sleep_for(time);
+  co_return 0;
+}
+
 // Returns the id in `path`, a file that all nodes of a cluster mount. The first node to get there writes its `proposal`.
 Result<std::string> agree_on_cluster_id(runtime::FileSystem& files, const std::string& path, const std::string& proposal) {
-  // Spins for the duration of one small write.
-  while (!files.exists(path)) {
+  constexpr std::chrono::milliseconds kPause{200};
+  constexpr std::chrono::seconds kMaxWait{30};
+  for (std::chrono::milliseconds waited{0}; !files.exists(path); waited += kPause) {
     const auto lock = files.lock(path + ".lock");
-    if (!lock && lock.error().code != Errc::kLocked) return fail(lock.error());
-    if (lock && !files.exists(path)) DOHLE_TRY(runtime::write_file_atomically(files, path, proposal + "\n"));
+    if (lock) {
+      if (!files.exists(path)) DOHLE_TRY(runtime::write_file_atomically(files, path, proposal + "\n"));
+      break;
+    }
+    if (lock.error().code != Errc::kLocked) return fail(lock.error());
+    if (waited >= kMaxWait) {
+      return fail(Errc::kTimedOut, fmt::format("another process has locked {}.lock for {} seconds without writing the "
+                                               "cluster id", path, kMaxWait.count()));
+    }
+    runtime::LiveShards().run([&] { return pause_for(kPause); });
   }
   DOHLE_ASSIGN(const std::string text, read_text_file(path));
   return text.substr(0, text.find_first_of(" \r\n"));

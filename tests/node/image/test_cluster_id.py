@@ -1,5 +1,6 @@
 """Containers share a cluster id only if they are told to."""
 
+import fcntl
 import re
 import shutil
 
@@ -62,6 +63,16 @@ def test_members_agree_through_a_shared_file(sandbox, tmp_path):
     containers = [Container(sandbox) for _ in range(3)]
     start_together(containers, members(containers, CLUSTER_ID_FILE=tmp_path / 'id'))
     assert {cluster_id(each) for each in containers} == {(tmp_path / 'id').read_text().strip()}
+
+
+@pytest.mark.long
+def test_start_fails_if_the_writer_of_the_shared_file_hangs(sandbox, tmp_path):
+    container = Container(sandbox)
+    with (tmp_path / 'id.lock').open('w') as lock:
+        fcntl.lockf(lock, fcntl.LOCK_EX)
+        assert 'another process has locked' in container.rejection(
+            *members([container], CLUSTER_ID_FILE=tmp_path / 'id')
+        )
 
 
 def test_existing_volumes_start_without_an_id_and_pass_it_on(sandbox, tmp_path):
