@@ -8,6 +8,7 @@
 #include <protocol/messages/list_offsets_request.h>
 #include <protocol/messages/offset_for_leader_epoch_request.h>
 #include <runtime/start_all.h>
+#include <runtime/turn.h>
 
 #include "shard/partition_calls.h"
 
@@ -113,6 +114,7 @@ Task<EndOffsets::Timestamps> EndOffsets::look_up_timestamps(std::set<Position> p
   std::map<TopicIdPartition, int> counts;
   std::map<std::pair<std::int32_t, int>, std::map<TopicIdPartition, std::int64_t>> requests;
   for (const auto& [id, offset] : positions) {
+    co_await runtime::maybe_yield();
     const auto* registration = image->topics().find(id);
     if (registration == nullptr || !registration->has_leader() || offset < 0) continue;
     requests[{registration->leader, counts[id]++}][id] = offset;

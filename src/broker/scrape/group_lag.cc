@@ -53,14 +53,19 @@ Task<void> add_leader_timestamps(EndOffsets& leaders, LagMemory& memory, std::ve
   std::vector<Reader*> behind;
   std::set<EndOffsets::Position> unknown;
   for (Reader& reader : std::views::join(by_shard)) {
+    co_await runtime::maybe_yield();
     const std::int64_t offset = reader.position.offset;
     if (!reader.leader_end || *reader.leader_end <= offset) continue;
     behind.push_back(&reader);
     if (!memory.timestamp(reader.partition, Offset(offset))) unknown.emplace(reader.partition, offset);
   }
   const auto found = co_await leaders.look_up_timestamps(std::move(unknown), kLeaderTimeout);
-  for (const auto& [position, timestamp] : found) memory.remember(position.first, Offset(position.second), timestamp);
+  for (const auto& [position, timestamp] : found) {
+    co_await runtime::maybe_yield();
+    memory.remember(position.first, Offset(position.second), timestamp);
+  }
   for (Reader* reader : behind) {
+    co_await runtime::maybe_yield();
     const Offset unread(reader->position.offset);
     reader->leader_timestamp = memory.timestamp(reader->partition, unread);
     if (!reader->leader_timestamp) reader->leader_timestamp = memory.timestamp_before(reader->partition, unread);
