@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <clocale>
+#include <cstdlib>
+#include <ctime>
 #include <string>
 
 #include <base/ascii.h>
@@ -11,73 +14,33 @@
 namespace dohle {
 namespace {
 
-class TimeScanner {
- public:
-  explicit TimeScanner(std::string_view text) : rest_(text) {}
-
-  std::optional<std::int64_t> parse() {
-    const bool is_http_date = rest_.ends_with(" GMT");
-    const std::chrono::year_month_day date = is_http_date ? http_date() : iso_date();
-    std::int64_t ms = number(23, ":") * 3'600'000LL;
-    ms += number(59, ":") * 60'000LL;
-    ms += number(60) * 1'000LL;
-    if (skip(".")) ms += parse_number<int>((std::string(digits(rest_.size())) + "000").substr(0, 3)).value_or(0);
-    if (!skip(is_http_date ? " GMT" : "Z")) ms -= offset_minutes() * 60'000LL;
-    if (!is_valid_ || !rest_.empty() || !date.ok()) return std::nullopt;
-    const std::chrono::milliseconds midnight = std::chrono::sys_days(date).time_since_epoch();
-    return std::max<std::int64_t>(midnight.count() + ms, 0);
-  }
-
- private:
-  bool skip(std::string_view prefix) {
-    if (!rest_.starts_with(prefix)) return false;
-    rest_.remove_prefix(prefix.size());
-    return true;
-  }
-
-  std::string_view digits(std::size_t max_count) {
-    const std::string_view text = rest_.substr(0, std::min(max_count, rest_.find_first_not_of("0123456789")));
-    is_valid_ &= !text.empty() && skip(text);
-    return text;
-  }
-
-  int number(int max, std::string_view separator = "") {
-    const int value = parse_number<int>(digits(max > 99 ? 4 : 2)).value_or(0);
-    is_valid_ &= value <= max && skip(separator);
-    return value;
-  }
-
-  std::chrono::year_month_day iso_date() {
-    const std::chrono::year year(number(9999, "-"));
-    const int month = number(12, "-");
-    return year / month / number(31, "T");
-  }
-
-  std::chrono::year_month_day http_date() {
-    rest_.remove_prefix(rest_.find(' ') + 1);  // the day of the week
-    const int day = number(31, " ");
-    int month = 1;
-    std::string_view names = "JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC ";
-    for (; !skip(names.substr(0, 4)); names.remove_prefix(4)) ++month;  // 13 if no name matches
-    return std::chrono::year(number(9999, " ")) / month / day;
-  }
-
-  int offset_minutes() {
-    const bool is_west = skip("-");
-    is_valid_ &= is_west || skip("+");
-    int minutes = number(23) * 60;
-    if (skip(":") || !rest_.empty()) minutes += number(59);
-    return is_west ? -minutes : minutes;
-  }
-
-  std::string_view rest_;
-  bool is_valid_ = true;
-};
+// Consumes the front of `text`. A program that links the client library may have set another locale.
+bool take_time_fields(std::string& text, const char* pattern, std::tm& fields) {
+  static auto* const kLocale = newlocale(LC_ALL_MASK, "C", nullptr);
+  const char* const end = strptime_l(text.c_str(), pattern, &fields, kLocale);
+  if (end != nullptr) text.erase(0, static_cast<std::size_t>(end - text.c_str()));
+  return end != nullptr;
+}
 
 }  // namespace
 
 std::optional<std::int64_t> parse_time_ms(std::string_view text) {
-  return TimeScanner(ascii_upper(trimmed(text))).parse();
+  std::string rest = ascii_upper(trimmed(text));
+  const bool is_http_date = rest.ends_with(" GMT");
+  if (is_http_date) rest.erase(0, rest.find(' '));  // the day of the week
+  std::tm time{};
+  if (!take_time_fields(rest, is_http_date ? " %d %b %Y %T" : "%FT%T", time)) return std::nullopt;
+  const std::size_t fraction_size = rest.starts_with('.') ? rest.find_first_not_of("0123456789", 1) : 0;
+  const int ms = parse_number<int>((rest.substr(0, fraction_size) + "0000").substr(1, 3)).value_or(0);
+  rest.erase(0, fraction_size);
+  if (rest.size() == 2 || rest.find(':') == 2) rest.insert(1, "0");  // "+9:00"
+  if (fraction_size == 1 || !take_time_fields(rest, is_http_date ? " GMT" : "%z", time)) return std::nullopt;
+  // strptime() accepts February 31, the second 61 and an offset of 99 hours.
+  const auto date = std::chrono::year(time.tm_year + 1900) / (time.tm_mon + 1) / time.tm_mday;
+  if (!rest.empty() || !date.ok() || time.tm_sec > 60 || std::abs(time.tm_gmtoff) >= 86'400) return std::nullopt;
+  const std::chrono::seconds midnight = std::chrono::sys_days(date).time_since_epoch();
+  const std::int64_t seconds = midnight.count() + (time.tm_hour * 3600) + (time.tm_min * 60) + time.tm_sec;
+  return std::max<std::int64_t>(((seconds - time.tm_gmtoff) * 1000) + ms, 0);
 }
 
 std::string utc_text(std::int64_t ms, std::string_view pattern) {

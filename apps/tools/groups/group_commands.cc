@@ -121,7 +121,7 @@ Checked<> check_reset_time(const ParsedOptions& options) {
     return complain(
         fmt::format("--by-duration {} is not a positive ISO 8601 duration, such as PT10M, PT1H or P1D.", *text));
   }
-  if (const auto text = options.text("to-datetime"); text && !parse_datetime_ms(*text, Calendar::kStrict)) {
+  if (const auto text = options.text("to-datetime"); text && !parse_datetime_ms(*text)) {
     return complain(fmt::format("--to-datetime {} is not a time such as 2027-01-31T09:30:00.000Z.", *text));
   }
   return {};
@@ -176,7 +176,7 @@ Checked<int> run_group_command(const ParsedOptions& options, std::string_view ty
   if (const auto text = options.text("by-duration"); text && !parse_duration_ms(*text)) {
     return report("Text cannot be parsed to a Duration");
   }
-  if (const auto text = options.text("to-datetime"); text && !parse_datetime_ms(*text)) {
+  if (const auto text = options.text("to-datetime"); text && !has_datetime_syntax(*text)) {
     if (text->contains('T')) return report(fmt::format("java.text.ParseException: Unparseable date: \"{}\"", *text));
     return report(
         "java.text.ParseException: Error parsing timestamp. It does not contain a 'T' according to ISO8601 format");

@@ -1,11 +1,10 @@
 #include "groups/group_text.h"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
-#include <base/ascii.h>
 #include <base/java_regex.h>
+#include <base/utc_time.h>
 #include <client/requests.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -148,21 +147,15 @@ std::expected<ResetPlan, std::string> parse_reset_csv(std::string_view text, con
   return out;
 }
 
-std::optional<std::int64_t> parse_datetime_ms(std::string_view text, Calendar calendar) {
-  using namespace std::chrono;
+bool has_datetime_syntax(std::string_view text) {
   static const JavaRegex kDateTime =
-      JavaRegex::compile(R"((\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)\.(\d{3})(?:Z|([+-])(\d\d):?(\d\d)?)?)").value();
-  enum Group { kYear = 1, kMonth, kDay, kHour, kMinute, kSecond, kMillisecond, kZoneSign, kZoneHour, kZoneMinute };
-  const JavaRegex::Groups parts = kDateTime.match(text).value_or(JavaRegex::Groups());
-  const auto part = [&parts](Group group) { return dohle::parse_number<int>(parts[group].value_or("")).value_or(0); };
-  if (parts.empty() || part(kMonth) < 1 || part(kMonth) > 12 || part(kDay) < 1) return std::nullopt;
-  const year_month_day date = year(part(kYear)) / part(kMonth) / part(kDay);
-  const bool is_in_range = date.ok() && part(kHour) < 24 && part(kMinute) < 60 && part(kSecond) < 60 &&
-                           part(kZoneHour) < 24 && part(kZoneMinute) < 60;
-  if (calendar == Calendar::kStrict && !is_in_range) return std::nullopt;
-  const seconds time = hours(part(kHour)) + minutes(part(kMinute)) + seconds(part(kSecond));
-  const minutes zone = (hours(part(kZoneHour)) + minutes(part(kZoneMinute))) * (parts[kZoneSign] == "-" ? -1 : 1);
-  return (sys_days(date).time_since_epoch() + time - zone + milliseconds(part(kMillisecond))).count();
+      JavaRegex::compile(R"(\d{4}-(0[1-9]|1[0-2])-(?!00)\d\dT\d\d:\d\d:\d\d\.\d{3}(Z|[+-]\d\d:?(\d\d)?)?)").value();
+  return kDateTime.matches(text).value_or(false);
+}
+
+std::optional<std::int64_t> parse_datetime_ms(std::string_view text) {
+  if (!has_datetime_syntax(text) || text.contains(":60.")) return std::nullopt;
+  return parse_time_ms(text).or_else([text] { return parse_time_ms(fmt::format("{}Z", text)); });
 }
 
 }  // namespace dohle::app

@@ -74,11 +74,9 @@ using ResetPlan = std::map<std::string, std::map<TopicPartition, std::int64_t>>;
 [[nodiscard]] std::expected<ResetPlan, std::string> parse_reset_csv(std::string_view text,
                                                                     const std::optional<std::string>& group);
 
-// A lenient calendar carries over what is out of range, as Kafka's tools do: February 31 is a day in March.
-enum class Calendar : std::uint8_t { kLenient, kStrict };
-
-// Milliseconds since 1970 of yyyy-MM-ddTHH:mm:ss.SSS with Z, +hh:mm or nothing behind it, which is UTC.
-[[nodiscard]] std::optional<std::int64_t> parse_datetime_ms(std::string_view text,
-                                                            Calendar calendar = Calendar::kLenient);
+// yyyy-MM-ddTHH:mm:ss.SSS with Z, +hh:mm or nothing behind it, which is UTC. As in Kafka, February 31 passes.
+[[nodiscard]] bool has_datetime_syntax(std::string_view text);
+// Milliseconds since 1970 of such a time, if it exists. Earlier times give 0.
+[[nodiscard]] std::optional<std::int64_t> parse_datetime_ms(std::string_view text);
 
 }  // namespace dohle::app

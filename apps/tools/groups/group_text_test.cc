@@ -69,18 +69,12 @@ TEST(GroupText, ReadsTimes) {
   EXPECT_EQ(parse_datetime_ms("1970-01-01"), std::nullopt);
 }
 
-TEST(GroupText, OnlyALenientCalendarCarriesOver) {
-  const std::pair<std::string_view, std::string_view> kSameTimes[] = {
-      {"2027-02-29T00:00:00.000", "2027-03-01T00:00:00.000"},
-      {"2027-01-01T25:00:00.000", "2027-01-02T01:00:00.000"},
-      {"2027-01-01T00:60:00.000", "2027-01-01T01:00:00.000"},
-      {"2027-01-02T00:00:00.000+24:00", "2027-01-01T00:00:00.000"},
-      {"2027-01-01T01:00:00.000+00:60", "2027-01-01T00:00:00.000"},
-      {"2027-01-01T00:00:60.000", "2027-01-01T00:01:00.000"}};
-  for (const auto& [impossible, real] : kSameTimes) {
-    EXPECT_EQ(parse_datetime_ms(impossible, Calendar::kStrict), std::nullopt) << impossible;
-    EXPECT_NE(parse_datetime_ms(real, Calendar::kStrict), std::nullopt) << real;
-    EXPECT_EQ(parse_datetime_ms(impossible), parse_datetime_ms(real, Calendar::kStrict)) << impossible;
+TEST(GroupText, RejectsTimesThatKafkaCarriesOver) {
+  for (const std::string_view impossible :
+       {"2027-02-29T00:00:00.000", "2027-01-01T25:00:00.000", "2027-01-01T00:60:00.000", "2027-01-01T00:00:60.000",
+        "2027-01-02T00:00:00.000+24:00", "2027-01-01T01:00:00.000+00:60"}) {
+    EXPECT_TRUE(has_datetime_syntax(impossible)) << impossible;
+    EXPECT_EQ(parse_datetime_ms(impossible), std::nullopt) << impossible;
   }
 }
 
