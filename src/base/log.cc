@@ -7,6 +7,7 @@
 #include <mutex>
 #include <set>
 
+#include <base/json.h>
 #include <base/log_text.h>
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
@@ -60,7 +61,7 @@ class Loggers {
     if (auto at = loggers_.find(module); at != loggers_.end()) return at->second;
     auto logger = std::make_shared<spdlog::logger>(std::string(module), sink_);
     logger->set_level(to_spdlog(default_));
-    logger->set_pattern(json_ ? R"({"time":"%Y-%m-%dT%H:%M:%S.%e%z","level":"%l","module":"%n","message":"%v"})"
+    logger->set_pattern(json_ ? R"({"time":"%Y-%m-%dT%H:%M:%S.%e%z","level":"%l","module":"%n","message":%v})"
                               : "[%Y-%m-%d %H:%M:%S,%e] %^%l%$ %n: %v");
     logger->flush_on(spdlog::level::info);
     return loggers_.emplace(std::string(module), std::move(logger)).first->second;
@@ -89,21 +90,6 @@ Loggers& loggers() {
   return all;
 }
 
-std::string escape_json(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out.push_back('\\');
-      out.push_back(c);
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      out += fmt::format("\\u{:04x}", static_cast<unsigned char>(c));
-    } else {
-      out.push_back(c);
-    }
-  }
-  return out;
-}
-
 }  // namespace
 
 void configure(Level level, Format format) { loggers().configure(level, format); }
@@ -113,7 +99,8 @@ std::vector<std::pair<std::string, Level>> levels() { return loggers().levels();
 bool enabled(std::string_view module, Level level) { return loggers().find(module)->should_log(to_spdlog(level)); }
 
 void write(std::string_view module, Level level, std::string_view message) {
-  loggers().find(module)->log(to_spdlog(level), "{}", loggers().json() ? escape_json(message) : single_line(message));
+  const std::string text = loggers().json() ? Json(std::string(message)).dump() : single_line(message);
+  loggers().find(module)->log(to_spdlog(level), "{}", text);
 }
 
 }  // namespace dohle::log
