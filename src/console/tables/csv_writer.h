@@ -6,9 +6,6 @@
 
 namespace dohle::console {
 
-// Spreadsheets read UTF-8 only after it.
-inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-
 // Whether a cell is written with a leading apostrophe: a spreadsheet would run it as a formula or change it by reading
 // it as a number, or it looks like such a cell that already has one.
 [[nodiscard]] bool needs_text_escape(std::string_view text);

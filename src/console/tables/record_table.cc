@@ -5,6 +5,7 @@
 
 #include <base/collections.h>
 #include <base/exact_number.h>
+#include <base/text_encoding.h>
 #include <fmt/format.h>
 #include <formats/avro/avro_schema.h>
 #include <formats/avro/logical_types.h>
@@ -284,7 +285,7 @@ std::size_t RecordTable::column_count() const {
 }
 
 std::string RecordTable::csv_header() const {
-  std::string out(kByteOrderMark);
+  std::string out(kByteOrderMark);  // spreadsheets read UTF-8 only after it
   CsvRowWriter header(out);
   for (const std::string& name : titles()) header.add_text(name);
   header.finish();

@@ -14,7 +14,6 @@
 #include <iconv.h>
 
 #include "tables/csv_reader.h"
-#include "tables/csv_writer.h"
 
 namespace dohle::console {
 namespace {
