@@ -7,6 +7,7 @@
 #include <formats/avro/binary.h>
 #include <formats/avro/codec.h>
 #include <formats/avro/compatibility.h>
+#include <formats/avro/resolution.h>
 
 namespace dohle::registry {
 
@@ -56,6 +57,15 @@ Result<Bytes> AvroSchema::append_plain_json(std::string& out, Bytes body, avro::
 Result<Json> AvroSchema::decode(Bytes bytes) const {
   if (is_plain_bytes()) return Json(avro::text_of_bytes(as_text(bytes)));
   return avro::decode(document_->root(), bytes);
+}
+
+Result<Json> AvroSchema::decode_as(const avro::Schema& reader, Bytes bytes, avro::JsonForm form) const {
+  const avro::Schema& writer = document_->root();
+  const bool has_union = writer.type == avro::Type::kUnion || reader.type == avro::Type::kUnion;
+  std::string counted;
+  if (is_plain_bytes()) avro::append_counted(counted, as_text(bytes));
+  return avro::decode_as(writer, has_union || avro::matches(reader, writer) ? reader : writer,
+                         is_plain_bytes() ? as_bytes(counted) : bytes, form);
 }
 
 }  // namespace dohle::registry

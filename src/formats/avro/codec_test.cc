@@ -71,5 +71,62 @@ TEST(AvroCodec, SaysWhatDoesNotFit) {
                       std::vector<std::uint8_t>{0xfe, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f, 0}));
 }
 
+// The reader's schema is parsed as in the client library: without the checks of names and defaults.
+std::string resolved(const std::string& writer, const std::string& reader, std::string_view json,
+                     JsonForm form = JsonForm::kEncoding) {
+  const auto written = *parse(writer);
+  const auto bytes = encode(written->root(), *parse_json(json)).value();
+  const auto value = decode_as(written->root(), (*parse(reader, {}, false, false))->root(), bytes, form);
+  return value ? value->dump() : value.error().message;
+}
+
+std::string record_with(const std::string& fields) {
+  return R"({"type":"record","name":"R","fields":[)" + fields + "]}";
+}
+
+TEST(AvroCodec, ResolvesFieldsInTheReadersOrder) {
+  const std::string writer =
+      record_with(R"({"name":"a","type":"float"},{"name":"gone","type":"string"},{"name":"b","type":"bytes"})");
+  const std::string reader = record_with(
+      R"({"name":"b","type":["null","string"]},{"name":"added","type":["int","null"],"default":1},)"
+      R"({"name":"absent","type":"int"},{"name":"wide","aliases":["a"],"type":"double"},{"name":"a","type":"float"})");
+  const std::string value = R"({"a":0.1,"gone":"x","b":"Ã¤"})";
+  EXPECT_EQ(resolved(writer, reader, value),
+            R"({"b":{"string":"ä"},"added":{"int":1},"wide":0.10000000149011612,"a":0.1})");
+  EXPECT_EQ(resolved(writer, reader, value, JsonForm::kUnwrapped),
+            R"({"b":"ä","added":1,"wide":0.10000000149011612,"a":0.1})");
+  EXPECT_EQ(resolved(writer, reader, R"({"a":0,"gone":"","b":"ÿ"})"), "field b: the string is not valid UTF-8");
+}
+
+TEST(AvroCodec, ReadsTheInvalidDefaultsOfOlderRegistries) {
+  const std::string reader = record_with(R"({"name":"named","type":["null","string"],"default":{"string":"x"}},)"
+                                         R"({"name":"endless","type":"R","default":5})");
+  EXPECT_EQ(resolved(record_with(""), reader, "{}", JsonForm::kUnwrapped), R"({"named":"x","endless":5})");
+  const auto added = [](const std::string& type) {
+    return resolved(record_with(""), record_with(R"({"name":"f","default":5,"type":)" + type + "}"), "{}",
+                    JsonForm::kUnwrapped);
+  };
+  EXPECT_EQ(added(R"(["null","string"])"), "field f: the default fits no type of the union");
+  EXPECT_EQ(added(R"({"type":"enum","name":"E","symbols":["A"],"default":"A"})"), R"({"f":"A"})");
+}
+
+// Each item of the value would get its own copy of a default of a megabyte.
+TEST(AvroCodec, LimitsTheSizeOfExpandedDefaults) {
+  const auto array_of_records = [](const std::string& fields) {
+    return *parse(R"({"type":"array","items":)" + record_with(fields) + "}");
+  };
+  const auto writer = array_of_records("");
+  const auto reader =
+      array_of_records(R"({"name":"f","type":"string","default":")" + std::string(1U << 20U, 'x') + R"("})");
+  const auto empty_records = [](std::size_t count) { return Json::array(std::vector<Json>(count, Json::object())); };
+  const auto is_too_large = [](const auto& result) {
+    return !result && result.error().message.ends_with("the value is too large");
+  };
+  EXPECT_TRUE(encode(reader->root(), empty_records(3), {.uses_defaults = true}));
+  EXPECT_TRUE(is_too_large(encode(reader->root(), empty_records(300), {.uses_defaults = true})));
+  const auto bytes = encode(writer->root(), empty_records(300)).value();
+  EXPECT_TRUE(is_too_large(decode_as(writer->root(), reader->root(), bytes, JsonForm::kEncoding)));
+}
+
 }  // namespace
 }  // namespace dohle::registry::avro

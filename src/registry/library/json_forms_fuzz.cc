@@ -20,15 +20,6 @@ std::string_view take_line(std::string_view& text) {
   return line;
 }
 
-// A value that was decoded with `schema` resolves to itself.
-void check_decoded_value(const avro::Schema& schema, const Json& value) {
-  const auto bytes = avro::encode(schema, value);
-  if (!bytes) return;
-  const auto decoded = avro::decode(schema, *bytes);
-  if (!decoded) return;
-  DOHLE_CHECK(resolve_avro_json(schema, schema, *decoded, false) == *decoded);
-}
-
 void convert_avro(std::string_view writer_text, std::string_view reader_text, const Json& value) {
   // A registry may hold schemas with invalid names and defaults.
   const auto writer = avro::parse(writer_text, {}, false, false);
@@ -36,13 +27,14 @@ void convert_avro(std::string_view writer_text, std::string_view reader_text, co
   const auto reader = avro::parse(reader_text, {}, false, false).value_or(*writer);
   const avro::Schema& schema = (*writer)->root();
   const bool is_valid = avro::parse(writer_text).has_value();
-  for (const bool is_plain : {false, true}) {
-    const auto form = is_plain ? avro::JsonForm::kUnwrapped : avro::JsonForm::kEncoding;
+  const auto copy = avro::parse(writer_text, {}, false, false);
+  for (const auto form : {avro::JsonForm::kEncoding, avro::JsonForm::kUnwrapped}) {
     const auto bytes = avro::encode(schema, value, {form, true});
-    const Json written = bytes ? avro::decode(schema, *bytes).value_or(value) : value;
-    if (is_valid) check_decoded_value(schema, written);
-    static_cast<void>(resolve_avro_json(schema, reader->root(), written, false));
-    static_cast<void>(resolve_avro_json(schema, reader->root(), written, true));
+    if (!bytes) continue;
+    static_cast<void>(avro::decode_as(schema, reader->root(), *bytes, form));
+    // Resolution with an equal schema changes nothing.
+    const auto decoded = avro::decode_as(schema, schema, *bytes, form);
+    if (is_valid && decoded) DOHLE_CHECK(avro::decode_as(schema, (*copy)->root(), *bytes, form) == *decoded);
   }
 }
 

@@ -275,11 +275,11 @@ class SchemaRegistryCore {
     if (reader.type == SchemaType::kAvro && !reader.text.empty()) {
       DOHLE_ASSIGN(target, blaming_schema(parsed_reader(reader)));
     }
-    DOHLE_ASSIGN(const Json json, writer->decode(as_bytes(value.bytes.text())));
-    if (target == writer && form == JsonForm::kExact) return json.dump();
-    DOHLE_ASSIGN(const Json resolved, registry::resolve_avro_json(avro_root(*writer), avro_root(*target), json,
-                                                                  form == JsonForm::kPlain));
-    return resolved.dump();
+    const bool is_plain = form == JsonForm::kPlain;
+    const auto avro_form = is_plain ? registry::avro::JsonForm::kUnwrapped : registry::avro::JsonForm::kEncoding;
+    const dohle::Bytes bytes = as_bytes(value.bytes.text());
+    DOHLE_ASSIGN(const Json json, as_avro(*writer).decode_as(avro_root(*target), bytes, avro_form));
+    return json.dump();
   }
 
   using Texts = std::vector<registry::NamedText>;

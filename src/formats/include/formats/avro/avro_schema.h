@@ -32,6 +32,8 @@ class AvroSchema final : public ParsedSchema {
   [[nodiscard]] Result<std::vector<std::uint8_t>> encode(const Json& value) const override;
   [[nodiscard]] Result<Json> decode(Bytes bytes) const override;
   [[nodiscard]] Result<std::vector<std::uint8_t>> encode(const Json& value, avro::EncodeOptions options) const;
+  // See avro::decode_as(). If `reader` is an unrelated type, the result follows this schema.
+  [[nodiscard]] Result<Json> decode_as(const avro::Schema& reader, Bytes bytes, avro::JsonForm form) const;
   // See avro::append_plain_json().
   [[nodiscard]] Result<Bytes> append_plain_json(std::string& out, Bytes body,
                                                 avro::Unions unions = avro::Unions::kPlain) const;

@@ -17,6 +17,9 @@ namespace dohle::registry::avro {
                                                        EncodeOptions options = {});
 // kMalformed where the bytes end too early or cannot be such a value.
 [[nodiscard]] Result<Json> decode(const Schema& schema, Bytes bytes);
+// decode() with schema resolution; `form` is kEncoding or kUnwrapped. A field that the writer lacks is left out unless
+// it has a default. An invalid default is returned as written, except that kUnwrapped checks a union or an enum.
+[[nodiscard]] Result<Json> decode_as(const Schema& writer, const Schema& reader, Bytes bytes, JsonForm form);
 // A stricter decode() that builds no value; see validate_payload(). Each value takes a step.
 [[nodiscard]] Result<> validate(const Schema& schema, Bytes bytes, std::size_t& steps_left);
 
