@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <base/loopback.h>
 #include <fmt/format.h>
 #include <http/url.h>
 
@@ -51,9 +52,7 @@ bool is_preflight(const Request& request) {
          request.find_header(kRequestMethodHeader) != nullptr;
 }
 
-bool is_loopback(std::string_view host) {
-  return is_same_name(host, "localhost") || host == "::1" || (host.starts_with("127.") && is_ipv4(host));
-}
+bool is_loopback(std::string_view host) { return dohle::is_loopback(host); }
 
 std::optional<std::string> BrowserGuard::check(const Request& request, bool is_loopback_listener) const {
   const std::string* host = request.find_header("Host");

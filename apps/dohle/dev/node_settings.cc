@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <base/collections.h>
+#include <base/loopback.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <runtime/file_system.h>
@@ -110,8 +111,7 @@ Result<broker::config::Endpoint> client_listener(const broker::config::ServerCon
 }
 
 bool is_exposed(const broker::config::Endpoint& listener) {
-  const std::string host = listener.host.value_or("");
-  return is_plaintext(listener) && host != "localhost" && host != "::1" && !host.starts_with("127.");
+  return is_plaintext(listener) && !is_loopback(listener.host.value_or(""));
 }
 
 }  // namespace dohle::app

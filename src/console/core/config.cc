@@ -7,6 +7,7 @@
 
 #include <base/ascii.h>
 #include <base/config_keys.h>
+#include <base/loopback.h>
 #include <base/property_lists.h>
 #include <client/client_config.h>
 #include <client/unused_settings.h>
@@ -346,7 +347,7 @@ Result<> check_exposure(const ConsoleConfig& config, const PropertyMap& settings
   }
   bool is_allowed = false;
   DOHLE_TRY(read_keys(settings, {config_key(kSetting, is_allowed, "Skips this check.")}, kKafkaWording));
-  if (is_allowed || http::is_loopback(config.listener.host)) return {};
+  if (is_allowed || is_loopback(config.listener.host)) return {};
   const auto open = std::ranges::find(config.clusters, LoginKind::kNone, &ClusterConfig::login);
   if (open == config.clusters.end()) return {};
   return invalid(

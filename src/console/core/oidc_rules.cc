@@ -5,8 +5,8 @@
 
 #include <base/ascii.h>
 #include <base/base64.h>
+#include <base/loopback.h>
 #include <base/trim.h>
-#include <http/browser_guard.h>
 #include <re2/re2.h>
 #include <security/digest.h>
 
@@ -67,7 +67,7 @@ std::optional<OidcAttempt> OidcAttempt::from_cookie(std::string_view cookie) {
 
 Result<OidcEndpoint> parse_oidc_endpoint(std::string_view url, bool allows_http) {
   DOHLE_ASSIGN(http::Url server, http::parse_url(url));
-  if (!server.is_https && !allows_http && !http::is_loopback(server.host)) {
+  if (!server.is_https && !allows_http && !is_loopback(server.host)) {
     return fail(Errc::kInvalidConfig, "it must use https, unless oidc.allow.http is set");
   }
   const std::string_view path = url.substr(0, url.find_first_of("?#"));

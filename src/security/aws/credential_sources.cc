@@ -9,6 +9,7 @@
 #include <base/ascii.h>
 #include <base/collections.h>
 #include <base/json.h>
+#include <base/loopback.h>
 #include <base/properties.h>
 #include <base/trim.h>
 #include <base/utc_time.h>
@@ -56,9 +57,7 @@ Result<std::string> body_from(std::string_view service, Result<http::ClientRespo
 
 // The hosts to which AWS's SDKs send a container's token without TLS.
 bool is_container_host(const std::string& host) {
-  const bool is_loopback = host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos;
-  return is_loopback || host == "localhost" || host == "::1" || host == "169.254.170.2" || host == "169.254.170.23" ||
-         host == "fd00:ec2::23";
+  return is_loopback(host) || host == "169.254.170.2" || host == "169.254.170.23" || host == "fd00:ec2::23";
 }
 
 class CredentialSources {

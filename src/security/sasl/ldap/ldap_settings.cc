@@ -4,10 +4,10 @@
 #include <utility>
 
 #include <base/ascii.h>
+#include <base/loopback.h>
 #include <base/percent.h>
 #include <base/trim.h>
 #include <fmt/format.h>
-#include <http/browser_guard.h>
 #include <http/url.h>
 #include <security/options.h>
 
@@ -63,7 +63,7 @@ Result<> read_ldap_servers(const MechanismSettings& settings, LdapSettings& out)
     if (url.empty()) continue;
     DOHLE_ASSIGN(out.servers.emplace_back(), parse_ldap_url(url, uses_ssl, uses_start_tls));
     const LdapServer& server = out.servers.back();
-    if (server.transport == LdapTransport::kPlaintext && !http::is_loopback(server.endpoint.host) &&
+    if (server.transport == LdapTransport::kPlaintext && !is_loopback(server.endpoint.host) &&
         settings.text("ldap.starttls").empty()) {
       return invalid_ldap(
           fmt::format("{}: passwords would reach {} unencrypted; use an ldaps:// URL or ldap.starttls=true, or accept "
