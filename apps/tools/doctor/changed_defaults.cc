@@ -32,6 +32,8 @@ constexpr std::array kChangedDefaults = std::to_array<ChangedDefault>({
      "A group starts an added partition at offset 0, and is moved back to where a partition lost records"},
     {AffectedRole::kBroker, "group.share.isolation.level", "read_uncommitted",
      "Share groups skip aborted records, and wait for open transactions"},
+    {AffectedRole::kBroker, "group.share.delivery.count.limit", "5",
+     "A share group without a dead letter topic redelivers a record until it is accepted or rejected"},
     {AffectedRole::kBroker, "log.cleaner.max.dirty.ms", "9223372036854775807",
      "A compacted topic is compacted a week after a segment's last write"},
     {AffectedRole::kBroker, "log.erase.delay.ms", "-1",
