@@ -57,5 +57,5 @@ int main(int argc, char** argv) {
                    return report;
                  })
       .to("truck-speeds");
-  return run_application(builder.build(), {{"application.id", "trucks"}, {"commit.interval.ms", "1000"}}, argc, argv);
+  return run_application(builder.build(), {{"application.id", "trucks"}}, argc, argv);
 }

@@ -27,7 +27,7 @@ for topic in streams-plaintext-input streams-wordcount-output; do "$dohle" topic
 echo "The broker waits 6 s (group.streams.session.timeout.ms; by default 45 s) before it moves the tasks of an instance that has died."
 
 for instance in 1 2; do
-  "$work/examples/word_count" "${broker[1]}" processing.guarantee=exactly_once_v2 "state.dir=$work/state$instance" 2>"$work/$instance.log" &
+  "$work/examples/word_count" "${broker[1]}" "state.dir=$work/state$instance" 2>"$work/$instance.log" &
   pids+=($!)
 done
 until grep -qs RUNNING "$work/1.log" && grep -qs RUNNING "$work/2.log"; do kill -0 "${pids[@]}"; sleep 0.2; done

@@ -103,6 +103,9 @@ runtime::Task<Result<>> StreamThread::poll() {
   if (std::exchange(has_more_work_, false)) co_return Result<>();
   const std::int64_t wall_ms = shard_.clock().wall_ms();
   std::int64_t wait_ms = config_.poll_ms;
+  if (output_ && output_->is_in_transaction()) {
+    wait_ms = std::min<std::int64_t>(wait_ms, config_.producer.own.transaction_timeout_ms / 5);
+  }
   for (const auto& [partition, input] : inputs_) {
     const Task& task = *input.first->task;
     const bool is_full = std::cmp_greater_equal(task.buffered_records(input.second), config_.buffered_records);

@@ -74,10 +74,23 @@ Result<> read_clients(const Settings& settings, StreamsConfig& config) {
     reader->own.allow_auto_create_topics = false;
     if (config.is_exactly_once) reader->own.isolation_level = client::IsolationLevel::kReadCommitted;
   }
-  if (!config.is_exactly_once) return {};
-  if (config.producer.own.transaction_timeout_ms >= config.commit_interval_ms) return {};
-  return invalid_config(fmt::format("transaction.timeout.ms ({}) must not be less than commit.interval.ms ({})",
-                                    config.producer.own.transaction_timeout_ms, config.commit_interval_ms));
+  return {};
+}
+
+// Like a producer's idempotence, the default guarantee gives way to explicit settings that exclude it.
+Result<bool> allows_exactly_once(const Settings& settings) {
+  StreamsConfig config;
+  STREAMS_TRY(read_settings(settings, {config_key("state.changelog.fencing", config.fences_changelogs)}));
+  STREAMS_TRY(read_clients(settings, config));
+  const bool is_allowed = config.fences_changelogs && config.producer.own.enable_idempotence &&
+                          config.consumer.own.isolation_level == client::IsolationLevel::kReadCommitted &&
+                          config.global_consumer.own.isolation_level == client::IsolationLevel::kReadCommitted;
+  if (!is_allowed) {
+    log::warn("streams",
+              "Using processing.guarantee=at_least_once, because the settings turn off idempotence, read_committed or "
+              "state.changelog.fencing");
+  }
+  return is_allowed;
 }
 
 ConfigKeys instance_keys(StreamsConfig& config) {
@@ -147,7 +160,7 @@ Result<StreamsConfig> StreamsConfig::parse(const Settings& settings, bool has_pa
   StreamsConfig config;
   STREAMS_ASSIGN(config.task, TaskConfig::parse_for_cluster(settings));
 
-  std::string guarantee = "at_least_once";
+  std::string guarantee = "exactly_once_v2";
   std::string protocol = has_patterns ? "classic" : "streams";
   std::string server;
   const ConfigKeys keys{
@@ -157,6 +170,9 @@ Result<StreamsConfig> StreamsConfig::parse(const Settings& settings, bool has_pa
       config_key("num.standby.replicas", config.standby_replicas, 0, INT16_MAX, "Copies of state.")};
   STREAMS_TRY(read_settings(settings, keys));
   config.is_exactly_once = guarantee == "exactly_once_v2";
+  if (!settings.contains("processing.guarantee")) {
+    STREAMS_ASSIGN(config.is_exactly_once, allows_exactly_once(settings));
+  }
   config.is_classic = protocol == "classic";
   if (has_patterns && !config.is_classic) {
     return invalid_config("A topic pattern needs group.protocol=classic, since streams groups have no patterns");

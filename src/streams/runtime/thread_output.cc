@@ -45,24 +45,23 @@ std::shared_ptr<TaskOutput> ThreadOutput::make_producer(bool is_transactional, b
 }
 
 runtime::Task<Result<>> ThreadOutput::open() {
-  STREAMS_CO_TRY(co_await main_->open());
-  if (!separate_) co_return Result<>();
-  const Result<> opened = co_await separate_->open();
-  if (opened || !separate_->is_transactional() || is_closing_) co_return opened;
+  if (separate_) STREAMS_CO_TRY(co_await main_->open());
+  const Result<> opened = co_await changelogs().open();
+  // The producer has an error of its own if it was closed, or a topic could not be looked up.
+  if (opened || changelogs().error()) co_return opened;
   Error error = opened.error();
   const std::string need =
       error.code == ErrorCode::kTransactionalIdAuthorizationFailed
           ? fmt::format("the ACL Write on the transactional ids with the prefix '{}-'", instance_.plan->application_id)
           : "a transaction coordinator";
   error.message = fmt::format(
-      "Writing changelogs in transactions needs {}. state.changelog.fencing=false writes them without, at the risk "
-      "that a delayed write overwrites newer state. The cause: {}",
+      "Writing in transactions needs {}. processing.guarantee=at_least_once with state.changelog.fencing=false writes "
+      "without them, at the risk of duplicates and wrong state after a failure. The cause: {}",
       need, error.message);
   co_return error;
 }
 
 runtime::Task<void> ThreadOutput::close(std::int64_t timeout_ms) {
-  is_closing_ = true;
   if (const auto producer = separate_) co_await producer->close(timeout_ms);
   co_await main_->close(timeout_ms);
 }
@@ -71,6 +70,7 @@ void ThreadOutput::begin_slice(bool is_slow) {
   is_slow_ = is_slow;
   if (is_slow) main_->hold();
   if (separate_ && !streaming_since_ms_) separate_->hold();
+  if (main_->is_in_transaction() && !streaming_since_ms_) streaming_since_ms_ = now_ms();
 }
 
 bool ThreadOutput::should_stream_changelogs() const {
@@ -107,8 +107,8 @@ runtime::Task<Result<>> ThreadOutput::flush_results() {
 }
 
 runtime::Task<Result<>> ThreadOutput::flush() {
-  if (const Result<> sent = co_await main_->flush(); !sent || !separate_) co_return sent;
   streaming_since_ms_.reset();
+  if (const Result<> sent = co_await main_->flush(); !sent || !separate_) co_return sent;
   co_return co_await separate_->flush();
 }
 

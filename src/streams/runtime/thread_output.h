@@ -36,7 +36,7 @@ class ThreadOutput final : public RecordCollector {
   // Whether the thread has to call drain() before it processes more.
   [[nodiscard]] bool is_congested() const;
   [[nodiscard]] runtime::Task<Result<>> drain();
-  // Whether too much is held back, or a transaction of changelogs has been open for long.
+  // Whether too much is held back, or a transaction has been open for a third of its timeout.
   [[nodiscard]] bool wants_commit() const;
   // Waits until the brokers have acknowledged all records that are not part of a transaction or changelog.
   [[nodiscard]] runtime::Task<Result<>> flush_results();
@@ -66,7 +66,6 @@ class ThreadOutput final : public RecordCollector {
   std::shared_ptr<TaskOutput> separate_;  // with at_least_once, if there are changelogs
   std::optional<std::int64_t> streaming_since_ms_;
   bool is_slow_ = false;
-  bool is_closing_ = false;
 };
 
 }  // namespace dohle::v1::streams::detail

@@ -162,6 +162,7 @@ TEST_F(ThreadParts, DeniedTransactionsAreAnErrorThatNamesTheAcl) {
   ASSERT_FALSE(opened);
   EXPECT_FALSE(is_recoverable(opened.error()));
   EXPECT_THAT(opened.error().message, ::testing::HasSubstr("Write on the transactional ids with the prefix 'app-'"));
+  EXPECT_THAT(opened.error().message, ::testing::HasSubstr("processing.guarantee=at_least_once"));
 }
 
 TEST_F(ThreadParts, WithoutTransactionsTheChangelogStillFollowsTheResults) {
@@ -179,6 +180,25 @@ TEST_F(ThreadParts, WithoutTransactionsTheChangelogStillFollowsTheResults) {
   process_record();
   EXPECT_FALSE(thread_.run(0, [this] { return output_->flush(); }));
   EXPECT_EQ(cluster_->partitions[1].values().size(), 1);
+}
+
+TEST(StreamsSettings, DefaultsToExactlyOnceUnlessASettingExcludesIt) {
+  const auto is_exactly_once = [](Settings settings) {
+    settings.insert({{"application.id", "app"}, {"bootstrap.servers", "boot:9093"}});
+    const auto config = StreamsConfig::parse(settings);
+    EXPECT_TRUE(config);
+    return config && config->is_exactly_once;
+  };
+  EXPECT_TRUE(is_exactly_once({}));
+  EXPECT_TRUE(is_exactly_once({{"commit.interval.ms", "30000"}}));
+  EXPECT_TRUE(is_exactly_once({{"processing.guarantee", "exactly_once_v2"}, {"state.changelog.fencing", "false"}}));
+  for (const auto& setting : Settings{{"processing.guarantee", "at_least_once"},
+                                      {"state.changelog.fencing", "false"},
+                                      {"producer.acks", "1"},
+                                      {"enable.idempotence", "false"},
+                                      {"isolation.level", "read_uncommitted"}}) {
+    EXPECT_FALSE(is_exactly_once({setting})) << setting.first;
+  }
 }
 
 TEST(StreamsSettings, ATopicPatternNeedsAClassicGroup) {

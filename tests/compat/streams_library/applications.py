@@ -33,8 +33,8 @@ class Applications(Clients):
         )
 
     def start(self, name, program, settings=None):
-        """An exactly-once instance whose state directory is `state / name`."""
-        settings = {'state.dir': self.state / name, 'processing.guarantee': 'exactly_once_v2', **(settings or {})}
+        """An instance whose state directory is `state / name`."""
+        settings = {'state.dir': self.state / name, **(settings or {})}
         arguments = [f'{key}={value}' for key, value in settings.items()]
         return self.cluster.sandbox.spawn(name, [self.compiled(program), self.cluster.bootstrap_servers, *arguments])
 

@@ -559,7 +559,9 @@ void writes_a_dead_letter_before_it_fails() {
   send("poisoned", "k", "not a number");
   StreamsBuilder builder;
   builder.stream<string, std::int64_t>("poisoned").foreach ([](std::int64_t) {});
-  REQUIRE(fails_with(start(builder, "poisoned", "a", {{"errors.dead.letter.queue.topic.name", "dead"}}), "offset 0"));
+  const dohle::Settings settings = {{"processing.guarantee", "at_least_once"},
+                                    {"errors.dead.letter.queue.topic.name", "dead"}};
+  REQUIRE(fails_with(start(builder, "poisoned", "a", settings), "offset 0"));
   auto letters = start(counter("dead"), "dead", "a");
   EVENTUALLY(count_of(letters, "k") == 1);
 }

@@ -43,6 +43,20 @@ def test_counts_stay_exact_while_instances_and_the_broker_are_killed(apps):
     words.wait_for_exact_counts()
 
 
+@pytest.mark.parametrize(
+    'settings', [{}, {'commit.interval.ms': 6000, 'transaction.timeout.ms': 5000}], ids=['default', 'long interval']
+)
+def test_repartitioned_records_count_once_after_a_kill(apps, settings):
+    words = Words(apps)
+    instance = apps.start('one', 'word_count', settings)
+    wait_until_running(instance)
+    for _ in range(2):
+        with words.flowing():
+            instance.kill()
+            instance.start()
+    words.wait_for_exact_counts()
+
+
 def test_paused_instance_is_fenced_and_the_repartition_topic_is_purged(apps):
     words = Words(apps)
     paused, other = apps.start('paused', 'word_count'), apps.start('other', 'word_count', PURGE_OFTEN)

@@ -212,7 +212,7 @@ class CachedCount final : public StreamsWorkload {
     description = "a cached count";
     comparison = "at_least";
     partitions = 3;
-    settings = {{"commit.interval.ms", "2000"}};
+    settings = {{"processing.guarantee", "at_least_once"}, {"commit.interval.ms", "2000"}};
   }
 
   [[nodiscard]] dsl::Topology topology(const std::string& prefix) const override {
