@@ -97,6 +97,9 @@ class TaskContext {
   // For messages.
   [[nodiscard]] std::string name() const { return id.subtopology < 0 ? "global" : id.to_string(); }
 
+  // Whether a record or punctuation is being processed.
+  [[nodiscard]] bool is_processing() const { return record != &kNoRecord; }
+
   // The stream time of punctuators.
   [[nodiscard]] std::int64_t settled_time_ms() const { return std::min(stream_time_ms, watermark_ms); }
 

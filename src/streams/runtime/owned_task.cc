@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/log.h>
 #include <fmt/format.h>
 
@@ -94,12 +95,6 @@ std::optional<Changelog> locate_in_changelog(const OwnedTask& owned, const Insta
               owned.id.to_string(), offset);
     return std::nullopt;
   }
-  if (!stored && definition.has_windows() && range.start > 0 && range.start == range.end) {
-    log::warn("streams",
-              "Store {} of task {} starts empty, because all records of its changelog have expired; windows that were "
-              "still open are lost. Raise the retention.ms of topic {}",
-              definition.name, owned.id.to_string(), partition.topic);
-  }
   CatchUpTime caught_up(known.tombstone_retention_ms.at(partition.topic), known.wall_ms);
   caught_up.load(*owned.state, definition.name);
   return Changelog{&store, partition, offset, offset, range.end, caught_up};
@@ -149,6 +144,19 @@ Result<> OwnedTask::open(Instance& instance) {
 
 bool OwnedTask::is_restored() const {
   return std::ranges::all_of(changelogs, [](const Changelog& one) { return one.next_offset >= one.end_offset; });
+}
+
+// Most often no later record needs those windows, as in a partition that has been silent, so the task still starts.
+void OwnedTask::mark_expired_stores(const Instance& instance) const {
+  const TaskOffsets& known = **offsets;
+  for (const InternalTopic& topic : known.plan->subtopologies[id.subtopology].changelog_topics) {
+    const auto found = std::ranges::find(task->stores(), topic.name, &StateStore::changelog_topic);
+    if (found == task->stores().end() || !(*found)->definition().has_windows()) continue;
+    if (known.changelogs.at({topic.name, id.partition}).start == 0 || topic.has_explicit_retention) continue;
+    if (std::ranges::count(instance.config.trusted_names, (*found)->definition().name) > 0) continue;
+    const std::int64_t retention_ms = setting_integer(find_or(topic.config, "retention.ms")).value_or(0);
+    (*found)->mark_expired(std::min(task->stream_time_ms(), subtract_ms(known.wall_ms, retention_ms)));
+  }
 }
 
 Result<> OwnedTask::commit_state(const client::Offsets& consumed) const {

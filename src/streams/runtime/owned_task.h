@@ -51,6 +51,8 @@ struct OwnedTask {
   // Moves on to kRestoring, unless another thread still has the state. Rebuilds stores that do not fit their changelog.
   [[nodiscard]] Result<> open(Instance& instance);
   [[nodiscard]] bool is_restored() const;
+  // Once the task has started: see StateStore::mark_expired().
+  void mark_expired_stores(const Instance& instance) const;
   // The task has been flushed, and its changelog records up to each `next_offset` are committed, as are `consumed`.
   [[nodiscard]] Result<> commit_state(const client::Offsets& consumed = {}) const;
   Result<> close(Instance& instance, StateDirectory::Release how);

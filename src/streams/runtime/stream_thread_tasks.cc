@@ -121,6 +121,7 @@ Result<> StreamThread::start(OwnedTask& owned) {
                         return committed.topology != summary.topology || committed.stores != summary.stores;
                       });
   STREAMS_TRY(owned.task->start(shard_.clock().wall_ms(), offsets.committed));
+  owned.mark_expired_stores(instance_);
   for (std::size_t input = 0; input < owned.inputs.size(); ++input) {
     const auto found = offsets.inputs.find(owned.inputs[input]);
     const bool exists = found != offsets.inputs.end();

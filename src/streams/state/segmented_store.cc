@@ -10,6 +10,8 @@
 #include <set>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "state/state_store.h"
 
 namespace dohle::v1::streams::detail {
@@ -35,6 +37,7 @@ class SegmentedStore final : public StateStore {
   bool read(std::string_view key, Window at, StoredValue& out) override {
     count_read();
     if (time_of(at) < live_from_ms() || definition().retain_duplicates) return false;
+    check_not_lost(time_of(at));
     const Scratch row;
     append_row(*row, key, time_of(at), is_session() ? at.start_ms : 0);
     return read_row(*row, out);
@@ -86,6 +89,10 @@ class SegmentedStore final : public StateStore {
     is_restoring_ = false;
   }
 
+  void mark_expired(std::int64_t until_ms) override {
+    if (newest_ms() < 0) lost_until_ms_ = until_ms;
+  }
+
  private:
   static constexpr std::int64_t kMinSegmentMs = 60'000;
   static constexpr std::string_view kMetadataKey = "\2";
@@ -124,6 +131,17 @@ class SegmentedStore final : public StateStore {
     // A session is still open when its end is exactly the gap and the grace period behind.
     const bool includes_bound = is_session() && !task().config.repeats_java_faults;
     return std::max<std::int64_t>(0, add_ms(subtract_ms(observed_ms(), definition().retention_ms), !includes_bound));
+  }
+
+  // An interactive query returns what is left.
+  void check_not_lost(std::int64_t time_ms) const {
+    if (time_ms > lost_until_ms_ || !task().is_processing()) return;
+    throw TaskFailure{{ErrorCode::kOffsetOutOfRange,
+                       fmt::format("Task {0} needs open windows of store {1}, but this instance has no state for it, "
+                                   "and topic {2} has expired. Start an instance that has the state, or reset the "
+                                   "application. To continue without those windows, list {1} in upgrade.trusted.names",
+                                   task().name(), definition().name, changelog_topic()),
+                       true}};
   }
 
   void next_sequence() {
@@ -211,6 +229,7 @@ class SegmentedStore final : public StateStore {
 
   Segments segments(ByteQuery& query) const override {
     query.from_ms = std::max<std::int64_t>(query.from_ms, query.by_time ? 0 : live_from_ms());
+    if (query.from_ms <= query.to_ms) check_not_lost(query.from_ms);
     query.to_ms = std::min(query.to_ms, newest_ms());
     if (is_session()) query.to_ms = std::min(query.to_ms, add_ms(query.latest_start_ms, longest_session_ms_));
     if (query.from_ms > query.to_ms) return {1, 0};
@@ -258,6 +277,7 @@ class SegmentedStore final : public StateStore {
   std::int64_t longest_session_ms_ = 0;
   std::int64_t first_segment_ = 0;  // earlier ones have been dropped
   std::int64_t retain_from_ms_ = 0;
+  std::int64_t lost_until_ms_ = kNoTimeMs;
   std::int32_t sequence_ = 0;
   bool has_new_metadata_ = false;
   bool is_restoring_ = true;

@@ -98,6 +98,9 @@ class StateStore : public RawStore {
   }
   // For a time index: keeps what has expired from `time_ms` on, because it has not been emitted.
   virtual void retain_from(std::int64_t /*time_ms*/) {}
+  // For a window or session store whose changelog has deleted records. If the store is empty, its windows up to
+  // `until_ms` are lost, and an operator that reads one of them fails the task.
+  virtual void mark_expired(std::int64_t /*until_ms*/) {}
   void make_read_only() { is_read_only_ = true; }
 
   void enable_cache();

@@ -465,9 +465,25 @@ void keeps_open_windows_whose_changelog_has_expired(const string& topic) {
   REQUIRE(streams.close());
   EVENTUALLY(keys_in("expired-" + protocol + "-counts-changelog").empty());
   send(topic, 1, "k", time_ms);
-  streams = start(builder, "expired", settings);
-  EVENTUALLY(result != 3);
-  REQUIRE(result == 4);
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    REQUIRE(fails_with(start(builder, "expired", settings, "b"), "list counts in upgrade.trusted.names"));
+  }
+  const auto next_result = [&](const dohle::Settings& chosen, const string& instance) {
+    result = 0;
+    streams = start(builder, "expired", chosen, instance);
+    EVENTUALLY(result != 0);
+    REQUIRE(streams.close());
+    EVENTUALLY(keys_in("expired-" + protocol + "-counts-changelog").empty());
+    return result.load();
+  };
+  REQUIRE(next_result(settings, "a") == 4);
+  // Without its state, an instance continues if the loss is accepted, or no record needs the lost window.
+  dohle::Settings accepting = settings;
+  accepting["upgrade.trusted.names"] = "counts";
+  send(topic, 1, "k", time_ms);
+  REQUIRE(next_result(accepting, "c") == 1);
+  send(topic, 1, "k", time_ms + 1000);
+  REQUIRE(next_result(settings, "d") == 1);
 }
 
 void switches_the_protocol(const string& topic) {
