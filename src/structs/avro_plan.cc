@@ -85,25 +85,12 @@ class AvroPlanner {
     }
     if (node.own->type == avro::Type::kUnion) select_own_branch(node);
     if (writes_ && wire.type != node.own->type) node.own = &wire;
-    node.is_mismatch = !writes_ && !avro::matches(*node.own, wire) && !is_renamed_root(node);
+    node.is_mismatch = !writes_ && !avro::matches(*node.own, wire);
     if (node.is_mismatch) return;
     plan_logical_type(node);
     if (wire.items != nullptr) node.items = node_for(*wire.items, *node.own->items);
     plan_symbols(node);
     writes_ ? plan_written_fields(node) : plan_read_fields(node);
-  }
-
-  // Avro for Java ignores the name of the outermost record, and topics rely on that. Its fields must resolve strictly,
-  // so that an unrelated record fails.
-  [[nodiscard]] bool is_renamed_root(const AvroNode& node) const {
-    if (&node != &nodes_.front() || node.type != avro::Type::kRecord || node.own->type != node.type) return false;
-    bool shares_field = false;
-    for (const avro::Field& field : node.own->fields) {
-      const bool is_written = avro::writer_field(field, node.wire->fields) != kAvroAbsent;
-      if (!is_written && !field.default_value) return false;
-      shares_field = shares_field || is_written;
-    }
-    return shares_field;
   }
 
   void select_own_branch(AvroNode& node) const {
@@ -192,12 +179,6 @@ std::size_t AvroNode::alternative(std::size_t count) const {
 AvroPlan::AvroPlan(Document wire, Document own, Direction direction, Warn warn)
     : wire_(std::move(wire)), own_(std::move(own)), direction_(direction), warn_(std::move(warn)) {
   AvroPlanner(nodes_, direction == Direction::kWrite).run(wire_->root(), own_->root());
-  const AvroNode& root = nodes_.front();
-  const bool reads_record = direction == Direction::kRead && root.type == avro::Type::kRecord && !root.is_mismatch;
-  if (warn_ && reads_record && !avro::matches(*root.own, *root.wire)) {
-    warn_(fmt::format("Avro {} is read as {}; if it is the same type, add its name to the aliases",
-                      root.wire->described(), root.own->described()));
-  }
 }
 
 void AvroPlan::check_own_symbols(const AvroNode& node) const {

@@ -97,17 +97,19 @@ TEST(AvroStructs, ResolvesAliasesSymbolsAndTimeUnits) {
   EXPECT_EQ(from_avro<Micros>(kMillis, "\x02", micros).time_since_epoch().count(), 1000);
 }
 
-TEST(AvroStructs, RecordWithAnotherNameIsResolvedOrRejected) {
+TEST(AvroStructs, RecordWithAnotherNameNeedsAnAlias) {
   enum class Status : std::uint8_t { kUnknown, kPaid, kRefunded };
-  const std::string own = holder_of(R"({"type":"enum","name":"S","symbols":["UNKNOWN","PAID","REFUNDED"]})");
-  const auto read = [&](const std::string& field, const std::string& type) {
-    const std::string wire = R"({"type":"record","name":"Old","fields":[{"name":")" + field +
-                             R"(","type":{"type":"enum","symbols":["PAID","REFUNDED"],"name":")" + type + "\"}}]}";
+  const auto read = [](const std::string& alias, const std::string& type) {
+    const std::string own = R"({"type":"record","name":"R","aliases":[")" + alias + R"("],"fields":[{"name":"v",
+        "type":{"type":"enum","name":"S","symbols":["UNKNOWN","PAID","REFUNDED"]}}]})";
+    const std::string wire = R"({"type":"record","name":"Old","fields":[{"name":"v",
+        "type":{"type":"enum","symbols":["PAID","REFUNDED"],"name":")" +
+                             type + "\"}}]}";
     return from_avro<Holder<Status>>(wire, "\x02", own).value;
   };
-  EXPECT_EQ(read("v", "S"), Status::kRefunded);
-  EXPECT_THAT([&] { read("other", "S"); }, fails_with("record Old cannot be read as record R"));
-  EXPECT_THAT([&] { read("v", "T"); }, fails_with("add its name to the aliases"));
+  EXPECT_EQ(read("Old", "S"), Status::kRefunded);
+  EXPECT_THAT([&] { read("Other", "S"); }, fails_with("record Old cannot be read as record R"));
+  EXPECT_THAT([&] { read("Old", "T"); }, fails_with("add its name to the aliases"));
 }
 
 TEST(AvroStructs, EnumIsNeverWrittenByThePositionsOfAnotherSchema) {
