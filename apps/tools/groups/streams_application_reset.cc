@@ -7,9 +7,7 @@
 #include <base/collections.h>
 #include <base/duration.h>
 #include <fmt/core.h>
-#include <protocol/messages/describe_cluster_request.h>
 #include <runtime/live/system.h>
-#include <security/acl.h>
 
 #include "cli/admin_calls.h"
 #include "groups/group_commands.h"
@@ -237,25 +235,21 @@ bool fits_longer_id(std::string_view topic, std::string_view application_id) {
          !topic.starts_with("COGROUPKSTREAM-");
 }
 
-// ListGroups silently omits groups unless the user may describe the cluster. Then only the group's topology can show
-// that a topic whose name fits a longer id is this application's.
+// Another application's group may have expired, or be hidden by ACLs. So only this group's topology can show that a
+// topic whose name fits a longer id is this application's.
 Task<Answer<>> check_ownership(Admin& admin, const Job& job) {
   const Names inferred = infer_internal_topics(job).own;
   Names uncertain = inferred;
   std::erase_if(uncertain, [&](const std::string& topic) { return !fits_longer_id(topic, job.group); });
   if (uncertain.empty()) co_return Answer<>{};
-  const protocol::DescribeClusterRequest request{.include_cluster_authorized_operations = true};
-  DOHLE_CO_ASSIGN(const auto cluster, check_reply(co_await admin.call(request)));
-  const auto allowed = static_cast<std::uint32_t>(cluster->cluster_authorized_operations);
-  if ((allowed & (1U << static_cast<unsigned>(security::AclOperation::kDescribe))) != 0) co_return Answer<>{};
   if (const auto view = co_await describe_streams_group(admin, job.group)) {
     for (const std::string& topic : view->internal_topics()) std::erase(uncertain, topic);
   }
   if (uncertain.empty()) co_return Answer<>{};
   co_return client::failure(
-      ErrorCode::kClusterAuthorizationFailed,
-      fmt::format("The topics {} may belong to another application, whose group is not visible without Describe on the "
-                  "cluster. Nothing was reset. Pass those of {} that belong to '{}' to --internal-topics.",
+      ErrorCode::kInvalidRequest,
+      fmt::format("The topics {} may belong to another application, whose id is longer. Nothing was reset. Pass those "
+                  "of {} that belong to '{}' to --internal-topics.",
                   shown(uncertain), shown(inferred), job.group));
 }
 

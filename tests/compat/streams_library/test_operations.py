@@ -117,7 +117,7 @@ def test_reset_keeps_the_topics_of_an_application_with_a_longer_id(apps):
     eventually(lambda: re.findall('app-.*', apps.cluster.run('topics', '--list')) == ['app-v2-counts-changelog'])
 
 
-def test_reset_without_describe_on_the_cluster_deletes_only_what_is_certain(compiled, shards):
+def test_reset_deletes_only_what_is_certain(compiled, shards):
     settings = {**BROKER_SETTINGS, 'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'}
     with dohle.Broker(shards=shards, security='SASL_PLAINTEXT', settings=settings) as broker:
         apps = Applications(broker, compiled)
@@ -131,11 +131,11 @@ def test_reset_without_describe_on_the_cluster_deletes_only_what_is_certain(comp
         instance.kill()
         before = apps.committed_offsets('app')
 
-        with pytest.raises(dohle.CommandError, match=rf'topics \[{foreign}\] may belong to another application'):
-            broker.run(*RESET, '--force', '--input-topics', 'in', user=user)
+        for caller in ({'user': user}, {}):  # a super user sees all groups, but one may have expired
+            with pytest.raises(dohle.CommandError, match=rf'topics \[{foreign}\] may belong to another application'):
+                broker.run(*RESET, '--force', '--input-topics', 'in', **caller)
         assert apps.committed_offsets('app') == before
         assert {own, foreign} < set(broker.run('topics', '--list').split())
-        assert foreign in broker.run(*RESET, '--dry-run')  # a super user sees that there is no such group
 
         broker.run(*RESET, '--internal-topics', foreign, user=user)
         eventually(lambda: foreign not in broker.run('topics', '--list'))
