@@ -14,8 +14,10 @@
 #include <base/ascii.h>
 #include <base/collections.h>
 #include <base/crc32c.h>
+#include <base/json.h>
 #include <base/property_lists.h>
 #include <base/quantity_text.h>
+#include <console/secrets.h>
 #include <fmt/format.h>
 #include <http/server.h>
 #include <http/url.h>
@@ -106,6 +108,22 @@ std::string selection_of(const ParsedOptions& options) {
                                   : fmt::format("{}... ({:08x})", text.substr(0, kMaxBytes), crc32c(as_bytes(text)));
 }
 
+// Fails for a connector's or task's configuration that has a secret, other than through a config provider.
+Result<> reject_connector_secret(std::string_view topic, std::string_view key, std::string_view value) {
+  if (!key.starts_with("connector-") && !key.starts_with("task-")) return {};
+  const Json record = parse_json(value).value_or(Json());
+  const Json& settings = record.member("properties");
+  if (settings.find("connector.class") == nullptr && settings.find("task.class") == nullptr) return {};
+  for (const Json hidden = console::with_hidden_secrets(settings); const auto& [name, setting] : settings.members()) {
+    if (hidden.member(name) == setting || setting.as_string().contains("${")) continue;
+    return fail(Errc::kInvalidConfig,
+                fmt::format("The bucket would hold a secret in the clear: {:?} of {:?} in the topic {}. Encrypt the "
+                            "backup with --key-file, in a new location, or accept that with --allow-plaintext-secrets",
+                            name, key, topic));
+  }
+  return {};
+}
+
 Checked<BackupSchedule> schedule_of(const ParsedOptions& options) {
   BackupSchedule schedule;
   DOHLE_ASSIGN(schedule.every_ms, duration_option(options, "every"));
@@ -126,6 +144,11 @@ Checked<BackupSchedule> schedule_of(const ParsedOptions& options) {
   schedule.options.schemas_topic = options.text("schemas-topic", schedule.options.schemas_topic);
   if (auto valid = validate_topic_name(schedule.options.schemas_topic); !valid) return complain(valid.error());
   schedule.options.is_full = options.has("full");
+  // The files in a directory are private to their owner.
+  const std::string location = options.text("to", "");
+  const bool is_bucket = location.contains("://") && !location.starts_with("file://");
+  if (is_bucket && !options.has("key-file") && !options.has("allow-plaintext-secrets"))
+    schedule.options.check_record = reject_connector_secret;
   if (const auto listener = options.text("metrics-listener")) {
     DOHLE_TRY(require(options, {"every"}));
     const auto url =
@@ -338,7 +361,7 @@ Task<Result<int>> run_backup_loop(ArchiveSession session, BackupSchedule schedul
 Checked<int> backup_with(const ParsedOptions& options) {
   DOHLE_TRY(require_one(options, {"from", "list", "history", "verify", "prune", "accept-loss"}));
   for (const std::string_view name : {"from-config", "every", "topics", "exclude-topics", "groups", "schemas-topic",
-                                      "full", "compression", "purge-every"})
+                                      "full", "compression", "purge-every", "allow-plaintext-secrets"})
     DOHLE_TRY(forbid(options, name, {"list", "history", "verify", "prune", "accept-loss"}));
   for (const std::string_view name : {"keep", "keep-daily", "keep-weekly", "keep-monthly"})
     DOHLE_TRY(forbid(options, name, {"list", "history", "verify", "accept-loss"}));
@@ -386,6 +409,7 @@ int run_backup(const Arguments& arguments) {
         "How long new points may hold what the source has removed; 7d by default."},
        {"compression", Takes::kText, "zstd or none", "For batches that are not compressed; zstd by default."},
        {"key-file", Takes::kText, "file", "Encrypt and decrypt with this key of at least 32 random bytes."},
+       {"allow-plaintext-secrets", Takes::kNothing, "", "Store the secrets of connectors in a bucket without a key."},
        {"topics", Takes::kText, "regular expressions", "The topics to copy; all by default."},
        {"exclude-topics", Takes::kText, "regular expressions", "Topics not to copy."},
        {"groups", Takes::kText, "regular expressions", "The groups whose offsets are copied; all by default."},

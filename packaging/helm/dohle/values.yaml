@@ -192,6 +192,7 @@ backup:
   enabled: false
   url: "" # s3://, gs:// or azure://, or a directory on a volume of extraVolumeMounts
   secretName: "" # a Secret of environment variables for the store, such as AWS_ACCESS_KEY_ID and AWS_REGION
+  # Without a key or --allow-plaintext-secrets in extraArgs, the backup fails before it stores a connector's secret in a bucket.
   keySecretName: "" # a Secret whose entry `key` encrypts the backup; keep a copy outside this cluster
   every: 15m
   keep: 2d # in d, h or s; "" and 0 turn a rule off; without any rule, nothing is pruned

@@ -4,8 +4,24 @@
 
 #include <base/collections.h>
 #include <fmt/format.h>
+#include <records/reader.h>
 
 namespace dohle::backup {
+
+Result<> BackupRun::check_records(const std::string& topic, Bytes batches) const {
+  if (!options.check_record || manifest.topics.at(topic).logs.size() > 1 || !is_compacted(topic)) return {};
+  Result<> checked;
+  const auto check = [&](const records::RecordView& record) {
+    if (record.key && record.value) checked = options.check_record(topic, as_text(*record.key), as_text(*record.value));
+    return checked;
+  };
+  records::BatchCursor cursor(batches);
+  while (const auto batch = cursor.next().value_or(std::nullopt)) {
+    // A record that cannot be decoded is stored nevertheless.
+    if (!records::for_each(*batch, check) && !checked) break;
+  }
+  return checked;
+}
 
 const Log* BackupRun::previous_log_of(const TopicPartition& partition) const {
   const Topic* topic = find_or_null(baseline.selected, partition.topic);

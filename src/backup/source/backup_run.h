@@ -50,6 +50,8 @@ struct BackupRun {
     return topic != manifest.topics.end() &&
            streams_topic_kind(name, {.own_settings = &topic->second.settings}) == StreamsTopic::kRepartition;
   }
+  // Applies options.check_record to batches that are about to be stored.
+  [[nodiscard]] Result<> check_records(const std::string& topic, Bytes batches) const;
   // Null unless the baseline has this partition of the manifest, in the same topic.
   [[nodiscard]] const Log* previous_log_of(const TopicPartition& partition) const;
   // Lets a log of the manifest begin at `start`, which is beyond its copy, and reports the gap.

@@ -188,6 +188,7 @@ Task<Result<LogRanges>> StableCopier::survey() {
 }
 
 Task<Result<>> StableCopier::store(const TopicPartition& partition, FetchedPiece piece) {
+  DOHLE_CO_TRY(run_.check_records(partition.topic, piece.batches));
   Log& log = *run_.log_of(partition);
   const bool is_compacted = run_.is_compacted(partition.topic);
   if (is_compacted && piece.has_gap) {
@@ -206,7 +207,7 @@ Task<Result<>> StableCopier::store(const TopicPartition& partition, FetchedPiece
   }
   Chunk chunk{.log = log.id, .from = piece.from, .to = piece.to, .hidden = std::move(piece.aborted)};
   chunk.records = count_records(chunk, piece.batches);
-  return run_.writer.add(std::move(lifetime), std::move(chunk), piece.batches);
+  co_return co_await run_.writer.add(std::move(lifetime), std::move(chunk), piece.batches);
 }
 
 Task<Result<>> StableCopier::copy_pass(LogRanges& ranges) {

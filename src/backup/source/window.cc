@@ -270,6 +270,7 @@ class WindowTaker {
     }
     const Log* log = run_.log_of(partition);
     if (log == nullptr) co_return Result<>{};
+    DOHLE_CO_TRY(run_.check_records(partition.topic, piece.batches));
     co_return co_await run_.writer.add("tail", {.log = log->id, .from = piece.from, .to = piece.to}, piece.batches);
   }
 

@@ -241,6 +241,36 @@ def test_an_upload_has_the_digest_that_object_lock_requires(source, sandbox):
     assert matches and all(matches)
 
 
+def test_a_bucket_gets_no_secret_of_a_connector_in_the_clear(source, sandbox, bucket, backup):
+    def configure(**settings):
+        record = json.dumps({'properties': {'connector.class': 'JdbcSink', 'topics': 'orders'} | settings})
+        options = ['--topic', 'settings', '--compression-codec', 'gzip', '--reader-property', 'parse.key=true']
+        source.cluster.run('console-producer', *options, input=f'connector-shop\t{record}\n')
+
+    def location(name):
+        return Backup(sandbox, f's3://{bucket.name}/{name}', bucket.server.env)
+
+    source.create('settings', cleanup_policy='compact')
+    configure(password='${file:/secrets:db}', url='jdbc:postgresql://db/shop?password=${env:DB}')
+    location('running').take(source)
+    location('older').take(source, '--allow-plaintext-secrets')  # as release 1.3 began a location
+
+    configure(url='jdbc:postgresql://db/shop?password=canary')
+    for name in ('running', 'new'):
+        packs = [key for key in bucket.keys() if key.endswith('.pack')]
+        rejection = location(name).take(source, code=1)
+        assert re.search('"url" of "connector-shop".*--key-file.*--allow-plaintext-secrets', rejection)
+        assert 'canary' not in rejection and packs == [key for key in bucket.keys() if key.endswith('.pack')]
+    assert 'intact' in location('running').run('--verify')
+
+    key = sandbox.directory / 'key'
+    key.write_text(base64.b64encode(os.urandom(32)).decode())
+    location('encrypted').take(source, '--key-file', key)
+    location('running').take(source, '--allow-plaintext-secrets')
+    location('older').take(source)
+    backup.take(source)
+
+
 def test_the_command_of_the_systemd_unit_takes_points(source, backup, orders, sandbox):
     unit, defaults = ((ROOT / 'packaging/debian' / name).read_text() for name in ('dohle-backup.service', 'backup.env'))
     settings = dict(re.findall(r'(?m)^(\w+)="?(.*?)"?$', defaults)) | {

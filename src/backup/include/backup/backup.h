@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
 
 #include <backup/stored/archive.h>
 #include <backup/stored/meter.h>
@@ -25,6 +27,9 @@ struct BackupOptions {
   std::int64_t every_ms = 0;  // the interval of the schedule, if it is known
   // If the store is full, a run that follows an earlier point discards its progress, which would hinder a prune.
   bool yields_to_prune = false;
+  // For an archive that must not hold secrets. Gets the records of each topic that could be Connect's configuration
+  // topic, and fails the run before one is stored. It is not called if the archive's first point was taken without it.
+  std::function<Result<>(std::string_view topic, std::string_view key, std::string_view value)> check_record = {};
 };
 
 // After a failure or a kill, the next call continues from the last checkpoint. A partition that stays unreadable for
