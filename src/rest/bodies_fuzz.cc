@@ -94,7 +94,7 @@ void check_other_bodies(std::string_view text) {
 void check_headers(std::string_view text) {
   DOHLE_CHECK(!accepts_gzip(text) || text.contains('*') || ascii_lower(text).contains("gzip"));
   DOHLE_CHECK(!parse_bearer_token(text, "sub") || !text.contains('\x01'));
-  const auto token = parse_bearer_token("e30." + base64url_encode(as_bytes(text)) + ".", "sub");
+  const auto token = parse_bearer_token("e30." + base64url_encode(as_bytes(text)) + ".", "");
   DOHLE_CHECK(token && token->expires_ms >= 0 && !token->user.empty());
 }
 

@@ -12,7 +12,8 @@ namespace dohle::rest {
 struct BearerToken {
   std::string text;
   std::string user;  // for the audit log
-  // Equal for the JWTs of one issuer and user. Any other token is its own owner, so never log this.
+  // Equal for the JWTs of one issuer and user; without a user claim, only if their other lasting claims agree too.
+  // Any other token is its own owner, so never log this.
   std::string owner;
   std::int64_t expires_ms = INT64_MAX;  // since 1970
 };

@@ -11,6 +11,7 @@
 #include <base/settings_file.h>
 #include <client/unused_settings.h>
 #include <fmt/format.h>
+#include <http/browser_guard.h>
 #include <http/rest_options.h>
 
 namespace dohle::rest {
@@ -25,6 +26,7 @@ struct RawSettings {
   std::vector<std::string> costs;
   std::int64_t global_records_per_second = 10'000;
   std::int64_t global_bytes_per_second = 10'000'000;
+  bool allows_logins_over_http = false;
 };
 
 ConfigKeys access_keys(AccessConfig& out, RawSettings& raw) {
@@ -58,6 +60,7 @@ ConfigKeys proxy_keys(ProxyConfig& out, RawSettings& raw) {
       config_key("login.propagation.enable", out.propagates_login, "Logs in to Kafka as the caller."),
       config_key("login.propagation.bearer.enable", out.propagates_tokens, "Also does so with bearer tokens."),
       config_key("login.propagation.user.claim", out.user_claim, "The claim that names the user for the brokers."),
+      config_key("login.propagation.allow.http", raw.allows_logins_over_http, "Permits remote callers without TLS."),
       config_key("login.propagation.max.users", out.max_users, 1, INT32_MAX, "Callers with open connections."),
       config_key("api.v2.extra.fields.enable", out.has_extra_fields, "Returns fields that Confluent's proxy lacks."),
       config_key("compression.enable", out.compresses_responses, "Uses gzip for clients that accept it."),
@@ -203,10 +206,16 @@ Result<> check_protections(const ProxyConfig& config) {
   return {};
 }
 
-Result<> read_propagation(ProxyConfig& out) {
+Result<> read_propagation(const RawSettings& raw, ProxyConfig& out) {
   if (!out.propagates_login) {
     if (!out.propagates_tokens) return {};
     return fail(Errc::kInvalidConfig, "login.propagation.bearer.enable needs login.propagation.enable=true");
+  }
+  const auto is_exposed = [](const http::Url& url) { return !url.is_https && !http::is_loopback(url.host); };
+  if (!raw.allows_logins_over_http && std::ranges::any_of(out.listeners, is_exposed)) {
+    return fail(Errc::kInvalidConfig,
+                "With login.propagation.enable, Kafka logins would cross the network unencrypted; use only https:// "
+                "or loopback listeners, or accept that with login.propagation.allow.http=true");
   }
   out.propagates_passwords = true;
   for (const ClientSettings* client : {&out.admin_client, &out.producer_client, &out.consumer_client}) {
@@ -282,7 +291,7 @@ Result<ProxyConfig> ProxyConfig::from(const PropertyMap& settings) {
   std::vector<std::string_view> serializer_keys;
   DOHLE_TRY(read_serializer(out, serializer_keys));
   DOHLE_TRY(check_protections(out));
-  DOHLE_TRY(read_propagation(out));
+  DOHLE_TRY(read_propagation(raw, out));
   std::vector<client::UnusedSetting> unused;
   for (const auto& [key, value] : settings) {
     if (defines_key(keys, key) || std::ranges::count(serializer_keys, key) > 0 || key.starts_with("audit.log."))

@@ -165,6 +165,9 @@ def test_rest_proxy():
         render('--set=rest.enabled=true,rest.replicas=2'),
     )
     expect("REST proxy's Kafka credentials", render('--set=rest.enabled=true,sasl.secretName=users', succeeds=False))
+    logins = r'--set=rest.enabled=true,sasl.secretName=users,rest.config.login\.propagation\.enable=true'
+    expect('unencrypted', render(logins, succeeds=False))
+    render(rf'{logins},rest.config.login\.propagation\.allow\.http=true')
     assert render('--set=rest=null') == render()
 
 

@@ -149,12 +149,21 @@ def test_idle_logins_make_room_and_keep_their_instances(secured):
     assert proxy.stop() == 0, proxy.log
 
 
+def test_tokens_that_only_share_their_subject_share_no_instance(secured):
+    instance = with_token(secured, 'owner', azp='shop', jti='1').consumer(group='team')
+    for client, status in (('shop', 200), ('billing', 404)):
+        assert with_token(secured, 'owner', 900, azp=client, jti='2').request('GET', instance).status_code == status
+
+
 def test_user_claim_names_the_owner_of_an_instance(secured):
     settings = {'enable': True, 'bearer.enable': True, 'user.claim': 'email'}
     proxy = secured.start_rest_proxy({f'login.propagation.{name}': value for name, value in settings.items()})
     instance = with_token(secured, 'owner', url=proxy.url, email='a').consumer(group='team')
     for email, status in (('a', 200), ('b', 404)):
         assert (
-            with_token(secured, 'owner', 900, url=proxy.url, email=email).request('GET', instance).status_code == status
+            with_token(secured, 'owner', 900, url=proxy.url, email=email, azp='new')
+            .request('GET', instance)
+            .status_code
+            == status
         )
     assert proxy.stop() == 0, proxy.log

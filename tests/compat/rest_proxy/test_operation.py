@@ -225,3 +225,20 @@ def test_stop_ends_polls_and_leaves_the_group(start_proxy, broker):
     assert api.process.stop() == 0
     assert stream.text.startswith('id: 0\n\n')
     assert 'Empty' in broker.run('consumer-groups', '--describe', '--state', '--group', group)
+
+
+@pytest.mark.parametrize(
+    ('allows_http', 'error'), [('false', 'login.propagation.allow.http=true'), ('true', 'client.security.protocol')]
+)
+def test_logins_need_https_beyond_loopback(sandbox, allows_http, error):
+    """The proxy has no SASL settings, so it never listens."""
+    overrides = [
+        f'bootstrap.servers=127.0.0.1:{sandbox.reserve_port()}',
+        'listeners=http://:0',
+        'login.propagation.enable=true',
+        f'login.propagation.allow.http={allows_http}',
+    ]
+    with pytest.raises(dohle.CommandError, match=error):
+        sandbox.run(
+            [dohle.binary(), 'rest-proxy', *(word for override in overrides for word in ('--override', override))]
+        )

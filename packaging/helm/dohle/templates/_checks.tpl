@@ -131,6 +131,10 @@ mode={{ .Values.mode }} controllers={{ .Values.controller.replicas }} clusterId=
   {{- if and .enabled $clientSasl (not (or $hasLogin (and $values.networkPolicy.enabled $values.networkPolicy.clients) .allowWithoutLogin)) }}
     {{- fail "Any pod could use the REST proxy's Kafka credentials: set networkPolicy.clients, or login.propagation.enable or rest.password.file in rest.config, or else rest.allowWithoutLogin." }}
   {{- end }}
+  {{- $hasHttp := contains "http://" (get $config "listeners" | default "http://") }}
+  {{- if and .enabled $hasHttp (eq (toString (get $config "login.propagation.enable")) "true") (ne (toString (get $config "login.propagation.allow.http")) "true") }}
+    {{- fail "Kafka logins would reach the REST proxy unencrypted: set https:// listeners in rest.config, or else login.propagation.allow.http." }}
+  {{- end }}
 {{- end }}
 {{- if and $values.metrics.podMonitor $values.networkPolicy.enabled (not $values.networkPolicy.monitoring) }}
   {{- fail "The network policy could block Prometheus: with metrics.podMonitor, list its pods or its namespace in networkPolicy.monitoring." }}

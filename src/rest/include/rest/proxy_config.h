@@ -52,7 +52,7 @@ struct ProxyConfig {
   bool propagates_login = false;
   bool propagates_passwords = false;
   bool propagates_tokens = false;
-  std::string user_claim = "sub";
+  std::string user_claim;  // empty if it is not known
   std::size_t max_users = 1000;
 
   ClientSettings admin_client;
