@@ -106,6 +106,14 @@ void plan_password(Planner& planner, const Credential& credential) {
     const bool is_ascii = std::ranges::all_of(user, [](unsigned char byte) { return byte < 0x80; });
     if (change.sign == '~' && !is_ascii)
       change.text += " (Apache Kafka rejects every SCRAM login with a non-ASCII name)";
+    // `dohle init --rotate` leaves both mechanisms behind.
+    const Credential other{user, mechanism == "SCRAM-SHA-256" ? "SCRAM-SHA-512" : "SCRAM-SHA-256"};
+    if (change.sign == '~' && !planner.declared.edit && planner.observed.credentials.contains(other) &&
+        !planner.declared.credentials.contains(other)) {
+      change.harm = fmt::format(
+          "the user also has an undeclared {} password, as after a rotation, so this may restore a retired password",
+          other.second);
+    }
   }
   planner.plan.changes.push_back(std::move(change));
 }

@@ -33,6 +33,14 @@ def test_password_is_compared_changed_and_never_printed(cluster, tmp_path):
     assert 'canary' not in output + apply(cluster, first, '--check') + cluster.run('export')
 
 
+def test_rotated_password_is_not_restored(cluster):
+    apply(cluster, [user('shop', 'leaked')])
+    apply(cluster, [user('shop', 'rotated', mechanisms=['scram-sha-256', 'scram-sha-512'])])
+    assert 'may restore a retired password' in reject(cluster, [user('shop', 'leaked')])
+    apply(cluster, [user('shop', 'rotated')])
+    assert '~ user:shop' in apply(cluster, [user('shop', 'third')], '--allow-destructive')
+
+
 def test_password_is_unknown_without_scram(dohle_broker):
     apply(dohle_broker, [user('ann', 'one')])
     assert 'cannot be compared' in apply(dohle_broker, [user('ann', 'two')], '--check', status=3)
