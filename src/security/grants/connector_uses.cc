@@ -1,5 +1,6 @@
 #include <security/connector_uses.h>
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 #include <utility>
@@ -27,6 +28,16 @@ constexpr auto kNamingSettings = std::to_array<NamingSetting>({
     {"consumer.override.group.id", kGroupType, Role::kOperator},
 });
 
+// A plugin's secret can have any name, so only harmless kinds of settings are shown.
+bool is_harmless_setting(std::string_view key, std::string_view value) {
+  constexpr auto kLastWords = std::to_array<std::string_view>(
+      {"bytes", "class", "converter", "file", "format", "hostname", "list", "max", "mode", "ms", "port", "predicates",
+       "size", "tolerance", "transforms", "type", "user", "username"});
+  return key == "name" || value == "true" || value == "false" ||
+         std::ranges::count(kLastWords, key.substr(key.rfind('.') + 1)) > 0 ||
+         std::ranges::count(kNamingSettings, key, &NamingSetting::key) > 0;
+}
+
 }  // namespace
 
 ResourceUses connector_uses(const std::string& name, const PropertyMap& settings, const Json* stored) {
@@ -34,7 +45,10 @@ ResourceUses connector_uses(const std::string& name, const PropertyMap& settings
   if (settings.contains("connector.class")) details.add("connector.class", setting_text(settings, "connector.class"));
   if (stored != nullptr) {
     Json configs = Json::array();
-    for (const auto& [key, value] : stored->members()) configs.add(Json::object({{"name", key}, {"value", value}}));
+    for (const auto& [key, value] : stored->members()) {
+      const bool is_shown = is_harmless_setting(key, value.as_string());
+      configs.add(Json::object({{"name", key}, {"value", is_shown ? value : Json("[hidden]")}}));
+    }
     details.add("configs", std::move(configs));
   }
   ResourceUses uses{{.type = kConnectorType, .name = name, .role = Role::kAdministrator, .details = details}};

@@ -372,6 +372,15 @@ def test_the_preview_of_a_group_leaves_out_hidden_topics(cluster, servers):
     console.call('root', 'DELETE', '/groups/pay-mixed')
 
 
+@pytest.mark.parametrize(('name', 'prefix'), [('connect', ''), ('console', '/connect')])
+def test_a_secret_with_an_unusual_name_is_not_recorded(servers, name, prefix):
+    path, settings = f'{prefix}/connectors/pay-hook', SINK | {'webhook': 'https://chat/T0/canary', 'pin': '4711'}
+    response, [event] = servers[name].audited('root', 'PUT', f'{path}/config', settings)
+    values = {setting['name']: setting['value'] for setting in event['details']['configs']}
+    assert response.ok and (values['webhook'], values['pin'], values['topics']) == ('[hidden]', '[hidden]', 'pay-in')
+    servers[name].call('root', 'DELETE', path)
+
+
 def test_a_rejected_value_is_not_recorded(servers):
     for name, request in [
         ('console', ('PATCH', '/topics/pay-in/configs', {'configs': {'retention.ms': 'SECRET'}})),

@@ -10,8 +10,8 @@
 namespace dohle::security {
 
 // The connector, and the topics and the group that the usual settings name. `stored` is the configuration in the
-// worker's response, with its secrets hidden, or null. Only its values enter the details: a value that was rejected may
-// be a secret under the wrong name.
+// worker's response, with its secrets hidden, or null. Only its harmless values enter the details: a value that was
+// rejected may be a secret under the wrong name.
 [[nodiscard]] ResourceUses connector_uses(const std::string& name, const PropertyMap& settings, const Json* stored);
 
 }  // namespace dohle::security
