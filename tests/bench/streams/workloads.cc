@@ -52,6 +52,7 @@ int main(int argc, char** argv) {
   using dohle::streams::State;
   if (argc != 6 && argc != 7) return 2;
   dohle::Settings settings = {{"application.id", argv[2]}, {"bootstrap.servers", argv[3]}, {"state.dir", argv[4]}};
+  settings["processing.guarantee"] = "at_least_once";  // Java's default
   if (argc == 7) settings["state.memory.max.bytes"] = argv[6];
   auto streams = dohle::streams::KafkaStreams::open(topology_of(argv[1]), settings);
   if (!streams) return std::fprintf(stderr, "%s\n", streams.error().message.c_str()), 1;

@@ -90,8 +90,10 @@ int main(int argc, char** argv) {
     return order;
   };
   orders.map_values(change).to(argv[2], {.value_serde = *serde});
-  auto streams = KafkaStreams::open(
-      builder.build(), {{"application.id", argv[3]}, {"bootstrap.servers", argv[4]}, {"state.dir", argv[5]}});
+  auto streams = KafkaStreams::open(builder.build(), {{"application.id", argv[3]},
+                                                      {"bootstrap.servers", argv[4]},
+                                                      {"state.dir", argv[5]},
+                                                      {"processing.guarantee", "at_least_once"}});  // Java's default
   if (!streams) return std::fprintf(stderr, "%s\n", streams.error().message.c_str()), 1;
   if (!streams->start()) return 1;
   while (count < 2 * half) {
