@@ -16,6 +16,8 @@ constexpr std::int16_t kFirstVersionWithTopicIds = 10;
 
 Answer<OffsetCommitResponse> handle_offset_commit(RequestContext& ctx, const OffsetCommitRequest& request,
                                                   const Access& access, ShardGroups& groups) {
+  // A coordinator on this shard decides in the same task. A later yield would let a topic's deletion overtake the commit.
+  co_await runtime::maybe_yield();
   const bool by_id = ctx.version() >= kFirstVersionWithTopicIds;
   OffsetCommitResponse response;
   OffsetCommitRequest known;
@@ -26,7 +28,6 @@ Answer<OffsetCommitResponse> handle_offset_commit(RequestContext& ctx, const Off
   known.retention_time_ms = request.retention_time_ms;
   sort_out_topics(*ctx.here.image(), access, request, by_id, known, response);
   if (known.topics.empty()) co_return response;
-  co_await runtime::maybe_yield();  // a coordinator on this shard decides in the same task
   join_topics(response, by_id, co_await ask_coordinator(ctx, groups, &GroupCoordinator::commit_offsets, known));
   co_return response;
 }
