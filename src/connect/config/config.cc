@@ -77,6 +77,12 @@ void hide_logins(std::string& url) {
   }
 }
 
+// A choice that has no default comes with its explanation.
+std::string describe_missing(const ConfigKey& key) {
+  if (key.allowed.empty()) return fmt::format("{} is missing", key.name);
+  return fmt::format("{} is missing. {}", key.name, key.about.substr(0, key.about.find_last_not_of('.') + 1));
+}
+
 }  // namespace
 
 Config::Config(const ConfigKeys& keys, PropertyMap values) : values_(std::move(values)) {
@@ -106,7 +112,7 @@ ConfigErrors check(const ConfigKeys& keys, const PropertyMap& values) {
   for (const ConfigKey& key : keys) {
     const auto at = values.find(key.name);
     if (at == values.end() || (at->second.empty() && !key.otherwise)) {
-      if (!key.otherwise) out.push_back({std::string(key.name), fmt::format("{} is missing", key.name)});
+      if (!key.otherwise) out.push_back({std::string(key.name), describe_missing(key)});
     } else if (at->second != key.otherwise) {
       // Config::flag() does not trim.
       auto checked = check_key(key, at->second, key.type == KeyType::kBoolean ? kUntrimmed : 0);

@@ -304,6 +304,7 @@ class JdbcSink(TopicReader):
             jdbc['connection.username'] = jdbc.pop('connection.user')
         return jdbc | {
             'connector.class': 'io.debezium.connector.jdbc.' * (self.kind == 'debezium') + 'JdbcSinkConnector',
+            'insert.mode': 'insert',
             'topics': 'items',
         }
 

@@ -9,6 +9,7 @@ import requests
 from fixtures import eventually
 from fixtures.connect import Connector, Worker
 from fixtures.java_plugins import java_worker_settings
+from fixtures.jdbc import Jdbc
 from fixtures.topics import Topics
 
 from .pipelines import ChangeCapture, FileSource, JdbcSource, JdbcTimestamp, S3Sink
@@ -283,9 +284,7 @@ def test_mysql_json_has_exact_numbers_or_fails(worker, topics, mysql):
     topics['docs'].write(
         {'schema': schema, 'payload': {'id': n, 'doc': f'[{text}]'}} for n, text in enumerate(rounded + exact)
     )
-    sink = worker.create(
-        'sink', mysql.jdbc() | {'connector.class': 'JdbcSinkConnector', 'topics': 'docs', 'errors.tolerance': 'all'}
-    )
+    sink = Jdbc(worker).sink(mysql.jdbc(), 'docs', {'errors.tolerance': 'all'})
     sink.wait_for(records=len(exact), errors=len(rounded))
     assert [json.loads(doc)[0] for doc in mysql.column('select doc from docs order by id')] == list(
         map(json.loads, exact)

@@ -145,3 +145,12 @@ def test_repeated_placeholder_of_a_deleted_row_is_harmless(postgres, jdbc, topic
     settings = {'pk.mode': 'record_key', 'delete.enabled': True, 'key.converter': 'StringConverter'}
     jdbc.sink(postgres.jdbc(), 't', UPSERT_BY_ID | settings)
     postgres.wait_for('select id from t', [2])
+
+
+@pytest.mark.parametrize('package', ['io.confluent.connect.jdbc', 'io.debezium.connector.jdbc'])
+def test_sink_needs_an_insert_mode(postgres, worker, package):
+    settings = postgres.jdbc() | {'connector.class': f'{package}.JdbcSinkConnector', 'connection.username': 'dohle'}
+    settings['topics'] = 't'
+    rejection = worker.rejection(settings)
+    assert 'insert.mode is missing' in rejection and 'With insert, a repeated record adds a second row' in rejection
+    assert not worker.validation_errors(settings | {'insert.mode': 'insert'})

@@ -57,16 +57,11 @@ DebeziumRecords::DebeziumRecords(const Config& config, DebeziumColumn::Target ta
       excluded_(config.list("field.exclude.list")),
       deletes_(optional_flag(config, "delete.enabled")),
       truncates_(optional_flag(config, "truncate.enabled")),
-      has_insert_mode_(!config.text("insert.mode").empty()),
       replaces_rows_(config.is("insert.mode", "upsert") || config.is("insert.mode", "update")),
       has_one_topic_(config.list("topics").size() == 1),
       partition_count_(std::move(partition_count)) {}
 
 Result<bool> DebeziumRecords::applies(char operation, const SinkRecord& record) const {
-  if (operation == 'u' && !has_insert_mode_) {
-    return fail(Errc::kMalformed,
-                "an update needs insert.mode=upsert with a primary.key.mode; insert.mode=insert adds a row for it");
-  }
   if (operation != 'd' && operation != 't') return true;
   if (operation == 't' && truncates_) return *truncates_;
   if (deletes_ && (operation == 'd' || !*deletes_)) return *deletes_;

@@ -52,7 +52,6 @@ class DebeziumRecords {
   std::vector<std::string> excluded_;
   std::optional<bool> deletes_;  // nothing: not set
   std::optional<bool> truncates_;
-  bool has_insert_mode_;
   bool replaces_rows_;  // insert.mode is upsert or update
   bool has_one_topic_;
   PartitionCount partition_count_;

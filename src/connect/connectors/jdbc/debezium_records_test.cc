@@ -104,7 +104,6 @@ TEST(DebeziumRecords, ChoosesTableAndFields) {
 }
 
 TEST(DebeziumRecords, FailsAChangeThatItCanNeitherApplyNorSkip) {
-  EXPECT_THAT(outcome_of(change_event("u", {}, Value::Struct{{1, "x"}}), {}), HasSubstr("insert.mode=upsert"));
   EXPECT_THAT(outcome_of(change_event("d", Value::Struct{{1, "x"}}, {}), {}), HasSubstr("delete.enabled=false"));
   EXPECT_THAT(outcome_of(change_event("t", {}, {}), {}), HasSubstr("truncate.enabled"));
   const PropertyMap merging{{"primary.key.mode", "record_key"},

@@ -11,6 +11,8 @@ namespace dohle::connect {
 [[nodiscard]] Plugin jdbc_sink();
 [[nodiscard]] Plugin debezium_jdbc_sink();
 
+// The setting insert.mode of both sinks. It has no default, because none is safe for every table.
+[[nodiscard]] ConfigKey insert_mode_key();
 // The settings for Oracle and SQL Server that both sinks have.
 [[nodiscard]] ConfigKeys sink_vendor_keys();
 

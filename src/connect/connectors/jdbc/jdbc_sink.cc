@@ -27,10 +27,7 @@ using enum KeyType;
 
 ConfigKeys table_writing_keys() {
   return {
-      {.name = "insert.mode",
-       .otherwise = "insert",
-       .about = "Whether rows are added, added or replaced, or changed only.",
-       .allowed = {"insert", "upsert", "update"}},
+      insert_mode_key(),
       {.name = "pk.mode",
        .otherwise = "none",
        .about = "Where the primary key comes from: topic, partition and offset, the record's key, or its value.",
@@ -431,6 +428,13 @@ ConfigErrors check_sink(const Config& config) {
 }
 
 }  // namespace
+
+ConfigKey insert_mode_key() {
+  return {.name = "insert.mode",
+          .about = "Records can be repeated after a crash, which is harmless with upsert or update. With insert, a "
+                   "repeated record adds a second row, or violates a key.",
+          .allowed = {"insert", "upsert", "update"}};
+}
 
 ConfigKeys sink_vendor_keys() {
   return {
