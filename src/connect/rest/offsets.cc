@@ -60,6 +60,24 @@ Result<> acknowledge_topics(Herder& herder, const std::string& connector, const 
   return entries.empty() ? Result<>() : herder.put_offsets(connector, entries);
 }
 
+// Raises a sink's offsets in the topics that `altered` names to the log start offsets, which accepts the gaps.
+Result<> skip_deleted_records(kafka::Admin& client, const std::string& connector, const OffsetList& altered) {
+  DOHLE_ASSIGN(kafka::Offsets committed, to_result(client.list_group_offsets(group_of(connector)).get()));
+  const auto topic_of = [](const auto& entry) { return entry.first.text_at("kafka_topic"); };
+  PartitionOffsets wanted;
+  for (const auto& [partition, position] : committed) {
+    if (std::ranges::count(altered, partition.topic, topic_of) > 0) wanted[partition] = kEarliestOffset;
+  }
+  if (wanted.empty()) return {};
+  DOHLE_ASSIGN(const auto starts, to_result(client.list_offsets(wanted).get()));
+  kafka::Offsets raised;
+  for (const auto& [partition, start] : starts) {
+    if (start && *start > committed[partition].offset) raised[partition] = {.offset = *start};
+  }
+  if (raised.empty()) return {};
+  return once_group_is_empty([&] { return client.alter_group_offsets(group_of(connector), raised).get(); });
+}
+
 }  // namespace
 
 Result<OffsetList> read_offsets(const std::string& body) {
@@ -203,6 +221,8 @@ Reply RestFace::change_offsets(const http::Request& request) {
     if (!done) return refusal(done.error().code == Errc::kMalformed ? 400 : 500, done.error().message);
   }
   if (is_source || reply.status != 200) return reply;
+  // The offsets are altered in any case. If this fails, the task reports its gap again.
+  if (auto client = admin()) static_cast<void>(skip_deleted_records(*client, name, *altered));
   const auto acknowledged = acknowledge_topics(herder_, name, *altered);
   return acknowledged ? reply : refusal(500, acknowledged.error().message);
 }

@@ -129,6 +129,10 @@ class FakeKafka final : public TaskClients {
       return kafka::Offsets{{partitions.front(), {.offset = kafka_.committed, .metadata = kafka_.metadata}}};
     }
     void seek(const kafka::TopicPartition& /*partition*/, std::int64_t offset) override { position_ = offset; }
+    PartitionOffsets idle_positions() override { return {}; }
+    Result<PartitionOffsets> log_starts(const std::vector<kafka::TopicPartition>& partitions) override {
+      return PartitionOffsets{{partitions.front(), 0}};
+    }
     Result<TopicIdentity> identify(const std::string& topic, runtime::Cancellation& /*interruption*/) override {
       return TopicIdentity{"cluster", topic};
     }

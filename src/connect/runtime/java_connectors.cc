@@ -17,6 +17,7 @@
 #include "config/worker_settings.h"
 #include "java/java_host.h"
 #include "java/record_codec.h"
+#include "runtime/sink_positions.h"
 
 namespace dohle::connect {
 namespace {
@@ -31,6 +32,7 @@ std::string config_token(const PropertyMap& connector) {
 
 Result<> java_run_outcome(const Value& status) {
   if (const std::string change(status.text_at("source_changed")); !change.empty()) return fail(source_changed(change));
+  if (const std::string gap(status.text_at("fatal_gap")); !gap.empty()) return fail(gap_error(gap));
   const std::string trace(status.text_at("trace"));
   if (trace.empty()) return {};
   if (status.text_at("kind") == "fenced") return fail(Errc::kFencedEpoch, trace);

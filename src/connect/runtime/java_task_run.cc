@@ -12,6 +12,7 @@
 #include "java/java_host.h"
 #include "java/record_codec.h"
 #include "runtime/java_connectors.h"
+#include "runtime/sink_positions.h"
 
 namespace dohle::connect {
 
@@ -44,6 +45,7 @@ Result<> JavaTaskRun::run() {
   }
   Value::Map args{
       {"config", settings_to_json(config)}, {"task_config", settings_to_json(task_config)}, {"tasks", run_.tasks_}};
+  args.push_back({"stops_at_gap", stops_at_gap(run_.settings_for("consumer"))});
   return run_in_jvm(run_.id_, std::move(args), run_.services_.worker, run_.interruption_,
                     {.on_status = [this](const Value& status) { observe(status); },
                      .on_failure = [this](const Error& failure) { return on_failure(failure); },

@@ -19,9 +19,16 @@ Value with_note(const Value& entry, std::string_view name, Value note) {
   return object({{kSourceIdentity, entry.text_at(kSourceIdentity)}, {name, std::move(note)}});
 }
 
+// A single offset is usually the transaction marker after the last record.
+bool is_jump(std::int64_t expected, std::int64_t actual) { return expected >= 0 && actual - expected > 1; }
+
 }  // namespace
 
 Value acknowledged_entry(const Value& entry) { return with_note(entry, "acknowledged", true); }
+
+Error gap_error(const std::string& gap) {
+  return source_changed(gap + " (consumer.override.auto.offset.reset=earliest skips every such gap)");
+}
 
 Result<> SinkPositions::verify(const ConsumerLag& lag, RecordSpan records) {
   FirstOffsets doubtful;
@@ -35,11 +42,56 @@ Result<> SinkPositions::verify(const ConsumerLag& lag, RecordSpan records) {
     if (!states_.contains(partition)) doubtful.try_emplace(partition);
   }
   if (!doubtful.empty()) DOHLE_TRY(verify_with_brokers(doubtful));
-  for (const auto& [partition, text] : lag.gaps) {
-    const auto known = states_.find(partition);
-    if (known != states_.end()) store(known->second, with_note(known->second.entry, "gap", text));
-  }
+  DOHLE_TRY(check_jumps(first_jumps(records)));
   return {};
+}
+
+PartitionOffsets SinkPositions::skip_empty_offsets() {
+  Jumps jumps;
+  for (const auto& [partition, position] : consumer_.idle_positions()) {
+    const State* state = find_or_null(states_, partition);
+    if (state != nullptr && is_jump(state->next, position)) jumps[partition] = {state->next, position};
+  }
+  PartitionOffsets skipped = check_jumps(jumps).value_or(PartitionOffsets());
+  for (const auto& [partition, position] : skipped) advance(partition, position);
+  return skipped;
+}
+
+SinkPositions::Jumps SinkPositions::first_jumps(RecordSpan records) const {
+  Jumps out;
+  PartitionOffsets expected;
+  auto current = expected.end();
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    const kafka::ConsumerRecord& record = records[i];
+    if (starts_partition(records, i)) {
+      const auto [at, is_new] = expected.try_emplace({std::string(record.topic), record.partition});
+      if (is_new) at->second = states_.at(at->first).next;
+      current = at;
+    }
+    if (is_jump(current->second, record.offset)) out.try_emplace(current->first, current->second, record.offset);
+    current->second = record.offset + 1;
+  }
+  return out;
+}
+
+// Compaction and transactions cause jumps too, but above the log start offset.
+Result<PartitionOffsets> SinkPositions::check_jumps(const Jumps& jumps) {
+  PartitionOffsets harmless;
+  if (jumps.empty()) return harmless;
+  DOHLE_ASSIGN(const PartitionOffsets starts, consumer_.log_starts(map_keys(jumps)));
+  for (const auto& [partition, jump] : jumps) {
+    const auto [from, to] = jump;
+    const std::int64_t end = std::min(starts.at(partition), to);
+    if (is_jump(from, end)) {
+      State& state = states_.at(partition);
+      store(state, with_note(state.entry, "gap",
+                             fmt::format("The offsets {} to {} of {}-{} were deleted before the task read them", from,
+                                         end - 1, partition.topic, partition.partition)));
+    } else {
+      harmless[partition] = to;
+    }
+  }
+  return harmless;
 }
 
 Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
@@ -61,7 +113,7 @@ Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
                           {"kafka_partition", partition.partition}});
       state.entry = services_.offsets->find(connector_, state.key);
     }
-    if (!state.has_records) state.next = committed[partition].offset;
+    if (!state.has_records) state.next = std::max(state.next, committed[partition].offset);
     if (!topic.id.empty()) DOHLE_TRY(verify_partition(partition, topic.id, first, state));
   }
   return {};
@@ -86,6 +138,7 @@ Result<> SinkPositions::verify_partition(const kafka::TopicPartition& partition,
   const std::string_view truncation = state.entry.text_at("truncation");
   if (!truncation.empty()) return fail(source_changed(fmt::format("{}; {}", truncation, kAdvice)));
   state.has_records = first.has_value();
+  if (first && state.next < 0) state.next = *first;
   return {};
 }
 
@@ -102,7 +155,7 @@ std::string SinkPositions::topic_id(const kafka::TopicPartition& partition) cons
 std::string SinkPositions::gap() const {
   for (const auto& [partition, state] : states_) {
     const std::string_view text = state.entry.text_at("gap");
-    if (!text.empty()) return source_changed(std::string(text)).message;
+    if (!text.empty()) return std::string(text);
   }
   return {};
 }

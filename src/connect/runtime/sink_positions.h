@@ -28,15 +28,25 @@ using RecordSpan = std::span<const kafka::ConsumerRecord>;
 // What replaces a partition's entry when an operator alters or resets its offset.
 [[nodiscard]] Value acknowledged_entry(const Value& entry);
 
+// Whether a sink with these consumer settings fails at records that were deleted before it read them.
+[[nodiscard]] inline bool stops_at_gap(const kafka::Settings& consumer) {
+  return !consumer.contains("auto.offset.reset");
+}
+// The error of such a sink.
+[[nodiscard]] Error gap_error(const std::string& gap);
+
 class SinkPositions {
  public:
   SinkPositions(const TaskServices& services, std::string connector, TaskConsumer& consumer,
                 runtime::Cancellation& interruption)
       : services_(services), connector_(std::move(connector)), consumer_(consumer), interruption_(interruption) {}
 
-  // Precedes the delivery of each poll. kSourceChanged if a topic was re-created or a partition truncated. Asks the
-  // brokers only about partitions that are new to the task or whose offsets go back.
+  // Precedes the delivery of each poll, and updates gap(). kSourceChanged if a topic was re-created or a partition
+  // truncated. Asks the brokers only about partitions that are new to the task, or whose offsets go back or jump.
   [[nodiscard]] Result<> verify(const ConsumerLag& lag, RecordSpan records);
+  // Requires that all polled records were delivered. Advances idle partitions past their transaction markers and
+  // aborted records, and returns their new positions. Updates gap() for a partition whose unread records are all gone.
+  [[nodiscard]] PartitionOffsets skip_empty_offsets();
   void advance(const kafka::TopicPartition& partition, std::int64_t next) { states_[partition].next = next; }
   void forget(const kafka::TopicPartition& partition) { states_.erase(partition); }
   [[nodiscard]] std::string topic_id(const kafka::TopicPartition& partition) const;
@@ -61,7 +71,12 @@ class SinkPositions {
   };
   // The first polled offset of each partition; nothing for one without records.
   using FirstOffsets = std::map<kafka::TopicPartition, std::optional<std::int64_t>>;
+  // The offset that the task has expected, and the later one at which the consumer continues.
+  using Jumps = std::map<kafka::TopicPartition, std::pair<std::int64_t, std::int64_t>>;
 
+  [[nodiscard]] Jumps first_jumps(RecordSpan records) const;
+  // Stores a gap for each jump over deleted offsets. Returns the ends of the other jumps.
+  [[nodiscard]] Result<PartitionOffsets> check_jumps(const Jumps& jumps);
   [[nodiscard]] Result<> verify_with_brokers(const FirstOffsets& partitions);
   [[nodiscard]] Result<> verify_partition(const kafka::TopicPartition& partition, const std::string& topic_id,
                                           std::optional<std::int64_t> first, State& state);

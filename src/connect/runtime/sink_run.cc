@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 #include <serde/schema_tag.h>
 
+#include "api/source_identity.h"
 #include "config/worker_settings.h"
 #include "data/record_budget.h"
 #include "java/java_stage.h"
@@ -46,6 +47,7 @@ Result<> SinkRun::open() {
   }
   kafka::Settings settings = run_.settings_for("consumer");
   settings.try_emplace("group.id", "connect-" + run_.id_.connector);
+  stops_at_gap_ = stops_at_gap(settings);
   settings.try_emplace("auto.offset.reset", "earliest");
   settings.try_emplace("isolation.level", "read_committed");
   settings.try_emplace("max.poll.records", "3000");  // one batch for a database
@@ -120,6 +122,7 @@ void SinkRun::close_clients(std::chrono::milliseconds timeout) {
 Result<> SinkRun::poll_until_stopped() {
   TaskRun::Retries retries;
   while (!run_.interruption_.is_cancelled()) {
+    skip_empty_offsets();
     Result<> delivered = poll_and_deliver();
     if (!delivered && !is_worth_another_try(delivered.error())) return delivered;
     if (run_.services_.clock.now() - last_commit_ >= kBetweenCommits) commit();
@@ -163,6 +166,7 @@ Result<> SinkRun::poll_and_deliver() {
   if (!left.empty() && trouble_.empty()) report_health(left, {});
   run_.report([&](Progress& progress) { progress.health.begin_work(run_.services_.clock.now()); });
   Result<> result = positions_->verify(lag_, left);
+  if (result) result = check_gap();
   if (result) result = resume_partitions(left);
   if (result) result = flush_buffers();
   while (result && !left.empty() && !run_.interruption_.is_cancelled()) {
@@ -188,6 +192,26 @@ Result<> SinkRun::poll_and_deliver() {
   return result;
 }
 
+// Once retention has deleted such offsets, they would look like lost records unless they are committed.
+void SinkRun::skip_empty_offsets() {
+  if (run_.services_.clock.now() < next_skip_ || merge_.held() > 0) return;
+  const PartitionOffsets skipped = positions_->skip_empty_offsets();
+  for (const auto& [partition, offset] : skipped) offsets_.accept(partition, offset);
+  if (!skipped.empty()) offsets_.update(task_->first_buffered_offsets());
+  next_skip_ = run_.services_.clock.now() + kEndOffsetsInterval;
+}
+
+Result<> SinkRun::check_gap() {
+  const std::string gap = positions_->gap();
+  if (gap.empty() || !stops_at_gap_) return {};
+  // The task may have the only copy of its buffered records.
+  for (const auto& [partition, offset] : task_->first_buffered_offsets()) {
+    if (resuming_ != nullptr) resuming_->make_due(partition);
+  }
+  DOHLE_TRY(flush_buffers());
+  return fail(gap_error(gap));
+}
+
 void SinkRun::measure_lag() {
   const runtime::MonotonicTime now = run_.services_.clock.now();
   if (now < next_measurement_) return;
@@ -205,8 +229,8 @@ void SinkRun::report_health(RecordSpan held, std::string trouble) {
                       .warning = lag_.warning,
                       .unknown_because = lag_.unknown_because,
                       .measured_at = confirmed_at_,
-                      .measure_interval = kEndOffsetsInterval,
-                      .incomplete_because = positions_->gap()};
+                      .measure_interval = kEndOffsetsInterval};
+  if (const std::string gap = positions_->gap(); !gap.empty()) health.incomplete_because = source_changed(gap).message;
   if (!confirmed_at_ && health.unknown_because.empty()) health.unknown_because = "The brokers have not reported the end offsets yet";
   if (lag_.records) health.lag = *lag_.records + merge_.held() + std::ssize(held);
   if (!held.empty() || health.lag > 0) {

@@ -51,6 +51,9 @@ class SinkRun {
   void go_back(RecordSpan records);
   // Removes the first `count` records from `left`.
   void note_delivered(RecordSpan& left, std::size_t count);
+  void skip_empty_offsets();
+  // Fails if records were deleted before the task read them, unless the settings accept that.
+  [[nodiscard]] Result<> check_gap();
   void measure_lag();
   // `held` were polled and are not delivered.
   void report_health(RecordSpan held, std::string trouble);
@@ -67,6 +70,8 @@ class SinkRun {
   std::unique_ptr<TaskConsumer> consumer_;
   SinkOffsets offsets_;
   std::optional<SinkPositions> positions_;
+  bool stops_at_gap_ = true;
+  runtime::MonotonicTime next_skip_;
   TimestampMerge merge_;
   std::vector<kafka::TopicPartition> revoked_;  // during the last poll
   // Skipped records that may be polled again: topic, partition and offset.

@@ -7,8 +7,6 @@
 #include <utility>
 
 #include <base/ascii.h>
-#include <base/collections.h>
-#include <base/log.h>
 #include <fmt/format.h>
 #include <runtime/live/monitor.h>
 
@@ -28,83 +26,6 @@ struct Subscription {
     const auto hold = monitor.enter();
     return topic;
   }
-};
-
-// Finds records that retention has deleted before the task read them. The consumer moves past them without an error.
-class DeletedRecords {
- public:
-  // After each poll, before its records can be committed.
-  void observe(kafka::Consumer& consumer, const kafka::Records& records) {
-    std::vector<kafka::TopicPartition> unknown;
-    auto at = positions_.end();
-    for (const auto& record : records) {
-      if (at == positions_.end() || record.partition != at->first.partition || record.topic != at->first.topic) {
-        at = positions_.try_emplace({std::string(record.topic), record.partition}, -1).first;
-      }
-      if (record.offset > std::max<std::int64_t>(at->second, 0)) {
-        if (at->second < 0) unknown.push_back(at->first);
-        gaps_.try_emplace(at->first, at->second, record.offset);
-      }
-      at->second = record.offset + 1;
-    }
-    if (!unknown.empty()) begin_at_committed(consumer, unknown);
-    check(consumer);
-  }
-  // Finds gaps that no record follows.
-  void observe_idle(kafka::Consumer& consumer, const std::vector<kafka::TopicPartition>& assigned) {
-    std::vector<kafka::TopicPartition> unknown;
-    for (const kafka::TopicPartition& partition : assigned) {
-      if (consumer.lag(partition) != 0) continue;
-      const auto position = consumer.position(partition).get(std::chrono::seconds(1));
-      if (!position) break;
-      std::int64_t& known = positions_.try_emplace(partition, -1).first->second;
-      if (*position <= known) continue;
-      if (known < 0) unknown.push_back(partition);
-      gaps_.try_emplace(partition, std::exchange(known, *position), *position);
-    }
-    if (!unknown.empty()) begin_at_committed(consumer, unknown);
-  }
-  [[nodiscard]] const std::map<kafka::TopicPartition, std::string>& losses() const { return losses_; }
-  // After a rebalance, another task may have read on.
-  void forget_positions() { positions_.clear(); }
-  [[nodiscard]] const std::string& warning() const { return warning_; }
-
- private:
-  using Gaps = std::map<kafka::TopicPartition, std::pair<std::int64_t, std::int64_t>>;
-
-  void begin_at_committed(kafka::Consumer& consumer, const std::vector<kafka::TopicPartition>& partitions) {
-    const auto committed = consumer.committed(partitions).get(std::chrono::seconds(5));
-    for (const kafka::TopicPartition& partition : partitions) {
-      auto& [from, to] = gaps_[partition];
-      if (from < 0 && committed && committed->contains(partition)) from = committed->at(partition).offset;
-      if (from < 0 || from >= to) gaps_.erase(partition);
-    }
-  }
-
-  // Compaction and transactions leave gaps too, but those lie after the log's start.
-  void check(kafka::Consumer& consumer) {
-    if (starts_ && starts_->is_ready()) {
-      const auto starts = std::exchange(starts_, std::nullopt)->get();
-      for (const auto& [partition, gap] : asked_) {
-        if (!starts || !starts->contains(partition) || starts->at(partition) <= gap.first) continue;
-        warning_ = fmt::format("The offsets {} to {} of {}-{} were deleted before the task read them", gap.first,
-                               std::min(starts->at(partition), gap.second) - 1, partition.topic, partition.partition);
-        log::warn("connect", "{}", warning_);
-        // A single offset may have been a transaction marker.
-        if (std::min(starts->at(partition), gap.second) - gap.first > 1) losses_[partition] = warning_;
-      }
-    }
-    if (starts_ || gaps_.empty()) return;
-    asked_ = std::exchange(gaps_, {});
-    starts_ = consumer.beginning_offsets(map_keys(asked_));
-  }
-
-  std::map<kafka::TopicPartition, std::int64_t> positions_;
-  Gaps gaps_;   // the first offset that was passed over, and the next that was read
-  Gaps asked_;  // in `starts_`
-  std::optional<kafka::Future<std::map<kafka::TopicPartition, std::int64_t>>> starts_;
-  std::string warning_;
-  std::map<kafka::TopicPartition, std::string> losses_;
 };
 
 class KafkaTaskConsumer final : public TaskConsumer {
@@ -131,11 +52,7 @@ class KafkaTaskConsumer final : public TaskConsumer {
   kafka::Result<kafka::Records> poll(std::chrono::milliseconds timeout) override {
     unread_.reset();
     auto records = consumer_.poll(timeout).get();
-    if (subscription_->has_rebalanced.exchange(false)) {
-      deleted_.forget_positions();
-      paused_.reset();
-    }
-    if (records) deleted_.observe(consumer_, *records);
+    if (subscription_->has_rebalanced.exchange(false)) paused_.reset();
     return records;
   }
   kafka::Future<> commit(kafka::Offsets offsets) override { return consumer_.commit(std::move(offsets)); }
@@ -166,13 +83,9 @@ class KafkaTaskConsumer final : public TaskConsumer {
   ConsumerLag lag(bool confirm) override {
     ConsumerLag out{.partitions = consumer_.assignment(), .records = 0};
     if (out.partitions.empty()) return lag_without_partitions(confirm);
-    out.warning = deleted_.warning();
-    out.gaps = deleted_.losses();
-    if (confirm) deleted_.observe_idle(consumer_, out.partitions);
     if (confirm) look_for_missing_topic(out.partitions);
     if (!missing_topic_.empty()) {
-      out.unknown_because = fmt::format("The topic {} does not exist", missing_topic_);
-      out.warning += (out.warning.empty() ? "" : "; ") + out.unknown_because;
+      out.warning = out.unknown_because = fmt::format("The topic {} does not exist", missing_topic_);
     }
     if (end_request_ && end_request_->is_ready()) {
       end_offsets_.clear();
@@ -185,7 +98,7 @@ class KafkaTaskConsumer final : public TaskConsumer {
     }
     if (confirm && !end_request_ && open_admin()) {
       // The consumer's end offsets would hide the records behind an open transaction.
-      EndOffsets latest;
+      PartitionOffsets latest;
       for (const auto& partition : out.partitions) latest[partition] = -1;
       end_request_ = admin_->list_offsets(std::move(latest));
     }
@@ -196,6 +109,28 @@ class KafkaTaskConsumer final : public TaskConsumer {
       out.records.reset();
       out.unknown_because =
           fmt::format("The leader of {}-{} has not responded yet", partition.topic, partition.partition);
+    }
+    return out;
+  }
+  PartitionOffsets idle_positions() override {
+    PartitionOffsets out;
+    for (const kafka::TopicPartition& partition : consumer_.assignment()) {
+      if (consumer_.lag(partition) != 0) continue;
+      const auto position = consumer_.position(partition).get(std::chrono::seconds(1));
+      if (!position) break;
+      out[partition] = *position;
+    }
+    return out;
+  }
+  // On the consumer's connection, the request would wait behind a fetch.
+  Result<PartitionOffsets> log_starts(const std::vector<kafka::TopicPartition>& partitions) override {
+    if (!open_admin()) return fail(Errc::kInvalidConfig, "the consumer's settings are not valid for an admin client");
+    PartitionOffsets out;
+    for (const kafka::TopicPartition& partition : partitions) out[partition] = kEarliestOffset;
+    DOHLE_ASSIGN(const auto starts, to_result(admin_->list_offsets(out).get(std::chrono::seconds(2))));
+    for (const auto& [partition, start] : starts) {
+      if (!start) return fail(Errc::kTimedOut, "log start offsets cannot be read: " + start.error().message);
+      out[partition] = *start;
     }
     return out;
   }
@@ -239,8 +174,6 @@ class KafkaTaskConsumer final : public TaskConsumer {
   void close(std::chrono::milliseconds timeout) override { static_cast<void>(consumer_.close(timeout).get()); }
 
  private:
-  using EndOffsets = std::map<kafka::TopicPartition, std::int64_t>;
-
   [[nodiscard]] std::vector<kafka::TopicPartition> find_unread() const {
     std::vector<kafka::TopicPartition> out = consumer_.assignment();
     std::erase_if(out, [this](const auto& partition) { return consumer_.lag(partition).value_or(1) <= 0; });
@@ -324,7 +257,6 @@ class KafkaTaskConsumer final : public TaskConsumer {
   std::shared_ptr<std::function<void()>> after_records_;
   std::optional<kafka::Admin> admin_;  // opened when first needed
   std::shared_ptr<Subscription> subscription_ = std::make_shared<Subscription>();
-  DeletedRecords deleted_;
   std::set<std::string> denied_configs_;  // topics; asking again would fill the audit log
   std::vector<std::string> topics_;       // that the subscription names
   std::size_t next_topic_ = 0;            // of `existence_request_`
@@ -334,7 +266,7 @@ class KafkaTaskConsumer final : public TaskConsumer {
   std::optional<kafka::Future<kafka::TopicDescription>> topic_request_;
   using EndResults = kafka::Each<kafka::TopicPartition, std::int64_t>;
   std::optional<kafka::Future<EndResults>> end_request_;
-  EndOffsets end_offsets_;
+  PartitionOffsets end_offsets_;
   std::optional<std::set<kafka::TopicPartition>> paused_;     // by pause_only(), since the last rebalance
   std::optional<std::vector<kafka::TopicPartition>> unread_;  // at the end of the last poll, if it had records
 };

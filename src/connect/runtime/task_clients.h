@@ -16,13 +16,16 @@
 
 namespace dohle::connect {
 
+using PartitionOffsets = std::map<kafka::TopicPartition, std::int64_t>;
+// Asks ListOffsets for the log start offset.
+inline constexpr std::int64_t kEarliestOffset = -2;
+
 struct ConsumerLag {
   std::vector<kafka::TopicPartition> partitions = {};  // assigned
   std::optional<std::int64_t> records = {};            // after the positions of all of them
   std::string unknown_because = {};
   bool is_confirmed = false;  // the brokers have responded about all partitions since the last call
   std::string warning = {};   // about records that the task does not get
-  std::map<kafka::TopicPartition, std::string> gaps = {};  // describes records that were deleted unread
 };
 
 struct TopicIdentity {
@@ -59,6 +62,10 @@ class TaskConsumer {
   virtual void pause_only(const std::set<kafka::TopicPartition>& partitions) = 0;
   // Does not wait for the brokers. With `confirm`, it asks them for the end offsets, which a later call uses.
   [[nodiscard]] virtual ConsumerLag lag(bool confirm) = 0;
+  // The positions of the assigned partitions whose lag is 0.
+  [[nodiscard]] virtual PartitionOffsets idle_positions() = 0;
+  // Waits briefly for the brokers. Returns all of these partitions, or an error.
+  [[nodiscard]] virtual Result<PartitionOffsets> log_starts(const std::vector<kafka::TopicPartition>& partitions) = 0;
   [[nodiscard]] virtual Result<TopicIdentity> identify(const std::string& topic,
                                                        runtime::Cancellation& interruption) = 0;
   // Waits briefly for the brokers, and keeps the values that they do not provide.

@@ -115,7 +115,7 @@ def test_missing_topic_and_deleted_records_are_reported(worker, topics, tmp_path
     )
     worker.broker.run('delete-records', '--offset-json-file', tmp_path / 'deletion')
     worker.start()
-    sink.wait_for('The offsets 20 to 24 of aging-0 were deleted')
+    sink.wait_for('The offsets 20 to 24 of aging-0 were deleted', state='FAILED')
 
 
 def test_task_that_restarts_on_a_bad_record_is_never_healthy(worker, lines):

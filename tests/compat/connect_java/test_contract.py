@@ -273,7 +273,8 @@ def test_sink_reports_deleted_records_and_a_replaced_topic(kafka, worker, tmp_pa
         json.dumps({'version': 1, 'partitions': [{'topic': 'expired', 'partition': 0, 'offset': 5}]})
     )
     kafka.run('delete-records', '--offset-json-file', tmp_path / 'plan')
-    worker.put('expired', SINK, {'topics': 'expired', 'file': tmp_path / 'journal', **STRINGS})
+    settings = {'topics': 'expired', 'file': tmp_path / 'journal', 'consumer.override.auto.offset.reset': 'earliest'}
+    worker.put('expired', SINK, settings | STRINGS)
     assert 'The offsets 1 to 4 of expired-0 were deleted' in str(worker.wait_for_task('expired', health='FAILING'))
     kafka.run('topics', '--delete', '--topic', 'expired')
     produce(kafka, 'expired', ['new'] * 8)

@@ -43,11 +43,16 @@ final class SinkPositions implements InvocationHandler {
   private final Map<TopicPartition, OffsetAndMetadata> lastRead = new HashMap<>();
   /** On the task's thread: the committed offsets, read once for all partitions of a rebalance. */
   private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
+  /** The offset after the last polled record. */
+  private final Map<TopicPartition, Long> recordEnds = new HashMap<>();
+  private final boolean stopsAtGap;
   private String sourceChange;
+  private String fatalGap;
 
   /** On the task's thread, before its first poll. */
-  SinkPositions(String connector, KafkaInternals internals, Object task) {
+  SinkPositions(String connector, KafkaInternals internals, Object task, boolean stopsAtGap) {
     this.connector = connector;
+    this.stopsAtGap = stopsAtGap;
     consumer = internals.consumer(task);
     KafkaInternals.ConsumerState state = internals.state(consumer);
     metadata = state.metadata();
@@ -86,11 +91,20 @@ final class SinkPositions implements InvocationHandler {
     return isKnown ? new OffsetAndMetadata(offset.offset(), last.leaderEpoch(), offset.metadata()) : offset;
   }
 
+  /** Once retention has deleted trailing markers and aborted records, they would look like a gap unless committed. */
+  private synchronized OffsetAndMetadata pastEmptyOffsets(TopicPartition partition, OffsetAndMetadata offset) {
+    OffsetAndMetadata last = lastRead.get(partition);
+    boolean isAtEnd = last != null && recordEnds.getOrDefault(partition, -1L) == offset.offset();
+    return isAtEnd && last.offset() - offset.offset() > 1 ? new OffsetAndMetadata(last.offset(), offset.metadata())
+                                                          : offset;
+  }
+
   private Map<TopicPartition, OffsetAndMetadata> withEpochs(Map<?, ?> offsets) {
     Map<TopicPartition, OffsetAndMetadata> out = new HashMap<>();
-    offsets.forEach(
-        (partition, offset)
-            -> out.put((TopicPartition) partition, withEpoch((TopicPartition) partition, (OffsetAndMetadata) offset)));
+    offsets.forEach((key, offset) -> {
+      TopicPartition partition = (TopicPartition) key;
+      out.put(partition, withEpoch(partition, pastEmptyOffsets(partition, (OffsetAndMetadata) offset)));
+    });
     return out;
   }
 
@@ -131,6 +145,7 @@ final class SinkPositions implements InvocationHandler {
   synchronized void report(ObjectNode status) {
     verify(positions.keySet(), Set.of());
     if (sourceChange != null) status.put("source_changed", sourceChange);
+    if (fatalGap != null) status.put("fatal_gap", fatalGap);
     for (JsonNode entry : entries.values()) {
       if (entry.has("gap")) status.set("gap", entry.get("gap"));
     }
@@ -138,7 +153,7 @@ final class SinkPositions implements InvocationHandler {
 
   private synchronized void onPoll(ConsumerRecords<?, ?> records) {
     positions.keySet().retainAll(consumer.assignment());
-    for (Map<TopicPartition, ?> state : List.of(entries, truncations, lastRead))
+    for (Map<TopicPartition, ?> state : List.of(entries, truncations, lastRead, recordEnds))
       state.keySet().retainAll(positions.keySet());
     Map<TopicPartition, Long> next = new HashMap<>();
     for (TopicPartition partition : records.partitions()) {
@@ -147,10 +162,12 @@ final class SinkPositions implements InvocationHandler {
       noteTruncation(partition, positions.getOrDefault(partition, -1L), polled.get(0).offset());
       next.put(partition, polled.get(polled.size() - 1).offset() + 1);
     }
+    recordEnds.putAll(next);
     // These include aborted records and transaction markers, but an interceptor may have dropped them.
     records.nextOffsets().forEach((partition, offset) -> next.put(partition, offset.offset()));
     verify(next.keySet(), next.keySet());
     if (sourceChange != null) throw new ConnectException(sourceChange);
+    if (fatalGap != null) throw new ConnectException(fatalGap);
     positions.putAll(next);
     lastRead.putAll(records.nextOffsets());
   }
@@ -190,6 +207,7 @@ final class SinkPositions implements InvocationHandler {
                 "The offsets " + position + " to " + (start - 1) + " of " + partition
                     + " were deleted before the task read them");
     }
+    if (stopsAtGap && entry.has("gap")) fatalGap = entry.get("gap").asText();
     return entry;
   }
 

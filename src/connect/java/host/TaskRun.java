@@ -89,7 +89,9 @@ final class TaskRun extends Runs.Run implements TaskStatus.Listener {
   @Override
   public void onStartup(ConnectorTaskId task) {
     host.herder.onStartup(task);
-    if (isSink) positions = new SinkPositions(id.connector(), host.internals, host.internals.task(host.worker, id));
+    if (isSink)
+      positions = new SinkPositions(id.connector(), host.internals, host.internals.task(host.worker, id),
+                                    args.path("stops_at_gap").asBoolean());
     StageRetries.CURRENT.set(retries);
     isPaused = false;
     hasStarted = true;
