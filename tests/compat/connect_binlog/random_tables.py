@@ -454,6 +454,7 @@ class RandomTables:
     SETTINGS = {
         'table.include.list': 'prop[.]t.*',
         'max.batch.size': 7,
+        'unlogged.changes.handling.mode': 'ignore',  # for replace_table()
         'decimal.handling.mode': 'string',
         'binary.handling.mode': 'hex',
         'bigint.unsigned.handling.mode': 'precise',

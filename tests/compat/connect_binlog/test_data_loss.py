@@ -78,42 +78,84 @@ def test_statements_that_write_indirectly_fail_the_task_until_ignored(server, ca
     cdc.topic('t').wait_for('{"id":4}')
 
 
-def test_cascading_foreign_key_makes_the_health_unknown(server, cdc):
-    server.run('create table child (id int primary key, t int, foreign key (t) references t (id) on delete cascade)')
-    if server.run("show variables like 'innodb_native_foreign_keys'") == [('innodb_native_foreign_keys', 'OFF')]:
-        server.run('insert into child values (1, 1); delete from t')
+IGNORE_UNLOGGED = {'unlogged.changes.handling.mode': 'ignore'}
+CHILD = 'create table child (id int primary key, t int, foreign key (t) references t (id) on delete cascade)'
+
+
+def logs_cascades(server):
+    return server.run("show variables like 'innodb_native_foreign_keys'") == [('innodb_native_foreign_keys', 'OFF')]
+
+
+@releases('mariadb', long=['mysql-9', 'mysql-8.4'])
+def test_cascading_foreign_key_fails_the_task_even_if_it_is_dropped_again(server, cdc):
+    cdc.stop()
+    server.run(f"""
+        {CHILD}; insert into child values (1, 1); delete from t; alter table child drop foreign key child_ibfk_1""")
+    cdc.resume()
+    if logs_cascades(server):
         eventually_equal(lambda: cdc.operations('child'), ['c', 'd'])
     else:
-        cdc.wait_for('A foreign key of shop.child cascades', health='UNKNOWN')
-        cdc.configure({'unlogged.changes.handling.mode': 'ignore'})
+        cdc.wait_for('A foreign key of shop.child cascades', state='FAILED')
+        assert cdc.operations('t') == ['c']
+        cdc.configure(IGNORE_UNLOGGED)
+    eventually_equal(lambda: cdc.operations('t'), ['c', 'd'])
     cdc.wait_for(health='HEALTHY')
 
 
-def test_dropped_partition_is_reported_until_accepted(server, cdc):
-    server.run("""
-        alter table t partition by range (id) (partition old values less than (5), partition new values less than maxvalue);
-        alter table t drop partition old""")
-    eventually(lambda: cdc.offset().get('unlogged_table'))
-    cdc.restart()
-    cdc.wait_for('Rows of shop.t have no records', health='FAILING')
-    cdc.configure({'unlogged.changes.handling.mode': 'ignore'})
+def test_cascading_foreign_key_from_before_the_snapshot_fails_the_task(mariadb, capture):
+    mariadb.run(f'create table t (id int primary key); {CHILD}')
+    cdc = capture(mariadb, {'database.include.list': 'shop'})
+    cdc.wait_for('unlogged.changes.handling.mode=ignore', state='FAILED')
+    cdc.configure({'table.exclude.list': 'shop.child'})
     cdc.wait_for(health='HEALTHY')
 
 
-@pytest.mark.parametrize('sql', ['drop table t', 'drop database shop; create database shop'], ids=['table', 'database'])
-def test_dropped_table_is_reported_until_it_is_created_again(server, cdc, sql):
-    server.run(f'{sql}; create table shop.other (id int primary key); insert into shop.other values (1)')
-    cdc.wait_for('The table shop.t was dropped', health='FAILING')
-    cdc.restart()
-    cdc.wait_for('The table shop.t was dropped', health='FAILING')
-    for accepting in {'unlogged.changes.handling.mode': 'ignore'}, {'table.exclude.list': 'shop.t'}:
-        cdc.configure(accepting)
-        cdc.wait_for(health='HEALTHY')
-        cdc.configure(dict.fromkeys(accepting))
-        cdc.wait_for(health='FAILING')
-    server.run('create table t (id int primary key)')
-    eventually_equal(lambda: cdc.operations('t'), ['c', 't'])
+@pytest.mark.parametrize(
+    'sql',
+    [
+        """alter table t partition by range (id) (partition old values less than (5), partition new values less than maxvalue);
+           alter table t drop partition old""",
+        'create database archive; rename table t to archive.t',
+    ],
+    ids=['dropped_partition', 'renamed_table'],
+)
+def test_moved_rows_fail_the_task_until_accepted(server, cdc, sql):
+    server.run(f'{sql}; create table other (id int primary key); insert into other values (1)')
+    for _ in range(2):
+        cdc.wait_for('Rows of shop.t have no records', state='FAILED')
+        cdc.restart()
+    assert not cdc.topic('other').partitions()
+    cdc.configure(IGNORE_UNLOGGED)
+    cdc.wait_until_in_sync('other')
+
+
+@pytest.mark.parametrize(
+    ('sql', 'settings', 'operations'),
+    [
+        ('drop table t', {}, ['c', 't']),
+        ('drop database shop; create database shop', {}, ['c', 't']),
+        ('drop table t', IGNORE_UNLOGGED, ['c']),
+        ("set binlog_format = 'MIXED'; create temporary table t (n int); drop table t", {}, ['c']),
+    ],
+    ids=['table', 'database', 'ignored', 'temporary'],
+)
+def test_dropped_table_ends_with_a_truncate_event(server, cdc, sql, settings, operations):
+    cdc.restart(settings)
+    server.run(sql)
+    server.run('create table other (id int primary key); insert into other values (1)')
+    cdc.wait_until_in_sync('other')
+    assert cdc.operations('t') == operations
     cdc.wait_for(health='HEALTHY')
+
+
+def test_unlogged_alter_is_not_applied_to_earlier_rows(server, cdc):
+    cdc.stop()
+    server.run('insert into t values (2, 2); set sql_log_bin = 0; alter table t change big other bigint unsigned')
+    cdc.resume()
+    cdc.wait_for('shop.t was altered without the binlog', state='FAILED')
+    assert cdc.live_ids('t') == [1]
+    cdc.configure(IGNORE_UNLOGGED)
+    cdc.topic('t').wait_for('{"id":2,"other":2}')
 
 
 def test_zero_date_does_not_become_the_epoch(server, cdc):
@@ -126,6 +168,7 @@ def test_zero_date_does_not_become_the_epoch(server, cdc):
 
 
 def test_recreated_table_begins_with_a_truncate_event(server, cdc):
+    cdc.restart(IGNORE_UNLOGGED)
     server.run('drop table t; create table other (id int primary key); insert into other values (1)')
     cdc.topic('other').wait_for('{"id":1}')
     cdc.stop()

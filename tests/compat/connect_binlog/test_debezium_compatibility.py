@@ -15,6 +15,7 @@ GOLDEN = ROOT / 'tests/golden'
 INPUTS = GOLDEN / 'generate_binlog'
 DEBEZIUMS_DEFAULTS = {
     'skipped.operations': 't',
+    'unlogged.changes.handling.mode': 'ignore',
     'boolean.handling.mode': 'declared',
     'zero.date.handling.mode': 'epoch',
     'unmaskable.column.handling.mode': 'warn',

@@ -107,7 +107,7 @@ def test_boolean_has_one_type_in_snapshots_and_changes_unless_the_offset_is_inhe
 
 @releases('mariadb', 'mysql-9', long=['mysql-8.4'])
 def test_rare_ddl(server, capture, worker):
-    cdc = capture(server, {'database.include.list': 'shop'})
+    cdc = capture(server, {'database.include.list': 'shop', 'unlogged.changes.handling.mode': 'ignore'})
     cdc.wait_for_snapshot()
     run_and_expect(cdc, 'rare.sql')
     run_and_expect(cdc, f'rare_{server.flavor}.sql')

@@ -52,7 +52,8 @@ EVENTS = {
 }
 HARMLESS = ('maintained', 'altered', 'refreshed', 'failed_over')
 CAUSES = re.compile(
-    'replaced|rewound|created again|re-created|deleted|no such table|no table|cannot be opened|cannot send|no longer has'
+    'replaced|rewound|renamed|created again|re-created|deleted|no such table|no table|cannot be opened|cannot send'
+    '|no longer has'
 )
 
 

@@ -98,20 +98,20 @@ def test_new_and_re_created_tables_are_published_and_read(postgres, capture):
     postgres.run('drop table t; create table t (id int primary key); insert into t values (5)')
     eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r'])
     postgres.run('drop table t; alter table t2 rename to t')
-    eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r', 't', 'r', 'r'])
-    cdc.wait_for('The table public.t2 was dropped or renamed', health='FAILING')
+    cdc.wait_for('The table public.t2 was dropped or renamed', state='FAILED')
     cdc.configure({'table.include.list': 'public.t'})
+    eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r', 't', 'r', 'r'])
     cdc.wait_for(health='HEALTHY')
 
 
-def test_dropped_table_is_reported_until_it_is_created_again(postgres, capture):
+def test_dropped_table_fails_the_task_until_it_is_created_again(postgres, capture):
     postgres.run('create table u (id int primary key); insert into u values (1)')
     cdc = capture(postgres)
     cdc.wait_for_snapshot()
     postgres.run('drop table u')
-    cdc.wait_for('The table public.u was dropped', health='FAILING')
+    cdc.wait_for('The table public.u was dropped', state='FAILED')
     cdc.restart()
-    cdc.wait_for('The table public.u was dropped', health='FAILING')
+    cdc.wait_for('The table public.u was dropped', state='FAILED')
     cdc.configure({'unlogged.changes.handling.mode': 'ignore'})
     cdc.wait_for(health='HEALTHY')
     cdc.configure({'unlogged.changes.handling.mode': None})
@@ -124,7 +124,7 @@ def test_table_that_gets_its_name_back_is_read_again(postgres, capture):
     cdc = capture(postgres, {'table.include.list': 'public.t'})
     cdc.wait_for_snapshot()
     postgres.run('alter table t rename to hidden; insert into hidden values (2)')
-    cdc.wait_for('The table public.t was dropped or renamed', health='FAILING')
+    cdc.wait_for('The table public.t was dropped or renamed', state='FAILED')
     postgres.run('alter table hidden rename to t')
     eventually_equal(lambda: cdc.operations('t'), ['r', 't', 'r', 'r'])
 
@@ -138,7 +138,7 @@ def test_table_that_gets_its_name_back_is_read_again(postgres, capture):
     ],
     ids=['dropped', 'detached', 'dropped_with_own_topic'],
 )
-def test_lost_partition_is_reported_until_accepted(postgres, capture, via_root, is_stopped, sql, message):
+def test_lost_partition_fails_the_task_until_accepted(postgres, capture, via_root, is_stopped, sql, message):
     postgres.run("""
         create table p (id int primary key) partition by range (id);
         create table middle partition of p for values from (0) to (20) partition by range (id);
@@ -157,13 +157,38 @@ def test_lost_partition_is_reported_until_accepted(postgres, capture, via_root, 
         cdc.stop()
     postgres.run(sql)
     cdc.resume()
-    cdc.wait_for(message, health='FAILING')
+    cdc.wait_for(message, state='FAILED')
     eventually(cdc.offset, lambda offset: 'unlogged_table' in offset or not via_root)
     cdc.restart()
-    cdc.wait_for(message, health='FAILING')
+    cdc.wait_for(message, state='FAILED')
     cdc.configure({'unlogged.changes.handling.mode': 'ignore'})
     cdc.wait_for(health='HEALTHY')
     eventually(cdc.offset, lambda offset: 'unlogged_table' not in offset)
+
+
+@pytest.mark.parametrize('is_stopped', [False, True], ids=['running', 'stopped'])
+def test_only_attached_partitions_get_a_snapshot(postgres, capture, is_stopped):
+    postgres.run("""
+        create table p (id int primary key, v text) partition by range (id);
+        create table low partition of p for values from (0) to (10);
+        insert into p values (1, 'a')""")
+    cdc = capture(postgres, {'publish.via.partition.root': True, 'table.include.list': 'public.p'})
+    cdc.wait_for_snapshot()
+    if is_stopped:
+        cdc.stop()
+    postgres.run("""
+        begin;
+        create table created partition of p for values from (10) to (20);
+        insert into p values (11, 'b');
+        create table loaded (v text, id int not null);
+        insert into loaded values ('c', 21);
+        alter table p attach partition loaded for values from (20) to (30);
+        commit""")
+    cdc.resume()
+    cdc.wait_until_in_sync('p')
+    postgres.run("insert into p values (22, 'd')")
+    cdc.wait_until_in_sync('p')
+    assert cdc.after_images('p') == [f'{{"id":{n},"v":"{v}"}}' for n, v in zip((1, 11, 21, 22), 'abcd')]
 
 
 def test_table_without_a_replica_identity_stays_writable_and_is_reported(postgres, capture):

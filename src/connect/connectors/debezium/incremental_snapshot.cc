@@ -378,8 +378,9 @@ bool IncrementalSnapshot::is_blocking_snapshot_due(const ChangeLog& changes) con
   return blocking_after_ && changes.converted_up_to() >= *blocking_after_;
 }
 
-void IncrementalSnapshot::request_blocking_snapshot(const TableName& table) {
-  if (std::ranges::find(blocking_, table, &ChunkQuery::table) == blocking_.end()) blocking_.push_back({.table = table});
+void IncrementalSnapshot::request_blocking_snapshot(const TableName& table, const std::string& select) {
+  const auto is_same = [&](const ChunkQuery& one) { return one.table == table && one.filter == select; };
+  if (std::ranges::none_of(blocking_, is_same)) blocking_.push_back({.table = table, .filter = select});
 }
 
 void IncrementalSnapshot::end_blocking_snapshot() {

@@ -59,8 +59,8 @@ class IncrementalSnapshot {
   // processed. So a stop-snapshot signal can end one that fails. The filter of each table is a whole SELECT.
   [[nodiscard]] bool is_blocking_snapshot_due(const ChangeLog& changes) const;
   [[nodiscard]] const std::vector<ChunkQuery>& blocking_tables() const { return blocking_; }
-  // As a signal would. It begins no earlier than after the next advance().
-  void request_blocking_snapshot(const TableName& table);
+  // As a signal would; an empty `select` reads all rows. It begins no earlier than after the next advance().
+  void request_blocking_snapshot(const TableName& table, const std::string& select = "");
   void end_blocking_snapshot();
   // A snapshot ends without this table. The warning is saved, and stays until execute-snapshot or stop-snapshot.
   void note_missing_table(const TableName& table);

@@ -35,10 +35,11 @@ ConfigKeys capture_keys() {
        .about = "Columns of a key other than the primary one: table:column,column;table:..."},
       {.name = "skipped.operations", .otherwise = "none", .about = "Changes without records: c, u, d, t, or none."},
       {.name = "unlogged.changes.handling.mode",
-       .otherwise = "report",
-       .about = "Whether the task's health reports changes whose rows the database's log lacks, such as dropped tables "
-                "and partitions.",
-       .allowed = {"report", "ignore"}},
+       .otherwise = "fail",
+       .about =
+           "What happens at a change whose rows the database's log lacks, such as a dropped partition or a cascading "
+           "delete.",
+       .allowed = {"fail", "ignore"}},
       {.name = "snapshot.include.collection.list",
        .otherwise = "",
        .about = "Tables whose rows are read; otherwise all."},
@@ -293,20 +294,15 @@ bool has_signal_channel(const Config& config, std::string_view channel) {
   return std::ranges::count(list_items(word(config, "signal.enabled.channels")), channel) > 0;
 }
 
-bool reports_unlogged_changes(const Config& config) { return !config.is("unlogged.changes.handling.mode", "ignore"); }
+bool ignores_unlogged_changes(const Config& config) { return config.is("unlogged.changes.handling.mode", "ignore"); }
 
-std::string describe_dropped_table(std::string_view table) {
-  return fmt::format(
-      "The table {} was dropped or renamed, and its rows have no delete events. Empty the copy and stop capturing that "
-      "name, or accept this with unlogged.changes.handling.mode=ignore",
-      table);
+Error unlogged_change(std::string_view cause, std::string_view remedy) {
+  return {Errc::kInvalidConfig,
+          fmt::format("{}. {}, or accept this with unlogged.changes.handling.mode=ignore", cause, remedy)};
 }
 
-std::string describe_moved_rows(std::string_view table, std::string_view cause) {
-  return fmt::format(
-      "Rows of {} have no records, because {}. Rebuild the copy, or accept this with "
-      "unlogged.changes.handling.mode=ignore",
-      table, cause);
+Error moved_rows(std::string_view table, std::string_view cause) {
+  return unlogged_change(fmt::format("Rows of {} have no records, because {}", table, cause), "Rebuild the copy");
 }
 
 std::size_t max_batch_bytes(const Config& config) {

@@ -25,10 +25,10 @@ namespace dohle::connect::debezium {
 
 // Whether signal.enabled.channels has "source" or "kafka".
 [[nodiscard]] bool has_signal_channel(const Config& config, std::string_view channel);
-// Whether the task's health reports changes whose rows the database's log lacks, and the texts of those reports.
-[[nodiscard]] bool reports_unlogged_changes(const Config& config);
-[[nodiscard]] std::string describe_dropped_table(std::string_view table);
-[[nodiscard]] std::string describe_moved_rows(std::string_view table, std::string_view cause);
+// Whether the task continues after a change whose rows the database's log lacks, and its errors if it does not.
+[[nodiscard]] bool ignores_unlogged_changes(const Config& config);
+[[nodiscard]] Error unlogged_change(std::string_view cause, std::string_view remedy);
+[[nodiscard]] Error moved_rows(std::string_view table, std::string_view cause);
 // A batch ends once its rows have this many bytes.
 [[nodiscard]] std::size_t max_batch_bytes(const Config& config);
 // database.initial.statements, where ";;" stands for a semicolon.

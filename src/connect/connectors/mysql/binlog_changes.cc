@@ -31,6 +31,14 @@ std::string xid_after(std::string_view keywords, std::string_view sql) {
 
 }  // namespace
 
+Result<> check_cascades(const ServerInfo& server, const TableName& table, const Statement& definition) {
+  if (server.logs_cascades || !has_cascading_key(definition, server.is_mariadb)) return {};
+  return fail(unlogged_change(
+      fmt::format("A foreign key of {} cascades or sets NULL, and the server does not log the rows that this changes",
+                  table.text()),
+      "Change them in the application"));
+}
+
 BinlogChanges::BinlogChanges(const CaptureRules& rules, ServerInfo server, SchemaCatalog& catalog,
                              ServerLookups& lookups, BinlogPosition from)
     : rules_(rules),
@@ -50,7 +58,6 @@ BinlogChanges::BinlogChanges(const CaptureRules& rules, ServerInfo server, Schem
   if (is_located_) position_.server = server_.identity;
   if (skip_until_ == 0) end_pos_ = position_.pos;
   position_.in_snapshot = false;
-  if (!reports_unlogged_changes(rules.config)) position_.unlogged_table.clear();
   const bool has_annotations = server_.is_mariadb && includes_query_;
   if (position_.counts_annotations && !has_annotations) position_.restart_transaction();
   // Between transactions, Debezium's offsets have event=1.
@@ -375,7 +382,9 @@ Statement BinlogChanges::statement_of(const QueryEvent& query) const {
 Result<> BinlogChanges::on_statement(const Step& step, const QueryEvent& query) {
   const Statement statement = statement_of(query);
   bool changes_schema = false;
-  for (const SchemaChange& change : catalog_.apply(statement)) {
+  const std::vector<SchemaChange> changes = catalog_.apply(statement);
+  if (!ignores_unlogged_changes(rules_.config)) DOHLE_TRY(check_unlogged_rows(statement, changes));
+  for (const SchemaChange& change : changes) {
     changes_schema |= change.type != SchemaChange::Type::kRowsWritten && change.type != SchemaChange::Type::kTruncate;
     if (change.type == SchemaChange::Type::kDrop) known_tables_.erase(change.table);
     if (change.old_name) known_tables_.erase(*change.old_name);
@@ -383,10 +392,20 @@ Result<> BinlogChanges::on_statement(const Step& step, const QueryEvent& query) 
     if (!is_replayed()) DOHLE_TRY(on_schema_change(step, change, statement.sql));
   }
   if (!is_replayed() && !is_source_excluded_) DOHLE_TRY(check_indirect_write(statement));
-  for (const TableName& table : tables_with_moved_rows(statement, server_.is_mariadb)) {
-    if (reports_unlogged_changes(rules_.config) && is_captured(table)) position_.unlogged_table = table.text();
-  }
   if (changes_schema) record_history(step, statement);
+  return {};
+}
+
+Result<> BinlogChanges::check_unlogged_rows(const Statement& statement, const std::vector<SchemaChange>& changes) {
+  std::vector<TableName> moved = tables_with_moved_rows(statement, server_.is_mariadb);
+  for (const SchemaChange& change : changes) {
+    if (change.old_name && *change.old_name != change.table) moved.push_back(*change.old_name);
+    if (change.definition && is_captured(change.table)) DOHLE_TRY(check_cascades(server_, change.table, statement));
+  }
+  for (const TableName& table : moved) {
+    if (!is_captured(table)) continue;
+    return fail(moved_rows(table.text(), "a table was renamed, or a partition was dropped, truncated or exchanged"));
+  }
   return {};
 }
 
@@ -418,13 +437,18 @@ Result<> BinlogChanges::on_schema_change(const Step& step, const SchemaChange& c
                                                        "binlog_format=ROW",
                                                        change.table.text()));
   }
-  if (change.type != SchemaChange::Type::kTruncate) {
-    schema_records_.add(change, sql, origin_, "false", step.now_ms, step.out);
-    // The rows of the earlier table got no delete events, so a truncate event precedes those of the new one.
-    if (!change.is_recreated) return {};
-  }
+  const bool is_truncation = change.type == SchemaChange::Type::kTruncate;
+  if (!is_truncation) schema_records_.add(change, sql, origin_, "false", step.now_ms, step.out);
   if (rules_.style.skips('t') || is_source_excluded_) return {};
-  const auto table = captured(change.table);
+  for (const auto& [name, definition] : change.dropped) {
+    if (ignores_unlogged_changes(rules_.config) || !rules_.filter.takes(name.schema, name.table)) continue;
+    DOHLE_TRY(add_truncation(step, CapturedTable::make(name, definition, rules_)));
+  }
+  // The earlier table of this name may have been replaced, renamed, or dropped without a truncate event.
+  return is_truncation || change.is_recreated ? add_truncation(step, captured(change.table)) : Result<>();
+}
+
+Result<> BinlogChanges::add_truncation(const Step& step, const Result<std::shared_ptr<const CapturedTable>>& table) {
   if (!table) return handle_failure(kSchemaMode, table.error().message);
   if (*table) rules_.envelope.add(**table, {.operation = "t"}, context(step, **table), step.out);
   return {};

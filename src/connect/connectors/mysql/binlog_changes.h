@@ -39,6 +39,9 @@ class ServerLookups {
   [[nodiscard]] virtual Result<ExactLabels> current_labels(const TableName& table, const ColumnDefinition& column) = 0;
 };
 
+// Fails if a CREATE or ALTER TABLE has a foreign key whose actions the server's binlog lacks.
+[[nodiscard]] Result<> check_cascades(const ServerInfo& server, const TableName& table, const Statement& definition);
+
 // Only rows that took effect become records. The events of a transaction are held from its first captured table until
 // its end is known, and those of a prepared XA transaction until it commits. What exceeds the memory for that, or was
 // held before a restart, is read a second time.
@@ -54,6 +57,9 @@ class BinlogChanges {
   // valid and take() must not be called.
   [[nodiscard]] bool has_pending() const { return payload_ || committed_xa_ || (!is_holding_ && !held_.empty()); }
   [[nodiscard]] Result<std::size_t> take_pending(std::int64_t now_ms, std::vector<SourceRecord>& out);
+
+  // Where the server's binlog has recently ended. The events before it are read with a delay.
+  void set_backlog_end(LogPosition end) { backlog_end_ = std::move(end); }
 
   // After the records so far.
   [[nodiscard]] const BinlogPosition& position() const { return resumed_ ? *resumed_ : position_; }
@@ -124,6 +130,9 @@ class BinlogChanges {
   void record_history(const Step& step, const Statement& statement);
   [[nodiscard]] Result<> check_indirect_write(const Statement& statement) const;
   [[nodiscard]] Result<> on_schema_change(const Step& step, const SchemaChange& change, const std::string& sql);
+  // Fails if the statement removes or adds rows of a captured table without the binlog, or lets a foreign key do so.
+  [[nodiscard]] Result<> check_unlogged_rows(const Statement& statement, const std::vector<SchemaChange>& changes);
+  [[nodiscard]] Result<> add_truncation(const Step& step, const Result<std::shared_ptr<const CapturedTable>>& table);
   [[nodiscard]] Result<> on_table_map(const Step& step);
   [[nodiscard]] Result<> on_rows(const Step& step);
   [[nodiscard]] Result<> add_row(const Step& step, const RowsEvent& rows, const MappedTable& mapped, ByteCursor& in);
@@ -189,6 +198,7 @@ class BinlogChanges {
   std::int64_t heartbeat_pos_ = 0;
   std::uint64_t steps_ = 0;
   LogPosition last_sent_;
+  LogPosition backlog_end_;
   GtidSet read_gtids_;
   std::size_t converted_bytes_ = 0;
   std::optional<TransactionPayload> payload_;

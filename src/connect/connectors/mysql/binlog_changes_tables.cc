@@ -13,6 +13,7 @@
 
 #include <base/log.h>
 
+#include "connectors/debezium/shared_settings.h"
 #include "connectors/mysql/binlog_changes.h"
 #include "connectors/mysql/ddl/logged_statement.h"
 
@@ -96,6 +97,14 @@ Result<> BinlogChanges::confirm_definition(const Step& step, const TableMapEvent
   const TableMapEvent* same_id = own && !known_table(name).is_unconfirmed ? &map : nullptr;
   DOHLE_ASSIGN(const bool is_altered, may_be_altered_later({name.table}, own ? kMaxBytesToConfirm : SIZE_MAX, same_id));
   if (is_altered) return {};
+  // Without an earlier id to compare, nothing shows whether delayed rows precede the unlogged statement or follow it.
+  const bool is_delayed = LogPosition{origin_.file, origin_.pos} < backlog_end_;
+  if (same_id != nullptr && !known_table(name).confirmed_id && is_delayed && !ignores_unlogged_changes(rules_.config)) {
+    return fail(unlogged_change(fmt::format("{} was altered without the binlog ({}), and its new definition may not "
+                                            "apply to the unread rows",
+                                            name.text(), doubt),
+                                "Rebuild the copy"));
+  }
   log::warn("connect", "Using the server's definition of {} from {}:{} on, instead of the schema history's ({})",
             name.text(), origin_.file, origin_.pos, doubt);
   adopt(step, *statement);

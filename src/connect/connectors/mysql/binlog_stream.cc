@@ -2,17 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
-#include <set>
 #include <utility>
-
-#include <fmt/format.h>
 
 #include <base/collections.h>
 #include <base/log.h>
 
 #include "connectors/debezium/incremental_snapshot.h"
 #include "connectors/debezium/shared_settings.h"
-#include "connectors/mysql/ddl/logged_statement.h"
 
 namespace dohle::connect::debezium::mysql {
 
@@ -66,58 +62,34 @@ Result<> BinlogStream::measure_if_due(const runtime::Clock& clock) {
     DOHLE_ASSIGN(const auto tables, session_.captured_tables());
     const std::string missing = session_.rules.filter.missing_tables(to_vector(tables, &TableName::text));
     if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
-    DOHLE_ASSIGN(cascades_, find_cascades(tables));
-    dropped_table_ = find_dropped_table(tables);
+    DOHLE_TRY(check_foreign_keys(tables));
     catalog_check_at_ = next_catalog_check(now, clock.now());
   }
   DOHLE_ASSIGN(end_, read_end());
+  changes_.set_backlog_end(end_);
   // A new connection verifies the position.
   if (end_ < converted_up_to()) return fail(Errc::kClosed, "the binlog ends before the position that was read");
   measured_at_ = clock.now();
   return {};
 }
 
-// The schema history remembers dropped tables across restarts. It may lack a table that was not always captured, and
-// the server may hide one from the user, so both must agree.
-std::string BinlogStream::find_dropped_table(const std::vector<TableName>& tables) const {
-  if (!reports_unlogged_changes(session_.rules.config)) return "";
-  const std::set<TableName> present(tables.begin(), tables.end());
-  for (const TableName& table : session_.catalog.former_tables()) {
-    if (present.contains(table) || session_.catalog.find(table)) continue;
-    if (session_.rules.filter.takes(table.schema, table.table)) return describe_dropped_table(table.text());
-  }
-  return "";
-}
-
 // The information schema hides foreign keys from a user who may only read.
-Result<std::string> BinlogStream::find_cascades(const std::vector<TableName>& tables) {
-  if (!reports_unlogged_changes(session_.rules.config)) return std::string();
-  DOHLE_ASSIGN(const auto native,
-               session_.connection->query("SHOW GLOBAL VARIABLES LIKE 'innodb_native_foreign_keys'"));
-  if (!native.empty() && native.front()[1] == "OFF") return std::string();  // MySQL 9.6 logs these changes
+Result<> BinlogStream::check_foreign_keys(const std::vector<TableName>& tables) {
+  if (session_.server.logs_cascades || ignores_unlogged_changes(session_.rules.config)) return {};
   for (const TableName& table : tables) {
     DOHLE_ASSIGN(const std::optional<Statement> definition, session_.current_definition(table));
-    if (!definition || !has_cascading_key(*definition, session_.server.is_mariadb)) continue;
-    return fmt::format(
-        "A foreign key of {} cascades or sets NULL, and the server does not log the rows that this changes. Change "
-        "them in the application, or accept this with unlogged.changes.handling.mode=ignore",
-        table.text());
+    if (definition) DOHLE_TRY(check_cascades(session_.server, table, *definition));
   }
-  return std::string();
+  return {};
 }
 
 SourceHealth BinlogStream::health(const runtime::Clock& clock) const {
   SourceHealth out{.trouble = replication_.trouble,
                    .warning = joined_warnings({warning_, missing_tables_}),
-                   .unknown_because = joined_warnings({replication_.unknown_because, missing_tables_, cascades_}),
+                   .unknown_because = joined_warnings({replication_.unknown_because, missing_tables_}),
                    .measured_at = measured_at_,
                    .measure_interval = kMeasureInterval,
-                   .position = changes_.progress(),
-                   .incomplete_because = dropped_table_};
-  if (const std::string& table = changes_.position().unlogged_table; !table.empty()) {
-    constexpr std::string_view kCause = "a table was renamed to it, or a partition was dropped, truncated or exchanged";
-    out.incomplete_because = joined_warnings({describe_moved_rows(table, kCause), dropped_table_});
-  }
+                   .position = changes_.progress()};
   if (!measured_at_) return out;
   const LogPosition converted = converted_up_to();
   const bool is_behind = converted < end_;

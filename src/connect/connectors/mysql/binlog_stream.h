@@ -35,10 +35,7 @@ class BinlogStream final : public ChangeLog {
 
  private:
   [[nodiscard]] Result<std::size_t> pass_event(std::int64_t now_ms, std::vector<SourceRecord>& out);
-  // Describes a captured table that a foreign key changes without the binlog. Empty if there is none.
-  [[nodiscard]] Result<std::string> find_cascades(const std::vector<TableName>& tables);
-  // Describes a captured table that was dropped or renamed, given those that the server has. Empty if there is none.
-  [[nodiscard]] std::string find_dropped_table(const std::vector<TableName>& tables) const;
+  [[nodiscard]] Result<> check_foreign_keys(const std::vector<TableName>& tables);
 
   ServerSession& session_;
   std::unique_ptr<ServerConnection> binlog_;
@@ -50,8 +47,6 @@ class BinlogStream final : public ChangeLog {
   std::optional<runtime::MonotonicTime> catalog_check_at_;
   std::string warning_;
   std::string missing_tables_;
-  std::string cascades_;
-  std::string dropped_table_;
 };
 
 }  // namespace dohle::connect::debezium::mysql

@@ -24,6 +24,7 @@ struct ServerInfo {
   std::optional<GtidSet> skippable_gtids = {};
   std::string binlog_state = {};  // MariaDB's gtid_binlog_state
   bool is_galera_node = false;    // its peers may have the same server_id
+  bool logs_cascades = false;     // the rows that foreign keys change, as MySQL does from 9.6 on
 };
 
 // kOffsetOutOfRange when `stored` has no meaning on this server.

@@ -22,7 +22,7 @@ Result<std::map<std::string, std::string>> read_variables(ServerConnection& serv
                server.query("SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'log_bin', 'binlog_format', "
                             "'binlog_row_image', 'binlog_row_value_options', 'gtid_mode', 'lower_case_table_names', "
                             "'character_set_server', 'collation_server', 'server_id', 'server_uuid', "
-                            "'log_slave_updates', 'log_replica_updates', 'wsrep_on')",
+                            "'log_slave_updates', 'log_replica_updates', 'wsrep_on', 'innodb_native_foreign_keys')",
                             2));
   std::map<std::string, std::string> out;
   for (const auto& row : rows) out[row[0]] = row[1];
@@ -118,6 +118,7 @@ Result<ServerInfo> read_server_info(ServerConnection& server) {
     return fail(Errc::kInvalidConfig, "the server has server_id=0, with which it sends no binlog");
   }
   out.is_galera_node = variables["wsrep_on"] == "ON";
+  out.logs_cascades = variables["innodb_native_foreign_keys"] == "OFF";
   out.identity = variables[out.is_mariadb ? "server_id" : "server_uuid"];
   DOHLE_ASSIGN(const std::string skippable, read_variable(server, out.is_mariadb ? "gtid_binlog_pos" : "gtid_purged"));
   out.skippable_gtids = GtidSet::parse(skippable);

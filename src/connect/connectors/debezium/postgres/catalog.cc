@@ -116,6 +116,23 @@ Result<bool> misses_partitions(Postgres& database, const Config& config, const C
   return !partitions.empty() && std::ranges::none_of(partitions, is_captured);
 }
 
+// ATTACH PARTITION updates the catalog rows of all columns except the system columns. A column whose row is still from
+// the same command as theirs proves that the table was created as a partition, so that all of its rows are in the log.
+Result<std::string> select_attached_rows(Postgres& database, const TableId& table,
+                                         const std::vector<std::uint32_t>& partitions) {
+  if (partitions.empty()) return std::string();
+  DOHLE_ASSIGN(
+      const SqlRows parts,
+      database.run("SELECT (SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute WHERE attrelid = $1::oid AND "
+                   "attnum > 0 AND NOT attisdropped AND has_column_privilege(attrelid, attnum, 'SELECT')), "
+                   "string_agg(coalesce(pg_get_partition_constraintdef(id), 'true'), ' OR ') FROM unnest($2::oid[]) id "
+                   "WHERE NOT EXISTS (SELECT FROM pg_attribute a JOIN pg_attribute s USING (attrelid) WHERE attrelid = id "
+                   "AND a.attnum > 0 AND NOT a.attisdropped AND s.attnum = -1 AND a.xmin = s.xmin AND a.cmin = s.cmin)",
+                   {std::to_string(table.oid), fmt::format("{{{}}}", fmt::join(partitions, ","))}));
+  if (!parts.at(0, 1)) return std::string();
+  return fmt::format("SELECT {} FROM {} WHERE {}", parts.text(0, 0), qualified_name(table.name), parts.text(0, 1));
+}
+
 Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const TableName& name) {
   const SqlParameters table{std::to_string(oid)};
   auto rows = database.run(

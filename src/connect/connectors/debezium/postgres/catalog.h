@@ -39,6 +39,9 @@ struct TableId {
 // Whether `table`, "schema.name", has partitions that are captured neither as it nor for themselves.
 [[nodiscard]] Result<bool> misses_partitions(Postgres& database, const Config& config, const CaptureFilter& filter,
                                              const std::string& table);
+// A query for the rows of those of `partitions` that ATTACH PARTITION has added to `table`. Empty if there are none.
+[[nodiscard]] Result<std::string> select_attached_rows(Postgres& database, const TableId& table,
+                                                       const std::vector<std::uint32_t>& partitions);
 // By its number, which stays when its name changes. Without columns when there is no such table any more.
 [[nodiscard]] Result<CatalogTable> read_table(Postgres& database, std::uint32_t oid, const TableName& name);
 // kInvalidConfig when the slot is none that can be used here.

@@ -86,7 +86,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
                      .measured_at = measured_at_,
                      .measure_interval = kMeasureInterval,
                      .position = fmt::format("LSN {}", position.lsn.value_or(0)),
-                     .incomplete_because = joined_warnings({untracked_key_, unlogged_changes_})};
+                     .incomplete_because = untracked_key_};
     // With no_tables, the user decides what is published.
     if (!config_.is("publication.autocreate.mode", "no_tables"))
       out.incomplete_because = joined_warnings({out.incomplete_because, publication_gap_});
@@ -150,6 +150,11 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       DOHLE_ASSIGN(wal_, read_wal_state(*database_));
       measured_at_ = context_.clock.now();
     }
+    if (unlogged_change_) {
+      // The offset must record a missing table first, so that it is read again if it gets its name back.
+      if (stored_ && oids_.has_changed()) return with_position({envelope_.progress()}, changes_->position());
+      return fail(*unlogged_change_);
+    }
     const std::int64_t awaited = incremental_->awaited_position().value_or(LogPosition{.offset = INT64_MAX}).offset;
     DOHLE_ASSIGN(std::vector<SourceRecord> out, changes_->read(context_.interruption, context_.clock, awaited));
     has_recent_changes_ = !out.empty();
@@ -183,7 +188,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     new_tables_ = std::move(unpublished.addable);
     for (const TableId& table : tables) {
       // A table that is published already can replace another, by a rename or in a publication FOR ALL TABLES.
-      oids_.note(table.name.text(), table.oid, table.partition_tree);
+      DOHLE_TRY(request_attached_rows(table, oids_.note(table.name.text(), table.oid, table.partition_tree)));
       const bool is_replaced = oids_.is_replaced(table.name.text(), table.oid);
       if (is_replaced && !envelope_.style().skips('t') && !find_by(unpublished.others, &TableId::name, table.name))
         new_tables_.push_back(table);
@@ -202,28 +207,39 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     return {};
   }
 
+  // The log lacks the rows that a table had when it became a partition. A user's query may hide some, so it comes first.
+  Result<> request_attached_rows(const TableId& table, const TableOids::PartitionTree& added) {
+    DOHLE_ASSIGN(const std::string select, select_attached_rows(*database_, table, added));
+    if (select.empty()) return {};
+    const bool has_override = !snapshot_override(config_, table.name.schema, table.name.table).empty();
+    incremental_->request_blocking_snapshot(table.name, has_override ? "" : select);
+    return {};
+  }
+
   // Much cheaper than the checks of the publication, and so more frequent.
   Result<> check_tables_if_due() {
     const runtime::MonotonicTime now = context_.clock.now();
     if (now < tables_check_at_) return {};
     DOHLE_ASSIGN(const std::vector<std::string> tables, list_table_names(*database_, filter_));
-    const std::string unlogged = find_unlogged_changes(tables);
-    if (std::exchange(unlogged_changes_, unlogged) != unlogged && !unlogged.empty()) log::warn("connect", "{}", unlogged);
+    unlogged_change_ = find_unlogged_change(tables);
     const std::string missing = filter_.missing_tables(tables);
     if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
     tables_check_at_ = std::min(next_catalog_check(now, context_.clock.now()), context_.clock.now() + std::chrono::seconds(10));
     return {};
   }
 
-  std::string find_unlogged_changes(const std::vector<std::string>& tables) {
+  // A dropped table gets no truncate event, because its columns are no longer known.
+  std::optional<Error> find_unlogged_change(const std::vector<std::string>& tables) {
     const std::string dropped = oids_.find_dropped(tables, filter_);
-    if (!reports_unlogged_changes(config_)) {
+    if (ignores_unlogged_changes(config_)) {
       oids_.accept_lost_partitions();
-      return "";
+      return std::nullopt;
     }
-    const std::string& parent = oids_.table_with_lost_partition();
-    return joined_warnings({parent.empty() ? "" : describe_moved_rows(parent, "a partition was dropped or detached"),
-                            dropped.empty() ? "" : describe_dropped_table(dropped)});
+    if (const std::string& parent = oids_.table_with_lost_partition(); !parent.empty())
+      return moved_rows(parent, "a partition was dropped or detached");
+    if (dropped.empty()) return std::nullopt;
+    return unlogged_change(fmt::format("The table {} was dropped or renamed, and its rows have no delete events", dropped),
+                           "Empty the copy and stop capturing that name");
   }
 
   // Without a snapshot at this start, tables that the publication lacks are added later, each with its own snapshot.
@@ -535,7 +551,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   TableOids oids_;
   std::string untracked_key_;
   std::string missing_tables_;
-  std::string unlogged_changes_;
+  std::optional<Error> unlogged_change_;
   runtime::MonotonicTime tables_check_at_;
 };
 

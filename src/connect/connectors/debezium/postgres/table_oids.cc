@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <iterator>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -75,14 +76,17 @@ TableOids::TableOids(const Value& offset) {
   text_ = newest_as_json(tables_);
 }
 
-void TableOids::note(const std::string& name, std::uint32_t oid, const PartitionTree& tree) {
+TableOids::PartitionTree TableOids::note(const std::string& name, std::uint32_t oid, const PartitionTree& tree) {
   const auto [entry, is_new] = tables_.try_emplace(name, Table{.oid = oid});
   if (is_new) has_changed_ = true;
   Table& table = entry->second;
-  if (table.oid != oid || tree.empty() || tree == table.partition_tree) return;
+  if (table.oid != oid || tree.empty() || tree == table.partition_tree) return {};
   if (!std::ranges::includes(tree, table.partition_tree)) table_with_lost_partition_ = name;
+  PartitionTree added;
+  if (!table.partition_tree.empty()) std::ranges::set_difference(tree, table.partition_tree, std::back_inserter(added));
   table.partition_tree = tree;
   has_changed_ = true;
+  return added;
 }
 
 bool TableOids::is_replaced(const std::string& name, std::uint32_t oid) const {
@@ -93,7 +97,7 @@ bool TableOids::is_replaced(const std::string& name, std::uint32_t oid) const {
 bool TableOids::replace(const std::string& name, std::uint32_t oid, const PartitionTree& tree) {
   const bool has_replaced = is_replaced(name, oid);
   if (has_replaced) tables_.erase(name);
-  note(name, oid, tree);
+  if (!tables_.contains(name)) note(name, oid, tree);
   return has_replaced;
 }
 

@@ -25,10 +25,11 @@ class TableOids {
   // `offset` may be null. Its OIDs are ignored if it has no source identity, because it may be of another database.
   explicit TableOids(const Value& offset);
 
-  // Remembers the OID of a name that has none yet, and the current partitions of the table that it remembers.
-  void note(const std::string& name, std::uint32_t oid, const PartitionTree& tree = {});
+  // Remembers the OID of a name that has none yet, and the current partitions of the table that it remembers. Returns
+  // the partitions that were added since the last tree.
+  PartitionTree note(const std::string& name, std::uint32_t oid, const PartitionTree& tree = {});
   [[nodiscard]] bool is_replaced(const std::string& name, std::uint32_t oid) const;
-  // For a table whose rows are all sent again. Returns whether it has replaced another one.
+  // For a table that a snapshot reads. Returns whether it has replaced another one.
   bool replace(const std::string& name, std::uint32_t oid, const PartitionTree& tree = {});
 
   // Returns a name that `filter` still selects and that `present` lacks, or an empty one. Any table that gets such a

@@ -81,7 +81,6 @@ std::optional<BinlogPosition> BinlogPosition::of(const Value& offset) {
   out.counts_annotations = is_set(offset.find("counts_annotations"));
   out.server = offset.text_at("binlog_server");
   out.file_created_s = offset_number(offset.find(kSourceIdentity));
-  out.unlogged_table = offset.text_at("unlogged_table");
   out.prefers_file = is_set(offset.find("prefers_file"));
   if (is_set(offset.find("replicated_gtids")))
     out.replicated_gtids = GtidSet::parse(offset.text_at("replicated_gtids"));
@@ -123,7 +122,6 @@ Value BinlogPosition::offset() const {
   if (!deferred_xids.empty()) out.push_back({"deferred_xids", deferred_text(deferred_xids)});
   if (!server.empty()) out.push_back({"binlog_server", server});
   if (file_created_s != 0) out.push_back({kSourceIdentity, std::to_string(file_created_s)});
-  if (!unlogged_table.empty()) out.push_back({"unlogged_table", unlogged_table});
   if (prefers_file) out.push_back({"prefers_file", true});
   if (replicated_gtids) out.push_back({"replicated_gtids", replicated_gtids->text()});
   if (!history_id.empty()) out.push_back({"schema_history", history_id + history_suffix(*this, gtids_text)});

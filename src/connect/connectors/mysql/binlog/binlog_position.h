@@ -55,8 +55,6 @@ struct BinlogPosition {
   std::string history_id = {};
   // When `file` was created, in seconds. A server that is reset or restored reuses names and GTIDs. 0: unknown.
   std::int64_t file_created_s = 0;
-  // The last captured table whose rows were changed with a partition or by a rename, which the binlog has no rows for.
-  std::string unlogged_table = {};
 
   // Nothing when the offset names no file.
   [[nodiscard]] static std::optional<BinlogPosition> of(const Value& offset);

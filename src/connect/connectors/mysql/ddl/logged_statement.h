@@ -17,7 +17,7 @@ namespace dohle::connect::debezium::mysql {
 // gives their name to another table.
 [[nodiscard]] std::vector<TableName> tables_with_moved_rows(const Statement& statement, bool is_mariadb);
 
-// Whether a CREATE TABLE has a foreign key whose action changes the table's rows.
+// Whether a CREATE or ALTER TABLE has a foreign key whose action changes the table's rows.
 [[nodiscard]] bool has_cascading_key(const Statement& statement, bool is_mariadb);
 
 // Whether the statement may create, alter, rename or drop a table or column of this name. It does not rely on the DDL

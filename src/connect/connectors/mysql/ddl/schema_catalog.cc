@@ -185,19 +185,19 @@ void SchemaCatalog::define_database(const Context& context, bool is_new, bool re
   while (!in.at_end()) {
     if (!take_charset(in, charset)) in.skip();
   }
-  if (replaces) drop_database(name.schema);
+  if (replaces) drop_database(context.out.back());
   if (charset == "default" || (is_new && charset.empty())) {
     charset = context.statement.server_charset.empty() ? server_charset_ : context.statement.server_charset;
   }
   if (!charset.empty()) database_charsets_[name.schema] = charset;
 }
 
-void SchemaCatalog::drop_database(const std::string& name) {
-  database_charsets_.erase(name);
+void SchemaCatalog::drop_database(SchemaChange& change) {
+  database_charsets_.erase(change.table.schema);
   for (const auto& [table, definition] : tables_) {
-    if (table.schema == name) former_tables_.insert(table);
+    if (table.schema == change.table.schema) change.dropped.emplace(table, definition);
   }
-  std::erase_if(tables_, [&name](const auto& table) { return table.first.schema == name; });
+  for (const auto& [table, definition] : change.dropped) remove_table(table);
 }
 
 void SchemaCatalog::remove_table(const TableName& name) {
@@ -250,12 +250,13 @@ void SchemaCatalog::on_drop(const Context& context) {
   if (in.take("DATABASE") || in.take("SCHEMA")) {
     in.take("IF EXISTS");
     context.out.push_back({.table = folded({in.name(), ""})});
-    drop_database(context.out.back().table.schema);
+    drop_database(context.out.back());
   } else if (in.take("TABLE") || in.take("TABLES")) {
     in.take("IF EXISTS");
     do {
-      context.out.push_back({SchemaChange::Type::kDrop, read_name(context)});
-      remove_table(context.out.back().table);
+      SchemaChange& change = context.out.emplace_back(SchemaChange{SchemaChange::Type::kDrop, read_name(context)});
+      if (auto definition = find(change.table)) change.dropped.emplace(change.table, std::move(definition));
+      remove_table(change.table);
     } while (in.take(","));
   } else if (in.take("INDEX")) {
     in.take("IF EXISTS");

@@ -34,6 +34,8 @@ struct Statement {
   std::optional<ExactLabels> labels = {};  // instead of `sql`; they replace lossy labels that they match
 };
 
+using TableDefinitions = std::map<TableName, std::shared_ptr<const TableDefinition>>;
+
 struct SchemaChange {
   enum class Type : std::uint8_t {
     kDatabase,  // the table's name is empty
@@ -48,6 +50,7 @@ struct SchemaChange {
   std::shared_ptr<const TableDefinition> definition = {};  // after kCreate and kAlter
   std::optional<TableName> old_name = {};                  // after a rename
   bool is_recreated = false;                               // kCreate: an earlier table had this name
+  TableDefinitions dropped = {};                           // by DROP TABLE, or with their database
 };
 
 class SchemaCatalog {
@@ -60,9 +63,6 @@ class SchemaCatalog {
   std::vector<SchemaChange> apply(const Statement& statement);
   // Null for an unknown table. A definition is never changed, only replaced.
   [[nodiscard]] std::shared_ptr<const TableDefinition> find(const TableName& name) const;
-
-  // The names of tables that were dropped or renamed, and not created again. A rename may have reused one.
-  [[nodiscard]] const std::set<TableName>& former_tables() const { return former_tables_; }
 
   // MariaDB logs the use of a sequence as rows of a table.
   [[nodiscard]] bool is_sequence(const TableName& name) const { return sequences_.contains(folded(name)); }
@@ -84,7 +84,7 @@ class SchemaCatalog {
   void create_table(const Context& context);
   void define_database(const Context& context, bool is_new, bool replaces);
   void set_labels(const std::string& database, const ExactLabels& exact);
-  void drop_database(const std::string& name);
+  void drop_database(SchemaChange& change);
   void remove_table(const TableName& name);
   void edit_table(const Context& context, const TableName& name, const TableEdits& edits);
 
@@ -93,8 +93,8 @@ class SchemaCatalog {
   std::string server_charset_ = "utf8mb4";
   std::map<std::string, std::string> database_charsets_;
   std::set<TableName> sequences_;
-  std::set<TableName> former_tables_;
-  std::map<TableName, std::shared_ptr<const TableDefinition>> tables_;
+  std::set<TableName> former_tables_;  // dropped or renamed, and not created again; a rename may have reused one
+  TableDefinitions tables_;
 };
 
 }  // namespace dohle::connect::debezium::mysql
