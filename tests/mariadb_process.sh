@@ -29,6 +29,7 @@ make_mariadb() {
 create database shop character set utf8mb4;
 create user dohle identified by 'secret';
 grant all on shop.* to dohle;
+grant process on *.* to dohle;
 create user careful identified by 'secret' require ssl;
 grant select on shop.* to careful;
 END

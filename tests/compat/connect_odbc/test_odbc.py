@@ -78,7 +78,7 @@ def test_rejected_rows_of_a_batch_become_dead_letters(jdbc, postgres, topics):
 
 def test_lost_connections_are_reopened(jdbc, postgres):
     postgres.run('create table t (id serial primary key); insert into t default values')
-    jdbc.source(ODBC, 't', {'mode': 'incrementing'})
+    jdbc.source(ODBC, 't', {'mode': 'incrementing', 'transaction.wait.mode': 'all'})
     jdbc.sink(ODBC, 't', {'table.name.format': 'copied', 'auto.create': True})
     postgres.wait_for('select id from copied', [1])
 

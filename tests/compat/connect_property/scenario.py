@@ -230,6 +230,7 @@ class Scenario:
             'mode': self.random.choice(modes),
             'incrementing.column.name': 'version',
             'timestamp.column.name': 'changed',
+            'transaction.wait.mode': 'all',
             'poll.interval.ms': 100,
             'batch.max.rows': self.random.choice([1, 3, 1000]),
         }

@@ -66,9 +66,10 @@ const ConfigKeys& jdbc_source_keys() {
        .about = "How old a row has to be, so that transactions that began earlier can end.",
        .min = 0},
       {.name = "transaction.wait.mode",
-       .otherwise = "all",
-       .about = "With all, new rows wait for the open transactions that can commit an earlier row. With writers, "
-                "only for those that have written the table. With none, such a row can be missed.",
+       .otherwise = "",
+       .about = "With all, new rows wait for the visible transactions that can commit an earlier row. With writers, "
+                "only for those that have written the table. With none, such a row can be missed. If unset, all, and "
+                "the task fails if it knows that rows can still be missed.",
        .allowed = {"all", "none", "writers"}},
       {.name = "recount.max.rows",
        .type = kInt,
@@ -239,7 +240,6 @@ class JdbcSourceTask final : public SourceTask {
     bool had_rows = false;                               // in that query; with a query.suffix, there may be more
     runtime::MonotonicTime next_recount = {};
     std::string recount_error = {};
-    std::string risk = {};  // of the gate, as last logged
 
     [[nodiscard]] std::string label() const { return table.name.empty() ? "the query" : table.full_name(); }
   };
@@ -255,7 +255,7 @@ class JdbcSourceTask final : public SourceTask {
     SharedCauses waits;
     for (const auto& [name, reading] : readings_) {
       const std::string cause = reading.gate.waits_for();
-      risks.add(reading.risk, reading.label());
+      risks.add(reading.gate.risk(), reading.label());
       times.add(time_warning(reading), reading.label());
       unchecked.add(reading.recount_error, reading.label());
       waits.add(cause, reading.label());
@@ -681,9 +681,9 @@ class JdbcSourceTask final : public SourceTask {
              !context_.interruption.wait(std::max(reading.gate.next_call() - context_.clock.now(), runtime::Duration(0))));
     const SourceQuery& query = poll.query;
     const SourcePosition& position = poll.position;
-    if (const std::string& risk = reading.gate.risk(); std::exchange(reading.risk, risk) != risk && !risk.empty()) {
-      log::warn("connect", "Connector {}: rows of {} that commit late can be missed: {}", config_.text("name"),
-                reading.label(), risk);
+    if (const std::string& risk = reading.gate.risk(); !risk.empty() && config_.text("transaction.wait.mode").empty()) {
+      return fail(Errc::kInvalidConfig, fmt::format("Rows of {} that commit late can be missed: {}. To accept that, set "
+                                                    "transaction.wait.mode=all explicitly", reading.label(), risk));
     }
     if (admission == Admission::kPostponed) {
       reading.due = reading.gate.next_call();
