@@ -144,3 +144,13 @@ def test_pyarrow_and_duckdb_read_generated_parquet(worker, topics, bucket, sandb
     for key in eventually(bucket.keys, lambda keys: len(keys) == schemas):
         (sandbox.directory / key.removeprefix(f'lake/{topic}/partition=0/')).write_bytes(bucket.get(key).content)
     sandbox.run([*cases, 'check', topic, sandbox.directory, codec])
+
+
+def test_placeholder_of_an_unchanged_value_is_written_only_on_request(worker, topics, bucket):
+    events = ['{"after":{"id":1,"large":"__debezium_unavailable_value"},"op":"u"}']
+    topics['t'].write(events)
+    sink = worker.create('sink', sink_to(bucket, JSON))
+    sink.wait_for('behavior.on.unavailable.values=write', state='FAILED')
+    assert not bucket.keys()
+    sink.configure({'behavior.on.unavailable.values': 'write'})
+    eventually_equal(lambda: stored_records(bucket), events)

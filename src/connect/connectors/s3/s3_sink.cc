@@ -13,6 +13,7 @@
 #include <runtime/live/system.h>
 
 #include "api/resuming_sink.h"
+#include "connectors/jdbc/debezium_columns.h"
 #include "connectors/s3/bucket_settings.h"
 #include "connectors/s3/partition_writer.h"
 #include "connectors/s3/s3_settings.h"
@@ -66,6 +67,14 @@ Result<> check_directory(const std::string& directory) {
     return fail(Errc::kMalformed, "its directory contains a control character, '.' or '..'");
   }
   return {};
+}
+
+// Searches nested rows too, such as those of a change event.
+bool has_placeholder(const Value& value) {
+  if (is_unavailable(value)) return true;
+  if (const auto* row = value.as<Value::Struct>()) return std::ranges::any_of(row->fields, has_placeholder);
+  const auto* map = value.as<Value::Map>();
+  return map != nullptr && std::ranges::any_of(*map, has_placeholder, &Value::Entry::value);
 }
 
 SchemaCompatibility schema_compatibility(const Config& config) {
@@ -221,6 +230,11 @@ class S3SinkTask final : public ResumingSink {
     if (record.value.value.is_null()) {
       DOHLE_ASSIGN(const bool is_written, admit_tombstone());
       if (!is_written) return std::nullopt;
+    } else if (has_placeholder(record.value.value) && !config_.is("behavior.on.unavailable.values", "write")) {
+      return fail(
+          Errc::kMalformed,
+          "a record has the placeholder for a large value that PostgreSQL did not change; with REPLICA IDENTITY "
+          "FULL, later changes have such values, and behavior.on.unavailable.values=write stores the placeholder");
     } else {
       DOHLE_ASSIGN(const auto projection, project(record.value, current_schema));
       DOHLE_ASSIGN(out.views[kValueView], formats_[kValueView].encode(projection ? *projection : record.value));
