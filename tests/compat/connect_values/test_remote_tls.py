@@ -1,19 +1,28 @@
-"""By default, a connector does not log in to a remote server without TLS."""
+"""By default, a connector does not log in to a remote server without TLS and a trusted certificate."""
 
 import os
 
 import dohle
 import pytest
 from fixtures.debezium import required_settings
+from fixtures.jdbc import Jdbc
 from fixtures.programs import requires
 
 pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
 
 REMOTE = '192.0.2.1'
-# The URL parameter and the setting of change data capture that allow an unencrypted connection.
-OPT_OUTS = {
-    'postgres': ('sslmode=prefer', 'database.sslmode=prefer'),
-    'mariadb': ('sslMode=PREFERRED', 'database.ssl.mode=preferred'),
+# The URL parameter and the setting of change data capture that allow plain text, skip the check, and name an authority.
+SETTINGS = {
+    'postgres': [
+        ('sslmode=prefer', 'database.sslmode=prefer'),
+        ('sslmode=require', 'database.sslmode=require'),
+        ('sslrootcert={}', 'database.sslrootcert={}'),
+    ],
+    'mariadb': [
+        ('sslMode=PREFERRED', 'database.ssl.mode=preferred'),
+        ('sslMode=REQUIRED', 'database.ssl.mode=trust'),
+        ('serverSslCert={}', 'database.ssl.truststore={}'),
+    ],
 }
 
 
@@ -34,7 +43,7 @@ def own_network():
             os.setns(original, os.CLONE_NEWNET)
 
 
-@pytest.fixture(params=OPT_OUTS)
+@pytest.fixture(params=SETTINGS)
 def server(request, start_postgres, start_mysql):
     if request.param == 'mariadb':
         return start_mysql('mariadb', f'--bind-address={REMOTE}')
@@ -44,9 +53,10 @@ def server(request, start_postgres, start_mysql):
     return started
 
 
-def enable_tls(server):
+def enable_tls(server, address):
+    """Returns the self-signed certificate."""
     key, certificate = server.data / 'server.key', server.data / 'server.crt'
-    request = 'openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=database'
+    request = f'openssl req -x509 -newkey rsa:2048 -nodes -subj /CN={address} -addext subjectAltName=IP:{address}'
     server.sandbox.run([*request.split(), '-keyout', key, '-out', certificate])
     os.chown(key, server.data.stat().st_uid, -1)
     os.chown(certificate, server.data.stat().st_uid, -1)
@@ -56,20 +66,36 @@ def enable_tls(server):
     else:
         server.options += [f'--ssl-key={key}', f'--ssl-cert={certificate}']
     server.start()
+    return certificate
 
 
-def test_remote_server_needs_tls_or_an_explicit_mode(server, worker, jdbc, capture):
+def test_remote_server_needs_a_trusted_certificate_or_an_explicit_mode(server, worker, jdbc, capture):
     server.run('create table t (id int primary key); insert into t values (1)')
-    parameter, setting = OPT_OUTS[server.flavor]
+    plain, unverified, authority = SETTINGS[server.flavor]
     remote = {'database.hostname': REMOTE}
-    changes = required_settings(worker, server) | remote
-    name, value = setting.split('=')
 
-    assert parameter in jdbc.validation_errors(server.jdbc(host=REMOTE))
-    assert setting in worker.rejection(changes)
-    assert not jdbc.validation_errors(server.jdbc(parameter, REMOTE))
-    assert not worker.validation_errors(changes | {name: value})
+    def errors(settings=('', 'name=validated'), certificate=''):
+        """Those of the JDBC source, and of change data capture."""
+        parameter, setting = (text.format(certificate) for text in settings)
+        changes = required_settings(worker, server) | remote | dict([setting.split('=')])
+        return jdbc.validation_errors(server.jdbc(parameter, REMOTE)), worker.validation_errors(changes)
 
-    enable_tls(server)
-    assert not jdbc.validation_errors(server.jdbc(host=REMOTE))
-    capture(server, remote).wait_until_in_sync('t')
+    def assert_rejected(found):
+        assert unverified[0] in found[0] and unverified[1].removeprefix('database.') in found[1], found
+
+    assert_rejected(errors())
+    assert errors(plain) == ('', '')
+
+    other = enable_tls(server, '192.0.2.2')
+    assert 'trusted certificate' in errors(authority, other)[1]
+
+    certificate = enable_tls(server, REMOTE)
+    assert_rejected(errors())
+    assert errors(unverified) == errors(authority, certificate) == ('', '')
+    capture(server, remote | {authority[1].split('=')[0]: str(certificate)}).wait_until_in_sync('t')
+
+
+@pytest.mark.parametrize('server', ['postgres'], indirect=True)
+def test_system_certificates_are_trusted(server, start_worker):
+    worker = start_worker(env={'SSL_CERT_FILE': str(enable_tls(server, REMOTE))})
+    assert not Jdbc(worker).validation_errors(server.jdbc(host=REMOTE))

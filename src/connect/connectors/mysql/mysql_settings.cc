@@ -136,7 +136,7 @@ ConfigKeys binlog_keys(ConfigKey ssl_mode) {
   ssl_mode.name = "database.ssl.mode";
   ssl_mode.about =
       "Whether the connection is encrypted, and how the server's certificate is checked. If unset, "
-      "only a server on the loopback interface may lack TLS.";
+      "a server needs TLS and a trusted certificate for its name, except on the loopback interface.";
   return joined_keys({shared_settings(), server_keys(), history_keys(), conversion_keys(), {std::move(ssl_mode)}});
 }
 

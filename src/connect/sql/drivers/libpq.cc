@@ -1,7 +1,10 @@
 #include "sql/drivers/libpq.h"
 
+#include <openssl/x509.h>
+
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 
 #include <base/collections.h>
 
@@ -18,6 +21,12 @@ bool is_refusal(std::string_view why) {
                                                       "must be superuser or replication role",
                                                       "permission denied"};
   return std::ranges::any_of(kRefusals, [&](std::string_view each) { return why.contains(each); });
+}
+
+// Before release 16, libpq cannot find them itself.
+std::string system_certificates() {
+  const char* const file = std::getenv(X509_get_default_cert_file_env());
+  return file != nullptr && *file != '\0' ? file : X509_get_default_cert_file();
 }
 
 }  // namespace
@@ -42,18 +51,21 @@ Result<PGconn*> connect_libpq(const ConnectionSettings& settings) {
     wanted = "any";
     return connect_libpq(attempt);
   }
+  const auto find = [&settings](std::string_view name) {
+    return find_by(settings, &ConnectionSettings::value_type::first, name);
+  };
+  ConnectionSettings complete = settings;
+  bool verifies_by_default = false;
+  if (find("sslmode") == nullptr) {
+    complete.emplace_back("sslmode", default_sslmode(find("host") == nullptr ? "" : find("host")->second));
+    verifies_by_default = complete.back().second == "verify-full";
+  }
+  if (verifies_by_default && find("sslrootcert") == nullptr) complete.emplace_back("sslrootcert", system_certificates());
   std::vector<const char*> names;
   std::vector<const char*> values;
-  for (const auto& [name, value] : settings) {
+  for (const auto& [name, value] : complete) {
     names.push_back(name.c_str());
     values.push_back(value.c_str());
-  }
-  std::string default_mode;
-  if (find_by(settings, &ConnectionSettings::value_type::first, "sslmode") == nullptr) {
-    const auto* host = find_by(settings, &ConnectionSettings::value_type::first, "host");
-    default_mode = default_sslmode(host == nullptr ? "" : host->second);
-    names.push_back("sslmode");
-    values.push_back(default_mode.c_str());
   }
   names.push_back(nullptr);
   values.push_back(nullptr);
@@ -61,12 +73,13 @@ Result<PGconn*> connect_libpq(const ConnectionSettings& settings) {
   if (pq->status(out) == CONNECTION_OK) return out;
   std::string why = one_line(pq->error(out));
   pq->finish(out);
-  // libpq has no error codes for connecting.
-  if (default_mode == "require" && why.contains("SSL")) {
-    why += ". A remote server needs TLS by default; sslmode=prefer in connection.url, or database.sslmode=prefer for "
-           "change data capture, allows an unencrypted connection";
+  if (is_refusal(why)) return fail(Errc::kPermissionDenied, why);
+  if (verifies_by_default) {
+    why += " (By default, a remote server needs TLS and a trusted certificate. In connection.url, sslrootcert names its "
+           "authority, sslmode=require skips the check, and sslmode=prefer also allows plain text. Change data capture "
+           "has these settings with the prefix 'database.')";
   }
-  return fail(is_refusal(why) ? Errc::kPermissionDenied : Errc::kClosed, why);
+  return fail(Errc::kClosed, why);
 }
 
 std::string one_line(std::string_view text) {

@@ -64,7 +64,7 @@ struct LibpqPipeline : LibraryFunctions {
 [[nodiscard]] const Libpq* libpq();
 
 // A connection, for Libpq::finish. kClosed when nobody answers, or the server is starting; kPermissionDenied for a user
-// who may not. Settings without sslmode get default_sslmode().
+// who may not. Settings without sslmode get default_sslmode(), and then by default the system's certificates.
 [[nodiscard]] Result<PGconn*> connect_libpq(const ConnectionSettings& settings);
 // The library's sentences have line ends in them.
 [[nodiscard]] std::string one_line(std::string_view text);

@@ -94,12 +94,15 @@ Result<std::shared_ptr<MYSQL>> log_in(const MariaDbOptions& options, const JdbcU
     const std::string_view why = lib.error(out.get());
     const bool is_about_tls = number == kTlsError && (why.contains("certificate") || why.contains("not support"));
     Errc code = is_about_tls ? tls_error : Errc::kClosed;
-    if (number == kTlsError && options.tls.mode == TlsMode::kUnset && mode == TlsMode::kRequired) {
-      return fail(code, fmt::format("MariaDB at {}:{}: {}. A remote server needs TLS by default; {} allows an "
-                                    "unencrypted connection",
-                                    name, port, why,
-                                    options.reads_binlog ? "database.ssl.mode=preferred"
-                                                         : "sslMode=PREFERRED in connection.url"));
+    if (number == kTlsError && options.tls.mode == TlsMode::kUnset) {
+      const std::string_view settings =
+          options.reads_binlog
+              ? "database.ssl.truststore names its authority, database.ssl.mode=trust (MySqlConnector: required) "
+                "skips the check, and preferred"
+              : "In connection.url, serverSslCert names its authority, sslMode=REQUIRED skips the check, and PREFERRED";
+      return fail(code, fmt::format("MariaDB at {}:{}: {}. By default, a remote server needs TLS and a trusted "
+                                    "certificate. {} also allows plain text",
+                                    name, port, why, settings));
     }
     if (options.fails_on_tls_errors && why.contains("SSL is required")) code = Errc::kWrongProtocol;
     return fail(is_login_rejected(number) ? Errc::kPermissionDenied : code,

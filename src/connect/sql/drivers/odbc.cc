@@ -165,7 +165,9 @@ Result<std::unique_ptr<Database>> connect_odbc(const OdbcOptions& options, CallL
                       SQL_IS_UINTEGER);
   if (!SQL_SUCCEEDED(lib->connect(connection.get(), nullptr, odbc_text(*text), static_cast<SQLSMALLINT>(text->size()),
                                   nullptr, 0, nullptr, SQL_DRIVER_NOPROMPT))) {
-    return fail(odbc_error(options.vendor, odbc_diagnostics(SQL_HANDLE_DBC, connection.get())));
+    Error error = odbc_error(options.vendor, odbc_diagnostics(SQL_HANDLE_DBC, connection.get()));
+    error.message += options.tls_hint;
+    return fail(std::move(error));
   }
   // For commits and rollbacks. Not every driver has it.
   lib->set_connection(connection.get(), SQL_ATTR_CONNECTION_TIMEOUT, odbc_number(static_cast<std::uint64_t>(call_s)),

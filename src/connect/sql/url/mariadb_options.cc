@@ -98,6 +98,8 @@ MariaDbTls tls_options_of(UrlParameters& parameters, bool is_connector_j) {
                  .key_file = parameters.text("clientSslKey").value_or(""),
                  .key_password = parameters.text("keyPassword").value_or("")};
   out.mode = tls_mode_of(parameters, is_connector_j, !out.ca_file.empty());
+  if (parameters.flag("verifyServerCertificate") == false || parameters.flag("trustServerCertificate") == true)
+    out.remote_default = MariaDbTls::Mode::kRequired;
   if (out.ca_file.starts_with("classpath:") || out.ca_file.starts_with("-----")) {
     parameters.reject("serverSslCert", "must name a PEM file");
   }
@@ -189,7 +191,7 @@ MariaDbTypeOptions type_options_of(UrlParameters& parameters) {
 
 MariaDbTls::Mode MariaDbTls::mode_for(std::string_view host) const {
   if (mode != Mode::kUnset) return mode;
-  return host.empty() || http::is_loopback(host) ? Mode::kPreferred : Mode::kRequired;
+  return host.empty() || http::is_loopback(host) ? Mode::kPreferred : remote_default;
 }
 
 Result<MariaDbOptions> MariaDbOptions::of(const JdbcUrl& url) {

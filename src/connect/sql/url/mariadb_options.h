@@ -22,8 +22,9 @@ struct MariaDbTls {
   std::string key_file = {};
   std::string key_password = {};
   std::string versions = {};  // "TLSv1.2,TLSv1.3"; empty: the library's default
+  Mode remote_default = Mode::kVerifyIdentity;
 
-  // `mode`, in which kUnset stands for kPreferred on the loopback interface, and for kRequired elsewhere.
+  // `mode`, in which kUnset stands for kPreferred on the loopback interface, and for `remote_default` elsewhere.
   [[nodiscard]] Mode mode_for(std::string_view host) const;
 };
 

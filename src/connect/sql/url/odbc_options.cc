@@ -98,6 +98,13 @@ Result<OdbcOptions> OdbcOptions::of(const JdbcUrl& url, std::string_view dialect
 }
 
 Result<std::string> OdbcOptions::connection_string(const std::vector<std::string>& installed) const {
+  // Not an error of of(), which would select the original connector's jar and so send plain text.
+  if (is_unencrypted_by_default) {
+    return fail(
+        Errc::kInvalidConfig,
+        "a remote server needs TLS by default: use @tcps://HOST:PORT/SERVICE in connection.url. With @tcp:// or a "
+        "descriptor, the connection is encrypted only if sqlnet.ora or the server requires it");
+  }
   std::string out;
   if (attributes.empty() || attributes.front().first != "DSN") {
     const auto rank = [this](const std::string& name) { return driver_rank(vendor, name); };

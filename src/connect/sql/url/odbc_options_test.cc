@@ -26,10 +26,10 @@ Result<OdbcOptions> odbc_options_of(const std::string& text) {
 std::string odbc_string(const std::string& url) {
   const auto options = odbc_options_of(url);
   if (!options) return "error: " + options.error().message;
-  return options
-      ->connection_string({"MySQL ODBC 9", "ODBC Driver 17 for SQL Server", "ODBC Driver 18 for SQL Server",
-                           "Oracle 23 ODBC driver", "Oracle 19 ODBC driver"})
-      .value();
+  const auto text =
+      options->connection_string({"MySQL ODBC 9", "ODBC Driver 17 for SQL Server", "ODBC Driver 18 for SQL Server",
+                                  "Oracle 23 ODBC driver", "Oracle 19 ODBC driver"});
+  return text ? *text : "error: " + text.error().message;
 }
 
 auto is_rejected_for(const std::string& why) { return AllOf(StartsWith("error: "), HasSubstr(why)); }
@@ -55,8 +55,10 @@ TEST(SqlServerUrl, BecomesAConnectionString) {
 TEST(SqlServerUrl, MayBeOneOfJtds) {
   EXPECT_EQ(
       odbc_string("jdbc:jtds:sqlserver://db:1444/shop;user=me;password={a;appName=x"),
-      "DRIVER={ODBC Driver 18 for SQL Server};Server=tcp:db,1444;Encrypt=yes;TrustServerCertificate=yes;Database=shop;"
+      "DRIVER={ODBC Driver 18 for SQL Server};Server=tcp:db,1444;Encrypt=yes;TrustServerCertificate=no;Database=shop;"
       "APP=x;ConnectRetryCount=0;UID=me;PWD={{a};");
+  for (const std::string address : {"localhost", "db;ssl=require"})
+    EXPECT_THAT(odbc_string("jdbc:jtds:sqlserver://" + address), HasSubstr(";Encrypt=yes;TrustServerCertificate=yes;"));
   EXPECT_THAT(odbc_string("jdbc:jtds:sqlserver://db;ssl=off"), HasSubstr(";Encrypt=no;"));
   EXPECT_THAT(odbc_string("jdbc:jtds:sqlserver://db:1;instance=first;ssl=authenticate"),
               HasSubstr(R"(Server=tcp:db\first;Encrypt=yes;TrustServerCertificate=no;)"));
@@ -87,14 +89,13 @@ TEST(SqlServerUrl, TlsMeansWhatItMeansInJava) {
 
 TEST(OracleUrl, EachFormBecomesADescriptor) {
   const auto dbq = [](const std::string& address) { return odbc_string("jdbc:oracle:thin:@" + address); };
-  EXPECT_EQ(
-      odbc_string(R"(jdbc:oracle:thin:me/"a@b}c"@db:1522:ORCL)"),
-      "DRIVER={Oracle 23 ODBC driver};DBQ=(description=(address_list=(address=(protocol=tcp)(host=db)(port=1522)))"
-      "(connect_data=(sid=ORCL)));QTO=T;LOB=T;FBS=1000000;UID=me;PWD=a@b}c;");
-  EXPECT_THAT(dbq("//db/shop"), HasSubstr("(host=db)(port=1521)))(connect_data=(service_name=shop))"));
+  EXPECT_EQ(odbc_string(R"(jdbc:oracle:thin:me/"a@b}c"@localhost:1522:ORCL)"),
+            "DRIVER={Oracle 23 ODBC driver};DBQ=(description=(address_list=(address=(protocol=tcp)(host=localhost)"
+            "(port=1522)))(connect_data=(sid=ORCL)));QTO=T;LOB=T;FBS=1000000;UID=me;PWD=a@b}c;");
+  EXPECT_THAT(dbq("tcp://db/shop"), HasSubstr("(host=db)(port=1521)))(connect_data=(service_name=shop))"));
   EXPECT_THAT(dbq("[::1]:7/shop:pooled/one"),
               HasSubstr("(host=::1)(port=7)))(connect_data=(service_name=shop)(server=pooled)(instance_name=one))"));
-  EXPECT_THAT(dbq("a,b:7/s?retry_count=3"),
+  EXPECT_THAT(dbq("tcp://a,b:7/s?retry_count=3"),
               AllOf(HasSubstr("(host=a)(port=7)"), HasSubstr("(host=b)(port=7)"), HasSubstr("(retry_count=3)")));
   EXPECT_THAT(dbq("shop_high"), HasSubstr("DBQ=shop_high;"));
   EXPECT_THAT(dbq("( DESCRIPTION = (ADDRESS=(PROTOCOL=TCP)(HOST=db)(PORT=1))\n(CONNECT_DATA=(SID=X)))"),
@@ -127,6 +128,9 @@ TEST(OracleUrl, TlsChecksTheNameAndOnlyTheNetworkIsUsed) {
                                      {"(DESCRIPTION=(ADDRESS=(PROTOCOL=beq)(HOST=a)))", "only TCP"},
                                      {"(DESCRIPTION=(ADDRESS=(PROTOCOL=tcp)(HOST=a)", "malformed"},
                                      {"db/s;PWD=x", "semicolon"},
+                                     {"//db/s", "tcps://"},
+                                     {"db:1521:ORCL", "tcps://"},
+                                     {"localhost,db/s", "tcps://"},
                                      {"", "no host"}}) {
     EXPECT_THAT(dbq(address), is_rejected_for(why));
   }

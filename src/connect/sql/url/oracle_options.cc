@@ -1,9 +1,11 @@
 // The connection properties of Oracle's thin driver, as a connect descriptor for its ODBC driver.
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 
 #include <base/ascii.h>
 #include <fmt/format.h>
+#include <http/browser_guard.h>
 
 #include "data/text_syntax.h"
 #include "sql/url/odbc_options.h"
@@ -135,6 +137,10 @@ Result<std::string> oracle_address(std::string_view address, const OracleDescrip
   return out.text();
 }
 
+bool has_remote_host(const OracleDescriptor& part) {
+  return part.name == "host" ? !http::is_loopback(part.value) : std::ranges::any_of(part.children, has_remote_host);
+}
+
 // The client reads that directory from the environment, once for the process.
 void check_tns_admin(UrlParameters& parameters) {
   const auto directory = either_parameter(parameters, "TNS_ADMIN", "oracle.net.tns_admin");
@@ -154,6 +160,10 @@ void read_oracle_parameters(std::string_view address, UrlParameters& parameters,
   if (target && !target->starts_with('(')) {
     for (const OracleDescriptor& one : additions.children) out.ignored.push_back(one.name);
   }
+  const bool names_protocol =
+      address.starts_with('(') || address.contains("://") || ascii_lower(address).starts_with("tcps:");
+  if (const auto descriptor = OracleDescriptor::parse(target.value_or("")); descriptor && !names_protocol)
+    out.is_unencrypted_by_default = has_remote_host(*descriptor);
   // QTO: query time-outs. LOB: large values. FBS: the bytes of one fetch.
   out.attributes = {{"DBQ", target.value_or("")}, {"QTO", "T"}, {"LOB", "T"}, {"FBS", "1000000"}};
   check_tns_admin(parameters);

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include <base/collections.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <http/browser_guard.h>
@@ -60,10 +61,12 @@ void add_postgres_tls(ConnectionSettings& out, UrlParameters& parameters) {
   if (const auto uses_ssl = parameters.flag("ssl")) mode = *uses_ssl ? "verify-full" : "prefer";
   mode =
       parameters.word("sslmode", {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}).value_or(mode);
+  const std::string hosts = find_by(out, &ConnectionSettings::value_type::first, "host")->second;
+  const auto verifies = [&] { return (mode.empty() ? default_sslmode(hosts) : mode).starts_with("verify"); };
   std::optional<std::string> authority = parameters.text("sslrootcert");
   const std::string factory = parameters.text("sslfactory").value_or("org.postgresql.ssl.LibPQFactory");
   if (factory == "org.postgresql.ssl.NonValidatingFactory") {
-    if (mode.starts_with("verify")) mode = "require";
+    if (verifies()) mode = "require";
   } else if (factory == "org.postgresql.ssl.DefaultJavaSSLFactory") {
     authority = X509_get_default_cert_file();
     if (mode != "disable" && mode != "verify-full") mode = "verify-ca";
@@ -71,7 +74,7 @@ void add_postgres_tls(ConnectionSettings& out, UrlParameters& parameters) {
     parameters.reject("sslfactory", "names a class that is not supported: use sslmode and sslrootcert");
   }
   // libpq verifies in every mode if it finds a root certificate; the Java driver only in the verify modes.
-  if (!mode.starts_with("verify")) authority = "/dev/null/none";
+  if (!verifies()) authority = "/dev/null/none";
   if (!mode.empty()) out.emplace_back("sslmode", mode);
   if (authority) out.emplace_back("sslrootcert", *authority);
   const std::string key = parameters.text("sslkey").value_or("");
@@ -118,7 +121,7 @@ std::string_view default_sslmode(std::string_view hosts) {
   };
   // Without a host, libpq takes one from the environment.
   const std::vector<std::string> names = list_items(hosts);
-  return !names.empty() && std::ranges::all_of(names, is_local) ? "prefer" : "require";
+  return !names.empty() && std::ranges::all_of(names, is_local) ? "prefer" : "verify-full";
 }
 
 Result<PostgresOptions> PostgresOptions::of(const JdbcUrl& url) {

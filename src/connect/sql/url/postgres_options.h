@@ -13,7 +13,7 @@
 
 namespace dohle::connect {
 
-// For libpq's list of hosts: "prefer" if each is a loopback address or a Unix socket, and otherwise "require".
+// For libpq's list of hosts: "prefer" if each is a loopback address or a Unix socket, and otherwise "verify-full".
 [[nodiscard]] std::string_view default_sslmode(std::string_view hosts);
 
 struct PostgresOptions {

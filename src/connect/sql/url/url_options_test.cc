@@ -54,20 +54,26 @@ TEST(MariaDbOptions, TlsModeFollowsEachDriver) {
   for (const auto& [url, mode] : modes) EXPECT_EQ(mariadb_options("jdbc:" + url).tls.mode, mode) << url;
 }
 
-TEST(DefaultTls, IsRequiredUnlessTheServerIsLocal) {
+TEST(DefaultTls, IsVerifiedUnlessTheServerIsLocal) {
   using enum MariaDbTls::Mode;
   for (const char* host : {"localhost", "LOCALHOST", "127.0.0.1", "127.8.9.10", "::1"}) {
     EXPECT_EQ(default_sslmode(host), "prefer") << host;
     EXPECT_EQ(MariaDbTls{.mode = kUnset}.mode_for(host), kPreferred) << host;
   }
   for (const char* host : {"db", "localhost.example.com", "127.0.0.1.example.com", "192.0.2.1", "2001:db8::1"}) {
-    EXPECT_EQ(default_sslmode(host), "require") << host;
-    EXPECT_EQ(MariaDbTls{.mode = kUnset}.mode_for(host), kRequired) << host;
+    EXPECT_EQ(default_sslmode(host), "verify-full") << host;
+    EXPECT_EQ(MariaDbTls{.mode = kUnset}.mode_for(host), kVerifyIdentity) << host;
     EXPECT_EQ(MariaDbTls{.mode = kPreferred}.mode_for(host), kPreferred) << host;
   }
   EXPECT_EQ(default_sslmode("/run/postgresql,@abstract,::1"), "prefer");
-  EXPECT_EQ(default_sslmode("localhost,db"), "require");
-  EXPECT_EQ(default_sslmode(""), "require");
+  EXPECT_EQ(default_sslmode("localhost,db"), "verify-full");
+  EXPECT_EQ(default_sslmode(""), "verify-full");
+  for (const std::string parameter : {"verifyServerCertificate=false", "trustServerCertificate=true"}) {
+    const MariaDbTls tls = mariadb_options("jdbc:mysql://a/b?" + parameter).tls;
+    EXPECT_EQ(tls.mode_for("db"), kRequired) << parameter;
+    EXPECT_EQ(tls.mode_for("localhost"), kPreferred) << parameter;
+  }
+  EXPECT_EQ(libpq_settings("sslfactory=org.postgresql.ssl.NonValidatingFactory")["sslmode"], "require");
 }
 
 TEST(MariaDbOptions, SetsTheSessionZoneOnlyOnRequest) {

@@ -15,8 +15,8 @@ ConfigKeys connection_settings() {
       {.name = "database.dbname", .about = "The database whose changes are read."},
       {.name = "database.sslmode",
        .otherwise = "",
-       .about = "Whether the connection is encrypted, and the server's certificate checked. If unset, require, or prefer "
-                "for a server on the loopback interface or a Unix socket.",
+       .about = "Whether the connection is encrypted, and the server's certificate checked. If unset, verify-full, or "
+                "prefer for a server on the loopback interface or a Unix socket.",
        .allowed = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}},
       {.name = "database.sslrootcert", .otherwise = "", .about = "A file with the certificates that are trusted."},
       {.name = "database.sslcert", .otherwise = "", .about = "A file with the client's certificate."},
