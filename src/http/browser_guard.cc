@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include <base/loopback.h>
 #include <fmt/format.h>
 #include <http/url.h>
 
@@ -51,8 +50,6 @@ bool is_preflight(const Request& request) {
   return request.method == "OPTIONS" && request.find_header("Origin") != nullptr &&
          request.find_header(kRequestMethodHeader) != nullptr;
 }
-
-bool is_loopback(std::string_view host) { return dohle::is_loopback(host); }
 
 std::optional<std::string> BrowserGuard::check(const Request& request, bool is_loopback_listener) const {
   const std::string* host = request.find_header("Host");

@@ -5,6 +5,7 @@
 
 #include <base/check.h>
 #include <base/log.h>
+#include <base/loopback.h>
 #include <http/stream.h>
 #include <tls/store_reloader.h>
 #include <tls/tls_connection.h>

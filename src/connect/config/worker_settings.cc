@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
+#include <base/loopback.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
-#include <http/browser_guard.h>
 #include <http/rest_options.h>
 
 namespace dohle::connect {
@@ -128,7 +128,7 @@ Result<RestListeners> rest_listeners(const PropertyMap& worker, const std::strin
   const std::string& advertised = config.text("rest.advertised.host.name");
   if (out.urls.empty()) {
     const std::string address = advertised.empty() || advertised == "localhost" ? "127.0.0.1" : advertised;
-    out.is_local_only = http::is_loopback(address);
+    out.is_local_only = is_loopback(address);
     out.needs_login = !out.is_local_only;
     out.urls.push_back({.host = out.is_local_only ? address : "", .port = kDefaultRestPort});
   }

@@ -7,11 +7,11 @@
 
 #include <base/ascii.h>
 #include <base/config_keys.h>
+#include <base/loopback.h>
 #include <base/property_lists.h>
 #include <base/settings_file.h>
 #include <client/unused_settings.h>
 #include <fmt/format.h>
-#include <http/browser_guard.h>
 #include <http/rest_options.h>
 
 namespace dohle::rest {
@@ -211,7 +211,7 @@ Result<> read_propagation(const RawSettings& raw, ProxyConfig& out) {
     if (!out.propagates_tokens) return {};
     return fail(Errc::kInvalidConfig, "login.propagation.bearer.enable needs login.propagation.enable=true");
   }
-  const auto is_exposed = [](const http::Url& url) { return !url.is_https && !http::is_loopback(url.host); };
+  const auto is_exposed = [](const http::Url& url) { return !url.is_https && !is_loopback(url.host); };
   if (!raw.allows_logins_over_http && std::ranges::any_of(out.listeners, is_exposed)) {
     return fail(Errc::kInvalidConfig,
                 "With login.propagation.enable, Kafka logins would cross the network unencrypted; use only https:// "

@@ -5,9 +5,9 @@
 #include <cstdlib>
 
 #include <base/ascii.h>
+#include <base/loopback.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
-#include <http/browser_guard.h>
 
 #include "sql/types/time_zone.h"
 #include "sql/url/url_parameters.h"
@@ -191,7 +191,7 @@ MariaDbTypeOptions type_options_of(UrlParameters& parameters) {
 
 MariaDbTls::Mode MariaDbTls::mode_for(std::string_view host) const {
   if (mode != Mode::kUnset) return mode;
-  return host.empty() || http::is_loopback(host) ? Mode::kPreferred : remote_default;
+  return host.empty() || is_loopback(host) ? Mode::kPreferred : remote_default;
 }
 
 Result<MariaDbOptions> MariaDbOptions::of(const JdbcUrl& url) {

@@ -4,8 +4,8 @@
 #include <cstdlib>
 
 #include <base/ascii.h>
+#include <base/loopback.h>
 #include <fmt/format.h>
-#include <http/browser_guard.h>
 
 #include "data/text_syntax.h"
 #include "sql/url/odbc_options.h"
@@ -138,7 +138,7 @@ Result<std::string> oracle_address(std::string_view address, const OracleDescrip
 }
 
 bool has_remote_host(const OracleDescriptor& part) {
-  return part.name == "host" ? !http::is_loopback(part.value) : std::ranges::any_of(part.children, has_remote_host);
+  return part.name == "host" ? !is_loopback(part.value) : std::ranges::any_of(part.children, has_remote_host);
 }
 
 // The client reads that directory from the environment, once for the process.

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include <base/collections.h>
+#include <base/loopback.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
-#include <http/browser_guard.h>
 
 #include "sql/url/url_parameters.h"
 
@@ -117,7 +117,7 @@ void add_startup_options(ConnectionSettings& out, UrlParameters& parameters) {
 
 std::string_view default_sslmode(std::string_view hosts) {
   const auto is_local = [](const std::string& host) {
-    return host.starts_with('/') || host.starts_with('@') || http::is_loopback(host);
+    return host.starts_with('/') || host.starts_with('@') || is_loopback(host);
   };
   // Without a host, libpq takes one from the environment.
   const std::vector<std::string> names = list_items(hosts);

@@ -3,8 +3,8 @@
 #include <array>
 #include <utility>
 
+#include <base/loopback.h>
 #include <fmt/format.h>
-#include <http/browser_guard.h>
 
 #include "data/text_syntax.h"
 #include "sql/url/odbc_options.h"
@@ -140,7 +140,7 @@ void read_jtds_parameters(UrlParameters& parameters, OdbcOptions& out) {
   attributes.emplace_back("Server", sql_server_address(parameters, true));
   // `request` does not fall back to a plain connection: every supported server has TLS.
   const auto given = parameters.word("ssl", {"off", "request", "require", "authenticate"});
-  const bool is_local = http::is_loopback(parameters.text("serverName").value_or("localhost"));
+  const bool is_local = is_loopback(parameters.text("serverName").value_or("localhost"));
   const std::string tls = given.value_or(is_local ? "require" : "authenticate");
   if (!given && !is_local) out.tls_hint = " (By default, the certificate is verified; ssl=require skips that)";
   attributes.emplace_back("Encrypt", tls == "off" ? "no" : "yes");

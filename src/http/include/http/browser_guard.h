@@ -31,7 +31,5 @@ struct BrowserGuard {
 
 // Whether the request is a CORS preflight, to which the response is the CORS headers alone.
 [[nodiscard]] bool is_preflight(const Request& request);
-// Whether a listener's host is a loopback address, or "localhost".
-[[nodiscard]] bool is_loopback(std::string_view host);
 
 }  // namespace dohle::http
