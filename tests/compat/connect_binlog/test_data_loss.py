@@ -116,8 +116,9 @@ def test_cascading_foreign_key_from_before_the_snapshot_fails_the_task(mariadb, 
         """alter table t partition by range (id) (partition old values less than (5), partition new values less than maxvalue);
            alter table t drop partition old""",
         'create database archive; rename table t to archive.t',
+        'create table t_new like t; rename table t to t_old, t_new to t',
     ],
-    ids=['dropped_partition', 'renamed_table'],
+    ids=['dropped_partition', 'renamed_table', 'swapped_table'],
 )
 def test_moved_rows_fail_the_task_until_accepted(server, cdc, sql):
     server.run(f'{sql}; create table other (id int primary key); insert into other values (1)')
@@ -127,6 +128,17 @@ def test_moved_rows_fail_the_task_until_accepted(server, cdc, sql):
     assert not cdc.topic('other').partitions()
     cdc.configure(IGNORE_UNLOGGED)
     cdc.wait_until_in_sync('other')
+
+
+@pytest.mark.parametrize(('old', 'copy'), [('_t_del', '_t_gho'), ('_t_old', '__t_new')], ids=['gh-ost', 'percona'])
+def test_online_schema_change_does_not_stop_the_task(server, cdc, old, copy):
+    server.run(f"""
+        create table {copy} like t; insert into {copy} select * from t; alter table {copy} add added int;
+        rename /* tool */ table `shop`.`t` to `shop`.`{old}`, `shop`.`{copy}` to `shop`.`t`;
+        drop table {old}; insert into t values (2, 2, 7)""")
+    cdc.topic('t').wait_for('"added":7')
+    assert cdc.operations('t') == ['c', 'c']
+    cdc.wait_for(health='HEALTHY')
 
 
 @pytest.mark.parametrize(

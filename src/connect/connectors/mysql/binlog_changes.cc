@@ -402,6 +402,7 @@ Result<> BinlogChanges::check_unlogged_rows(const Statement& statement, const st
     if (change.old_name && *change.old_name != change.table) moved.push_back(*change.old_name);
     if (change.definition && is_captured(change.table)) DOHLE_TRY(check_cascades(server_, change.table, statement));
   }
+  if (!moved.empty() && is_online_schema_change(statement, server_.is_mariadb)) return {};
   for (const TableName& table : moved) {
     if (!is_captured(table)) continue;
     return fail(moved_rows(table.text(), "a table was renamed, or a partition was dropped, truncated or exchanged"));

@@ -1,5 +1,7 @@
 #include "connectors/mysql/ddl/logged_statement.h"
 
+#include <algorithm>
+
 #include "connectors/mysql/ddl/table_edits.h"
 
 namespace dohle::connect::debezium::mysql {
@@ -64,6 +66,23 @@ std::vector<TableName> tables_with_moved_rows(const Statement& statement, bool i
     }
   }
   return moves_rows ? out : std::vector<TableName>();
+}
+
+bool is_online_schema_change(const Statement& statement, bool is_mariadb) {
+  SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode});
+  const auto name_after = [&](std::string_view words) {
+    return in.take(words) ? in.table_name(statement.database) : TableName();
+  };
+  const TableName table = name_after("RENAME TABLE");
+  name_after("TO");
+  const TableName copy = name_after(",");
+  if (name_after("TO") != table || !in.at_end()) return false;
+  // pt-online-schema-change adds underscores until the name is free.
+  const auto stem = [](const std::string& name) {
+    return name.substr(std::min(name.find_first_not_of('_'), name.size()));
+  };
+  if (copy.schema != table.schema || !copy.table.starts_with('_')) return false;
+  return stem(copy.table) == stem(table.table + "_gho") || stem(copy.table) == stem(table.table + "_new");
 }
 
 bool has_cascading_key(const Statement& statement, bool is_mariadb) {

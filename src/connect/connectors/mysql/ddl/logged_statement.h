@@ -17,6 +17,9 @@ namespace dohle::connect::debezium::mysql {
 // gives their name to another table.
 [[nodiscard]] std::vector<TableName> tables_with_moved_rows(const Statement& statement, bool is_mariadb);
 
+// Whether the statement is the swap with which gh-ost or pt-online-schema-change replaces a table by its copy.
+[[nodiscard]] bool is_online_schema_change(const Statement& statement, bool is_mariadb);
+
 // Whether a CREATE or ALTER TABLE has a foreign key whose action changes the table's rows.
 [[nodiscard]] bool has_cascading_key(const Statement& statement, bool is_mariadb);
 
