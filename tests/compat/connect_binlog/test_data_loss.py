@@ -117,8 +117,9 @@ def test_cascading_foreign_key_from_before_the_snapshot_fails_the_task(mariadb, 
            alter table t drop partition old""",
         'create database archive; rename table t to archive.t',
         'create table t_new like t; rename table t to t_old, t_new to t',
+        'drop database shop; create database shop',
     ],
-    ids=['dropped_partition', 'renamed_table', 'swapped_table'],
+    ids=['dropped_partition', 'renamed_table', 'swapped_table', 'dropped_database'],
 )
 def test_moved_rows_fail_the_task_until_accepted(server, cdc, sql):
     server.run(f'{sql}; create table other (id int primary key); insert into other values (1)')
@@ -145,11 +146,10 @@ def test_online_schema_change_does_not_stop_the_task(server, cdc, old, copy):
     ('sql', 'settings', 'operations'),
     [
         ('drop table t', {}, ['c', 't']),
-        ('drop database shop; create database shop', {}, ['c', 't']),
         ('drop table t', IGNORE_UNLOGGED, ['c']),
         ("set binlog_format = 'MIXED'; create temporary table t (n int); drop table t", {}, ['c']),
     ],
-    ids=['table', 'database', 'ignored', 'temporary'],
+    ids=['table', 'ignored', 'temporary'],
 )
 def test_dropped_table_ends_with_a_truncate_event(server, cdc, sql, settings, operations):
     cdc.restart(settings)

@@ -400,12 +400,17 @@ Result<> BinlogChanges::check_unlogged_rows(const Statement& statement, const st
   std::vector<TableName> moved = tables_with_moved_rows(statement, server_.is_mariadb);
   for (const SchemaChange& change : changes) {
     if (change.old_name && *change.old_name != change.table) moved.push_back(*change.old_name);
+    // A source's database is often dropped when its copy has replaced it, and a truncate event would empty that copy.
+    for (const auto& [name, definition] : change.dropped) {
+      if (change.type == SchemaChange::Type::kDatabase) moved.push_back(name);
+    }
     if (change.definition && is_captured(change.table)) DOHLE_TRY(check_cascades(server_, change.table, statement));
   }
   if (!moved.empty() && is_online_schema_change(statement, server_.is_mariadb)) return {};
   for (const TableName& table : moved) {
     if (!is_captured(table)) continue;
-    return fail(moved_rows(table.text(), "a table was renamed, or a partition was dropped, truncated or exchanged"));
+    return fail(moved_rows(table.text(),
+                           "a database was dropped, a table renamed, or a partition dropped, truncated or exchanged"));
   }
   return {};
 }
