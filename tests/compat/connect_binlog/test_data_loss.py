@@ -116,8 +116,8 @@ def test_cascading_foreign_key_from_before_the_snapshot_fails_the_task(mariadb, 
         """alter table t partition by range (id) (partition old values less than (5), partition new values less than maxvalue);
            alter table t drop partition old""",
         'create database archive; rename table t to archive.t',
-        'create table t_new like t; rename table t to t_old, t_new to t',
-        'drop database shop; create database shop',
+        'create database archive; create table archive.n like t; rename table t to archive.o, archive.n to t',
+        'drop database shop; create database shop; use shop',
     ],
     ids=['dropped_partition', 'renamed_table', 'swapped_table', 'dropped_database'],
 )
