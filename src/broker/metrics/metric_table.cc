@@ -28,8 +28,6 @@ constexpr std::array<MetricRow, kMetricCount> kTable{{
     {kTopicFailedFetches, "", kCounter, "topic",
      "Reads that failed, except for a change of leader or an offset out of range.",
      "kafka.server:type=BrokerTopicMetrics,name=FailedFetchRequestsPerSec"},
-    {kExpiredRecordsIn, "dohle_expired_records_in_total", kCounter, "topic",
-     "Records in batches that were already older than retention.ms when they were appended."},
     {kSchemaViolations, "dohle_schema_violations_total", kCounter, "topic",
      "Records that failed schema validation, whether they were rejected or only counted."},
     {kSchemaUnchecked, "dohle_schema_unchecked_records_total", kCounter, "topic",

@@ -19,7 +19,6 @@ enum class Metric : std::uint16_t {
   kTopicFailedProduces,
   kTopicFetches,
   kTopicFailedFetches,
-  kExpiredRecordsIn,
   kSchemaViolations,
   kSchemaUnchecked,
   kSchemaLookups,

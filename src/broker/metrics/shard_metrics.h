@@ -18,7 +18,6 @@ namespace dohle::broker {
 
 struct TopicTraffic {
   std::uint64_t messages_in = 0;
-  std::uint64_t expired_messages_in = 0;
   std::uint64_t bytes_in = 0;
   std::uint64_t bytes_out = 0;
   std::uint64_t appends = 0;  // that succeeded
@@ -47,11 +46,6 @@ class ShardMetrics {
       traffic->messages_in += static_cast<std::uint64_t>(records);
       traffic->bytes_in += bytes;
       ++traffic->appends;
-    }
-  }
-  void appended_expired(const TopicId& topic, std::int32_t records) {
-    for (TopicTraffic* const traffic : {&of(topic), &all_}) {
-      traffic->expired_messages_in += static_cast<std::uint64_t>(records);
     }
   }
   void fetched(const TopicId& topic, std::uint64_t bytes) {

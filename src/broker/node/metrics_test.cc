@@ -65,19 +65,6 @@ class Metrics : public testing::TestWithParam<std::size_t> {
 };
 INSTANTIATE_TEST_SUITE_P(Shards, Metrics, testing::Values(1, 4));
 
-TEST_P(Metrics, CountsRecordsThatArriveExpired) {
-  constexpr std::int64_t kOldMs = runtime::ManualClock::kStartWallMs - 120'000;
-  world.start();
-  ASSERT_EQ(world.create_topic("t", 1, {{"retention.ms", "60000"}}), ErrorCode::kNone);
-  ASSERT_EQ(world.create_topic("kept", 1), ErrorCode::kNone);
-  for (const char* topic : {"t", "kept"}) {
-    ASSERT_EQ(world.produce(topic, 0, {.records = 2}).error, ErrorCode::kNone);
-    ASSERT_EQ(world.produce(topic, 0, {.records = 3, .timestamp_ms = kOldMs}).error, ErrorCode::kNone);
-  }
-  EXPECT_EQ(value(R"(dohle_expired_records_in_total{topic="t"})"), 3);
-  EXPECT_EQ(value(R"(dohle_expired_records_in_total{topic="kept"})"), 0);
-}
-
 TEST_P(Metrics, CountWhatComesAndGoes) {
   world.start();
   ASSERT_EQ(world.create_topic("t", 4), ErrorCode::kNone);

@@ -113,15 +113,10 @@ runtime::Task<AppendOutcome> answer_when_safe(BrokerShard& shard, PartitionRef p
   }
 }
 
-void count_append(BrokerShard& shard, const TopicId& topic, const storage::AppendInfo& appended) {
-  shard.metrics().appended(topic, appended.record_count, appended.bytes);
-  if (appended.is_expired) shard.metrics().appended_expired(topic, appended.record_count);
-}
-
 runtime::ValueTask<AppendOutcome> answer(BrokerShard& shard, const AppendItem& item, replication::Partition& partition,
                                          Appended appended) {
   if (!appended) return refuse(shard, partition, std::move(appended).error());
-  if (!appended->duplicate) count_append(shard, item.id.topic, *appended);
+  if (!appended->duplicate) shard.metrics().appended(item.id.topic, appended->record_count, appended->bytes);
   AppendOutcome out;
   out.base_offset = appended->first_offset;
   out.log_append_time_ms = appended->log_append_time;
@@ -214,7 +209,7 @@ runtime::Task<AppendOutcome> append_mirrored(BrokerShard& shard, SlowAppends& sl
                                              PartitionRef partition, Slice records) {
   const auto appended = co_await write_mirrored(shard, slow, item, *partition, std::move(records));
   if (!appended) co_return appended.error();
-  count_append(shard, item.id.topic, *appended);
+  shard.metrics().appended(item.id.topic, appended->record_count, appended->bytes);
   const Offset end = appended->last_offset.next();
   AppendOutcome out;
   out.base_offset = appended->first_offset;

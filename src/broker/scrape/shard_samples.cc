@@ -44,7 +44,6 @@ void add_requests(const ShardMetrics& metrics, Samples& out) {
 
 void add_traffic(const TopicTraffic& traffic, const std::string& labels, Samples& out) {
   out.add(Metric::kMessagesIn, labels, static_cast<double>(traffic.messages_in));
-  out.add(Metric::kExpiredRecordsIn, labels, static_cast<double>(traffic.expired_messages_in));
   out.add(Metric::kBytesIn, labels, static_cast<double>(traffic.bytes_in));
   out.add(Metric::kBytesOut, labels, static_cast<double>(traffic.bytes_out));
   out.add(Metric::kTopicProduces, labels, static_cast<double>(traffic.appends + traffic.failed_appends));

@@ -153,8 +153,6 @@ Result<> Log::State::check_append(Append& append) const {
                producers.prepare_all(append.bytes.bytes(), append.origin, append.update, append.transaction));
   if (duplicate == nullptr) {
     if (append.is_recent) append.update.set_appended_ms(append.now_ms);
-    info.is_expired = config.cleanup_delete && config.retention_ms >= 0 && info.max_timestamp >= 0 &&
-                      info.max_timestamp < append.now_ms - config.retention_ms;
     if (!services.disk.space().lives_on_reserve() || keeps_working_on_a_full_disk(setup.partition)) return {};
     services.disk.space().note_rejected();
     return fail(Errc::kNoSpace, fmt::format("the log directory of {} is full", path));

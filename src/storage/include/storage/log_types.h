@@ -51,7 +51,6 @@ struct AppendInfo {
   std::int32_t record_count = 0;
   std::uint32_t bytes = 0;  // written
   bool duplicate = false;   // a retry of a batch that is already in the log; nothing was written
-  bool is_expired = false;  // all its records are already older than retention.ms
 };
 
 using RecordError = records::RecordError;
