@@ -310,9 +310,6 @@ runtime::Task<void> confirm(RequestContext& ctx, const ProduceRequest& request, 
 Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest& request, const Access& access,
                                        AllShards<ShardTransactions> all_transactions,
                                        AllShards<SlowAppends> slow_appends, AllShards<SchemaValidation> validations) {
-  if (ctx.client_quotas.has(metadata::QuotaKind::kProduce)) {
-    co_await charge_bytes(ctx, metadata::QuotaKind::kProduce, ctx.request.frame().size());
-  }
   Prepared prepared = prepare(request);
   ProduceResponse& out = prepared.response;
   const ApiError refusal = refuse_request(request, access);
@@ -332,8 +329,7 @@ Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest
     if (next > 0) co_await runtime::maybe_yield();
     next = start_some_calls(pending, next, ctx.here, items, &append_on_partition, slow_appends, validations);
   }
-  // Appends are in order at their shards, so the next request may start, unless it has to wait for this one's throttle.
-  if (ctx.throttle == runtime::Duration(0)) ctx.request.enqueued();
+  ctx.request.enqueued();  // appends are in order at their shards: the next request may start
   auto outcomes = co_await pending;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const Row& row = appends.rows[i];
@@ -345,6 +341,9 @@ Answer<ProduceResponse> handle_produce(RequestContext& ctx, const ProduceRequest
   }
   count_errors(ctx, out);
   count_writes(ctx, request, prepared);
+  if (ctx.client_quotas.has(metadata::QuotaKind::kProduce)) {
+    co_await charge_bytes(ctx, metadata::QuotaKind::kProduce, ctx.request.frame().size());
+  }
   if (request.acks != 0) co_return std::move(out);
   finish_unacknowledged(ctx, out);
   co_return std::nullopt;

@@ -25,9 +25,7 @@ runtime::Task<void> run_and_signal(runtime::Completion handler, runtime::Promise
 }  // namespace
 
 runtime::Task<void> charge_bytes(RequestContext& ctx, QuotaKind kind, std::uint64_t bytes) {
-  bool& was_throttled = ctx.request.connection().was_throttled;
-  const Duration pause = co_await ctx.client_quotas.charge(kind, client_of(ctx), static_cast<double>(bytes), was_throttled);
-  was_throttled |= pause > Duration(0);
+  const Duration pause = co_await ctx.client_quotas.charge(kind, client_of(ctx), static_cast<double>(bytes));
   ctx.throttle = std::max(ctx.throttle, pause);
 }
 

@@ -1,5 +1,4 @@
 // Clients that use more than their quota wait, on whichever shard they are (KIP-13, KIP-219).
-#include <algorithm>
 #include <array>
 
 #include <gtest/gtest.h>
@@ -57,38 +56,6 @@ TEST_P(Quotas, OfProducersHoldForAllShardsTogether) {
   const auto metrics = world.scrape();
   EXPECT_GT(metrics.at(R"(kafka_server_produce_byte_rate{user="ANONYMOUS",client_id=""})"), 5'000);
   EXPECT_GT(metrics.at(R"(kafka_server_produce_throttle_time{user="ANONYMOUS",client_id=""})"), 0);
-}
-
-TEST_P(Quotas, ManyPipeliningProducersKeepToTheQuota) {
-  constexpr std::size_t kConnections = 30;
-  constexpr int kInFlight = 3;
-  set("producer_byte_rate", 10'000);  // one request per second
-  std::array<int, kConnections> in_flight{};
-  int responses = 0;
-  std::int32_t longest_ms = 0;
-  const auto saturate = [&](int duration_s) {
-    responses = 0;
-    for (int second = 0; second < duration_s; ++second) {
-      for (std::size_t i = 0; i < kConnections; ++i) {
-        const auto count = [&in_flight, &responses, &longest_ms, i](const protocol::ProduceResponse& response) {
-          --in_flight.at(i);
-          ++responses;
-          longest_ms = std::max(longest_ms, response.throttle_time_ms);
-        };
-        while (in_flight.at(i) < kInFlight) {
-          ++in_flight.at(i);
-          const auto request = world.produce_request("t", 0, {.value_bytes = kRecordBytes});
-          world.start_call(request, NodeWorld::kProduceVersion, i + 1, count);
-        }
-      }
-      world.shards.advance(seconds(1));
-    }
-  };
-  saturate(100);
-  saturate(200);
-  EXPECT_NEAR(responses, 200, 10);
-  EXPECT_LE(longest_ms, 33'000) << "one request of each connection";
-  world.shards.run_until([&] { return std::ranges::max(in_flight) == 0; });
 }
 
 TEST_P(Quotas, ShortLivedProducersReachKafkasThrottle) {

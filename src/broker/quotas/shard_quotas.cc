@@ -56,20 +56,19 @@ runtime::Task<ShardQuotas::Entry> ShardQuotas::entry_of(QuotaKind kind, Client c
   co_return entry;
 }
 
-runtime::Task<Duration> ShardQuotas::charge(QuotaKind kind, Client client, double amount, bool has_waited) {
+runtime::Task<Duration> ShardQuotas::charge(QuotaKind kind, Client client, double amount) {
   if (!has(kind)) co_return Duration(0);
   const Entry entry = co_await entry_of(kind, client);
   if (!entry.meter) co_return Duration(0);
   const auto now = shard_.clock().now();
   ClientMeter& meter = *entry.meter;
-  // A connection that waits out its throttles owes at most one request, and is charged in full. New connections could
-  // raise the debt without bound, so their requests are discounted. The weight gives Kafka's equilibrium, in which a
-  // client at N times its quota is throttled for N - 1 windows.
+  // Each connection can add one more request to a debt. Kafka forgets what leaves its window, and so throttles a client
+  // at N times its quota for N - 1 windows. This weight gives the same equilibrium, instead of a debt without bound.
   const auto debt = static_cast<double>(meter.use.excess(now, Duration(0)).count());
   const auto window = static_cast<double>(std::max<Duration>(window_.burst(), window_.size).count());
   // The throttle for request time is capped, so its debt is too.
   const Duration max_debt = kind == QuotaKind::kRequest ? window_.burst() * 2 : Duration::max();
-  meter.use.try_add(debt > window && !has_waited ? amount * window / debt : amount, entry.limit, now, max_debt);
+  meter.use.try_add(debt > window ? amount * window / debt : amount, entry.limit, now, max_debt);
   meter.amount.fetch_add(amount, std::memory_order_relaxed);
   Duration pause = meter.use.excess(now, window_.burst());
   // As in Kafka, who computes too much is not held back for longer than this.

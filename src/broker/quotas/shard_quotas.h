@@ -37,9 +37,7 @@ class ShardQuotas {
   [[nodiscard]] bool has(metadata::QuotaKind kind) const { return quotas_.has(kind); }
 
   // Counts `amount` and says how long the client has to wait. Both views outlive the task.
-  // `has_waited`: the request's connection has already waited out a throttle.
-  [[nodiscard]] runtime::Task<runtime::Duration> charge(metadata::QuotaKind kind, Client client, double amount,
-                                                        bool has_waited = false);
+  [[nodiscard]] runtime::Task<runtime::Duration> charge(metadata::QuotaKind kind, Client client, double amount);
   struct Admission {
     bool is_admitted = true;
     runtime::Duration throttle{0};

@@ -175,10 +175,7 @@ def results():
 def test_rate_matches_kafka_and_throttle_does_not_grow(results, quota, connections):
     (rate, (early, late), (idle_amount, idle_throttle)), (kafka_rate, kafka_throttles, _) = results[quota, connections]
     print(f'{quota}, {connections}: {rate:.2f}/s, {[early, late]} ms; Kafka {kafka_rate:.2f}/s, {kafka_throttles} ms')
-    if quota == 'producer_byte_rate':  # many connections exceed it on Kafka
-        assert rate == pytest.approx(limit_of(quota, connections), rel=0.1)
-    else:
-        assert rate == pytest.approx(kafka_rate, rel=0.2)
+    assert rate == pytest.approx(kafka_rate, rel=0.2)
     assert late <= early * 1.2 + 200
     if quota == 'request_percentage':
         assert late == kafka_throttles[1] == 1000

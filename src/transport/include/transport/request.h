@@ -38,7 +38,6 @@ class ConnectionContext {
   std::string client_software_name;
   std::string client_software_version;
   bool is_replica = false;  // another broker has fetched or pinged on it; set by those handlers
-  bool was_throttled = false;  // by a byte rate quota; set by the handler that charges it
   // Set by authentication.
   std::string principal = "User:ANONYMOUS";
   bool token_authenticated = false;
