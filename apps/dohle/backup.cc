@@ -114,11 +114,12 @@ Result<> reject_connector_secret(std::string_view topic, std::string_view key, s
   const Json record = parse_json(value).value_or(Json());
   const Json& settings = record.member("properties");
   if (settings.find("connector.class") == nullptr && settings.find("task.class") == nullptr) return {};
-  for (const Json hidden = console::with_hidden_secrets(settings); const auto& [name, setting] : settings.members()) {
-    if (hidden.member(name) == setting || setting.as_string().contains("${")) continue;
+  for (const auto& [name, setting] : settings.members()) {
+    if (!console::holds_plain_secret(name, setting.as_string())) continue;
     return fail(Errc::kInvalidConfig,
                 fmt::format("The bucket would hold a secret in the clear: {:?} of {:?} in the topic {}. Encrypt the "
-                            "backup with --key-file, in a new location, or accept that with --allow-plaintext-secrets",
+                            "backup with --key-file, in a new location, leave the topic out with --exclude-topics, or "
+                            "accept that with --allow-plaintext-secrets",
                             name, key, topic));
   }
   return {};

@@ -129,23 +129,12 @@ Task<Result<>> record_losses(BackupRun& run, PointOrder point) {
   co_return co_await record_major_loss(run.archive, {point, *point_ms});
 }
 
-// A key cannot be added to an archive, so one that began without the check continues without it.
-Task<Result<>> choose_record_check(BackupRun& run) {
-  const std::string key = "rejects-secrets";
-  if (!run.options.check_record) co_return Result<>{};
-  DOHLE_CO_ASSIGN(const bool is_checked, co_await run.archive.exists(key));
-  if (!is_checked && run.baseline.points.empty()) co_return co_await run.archive.write(key, "1\n");
-  if (!is_checked) run.options.check_record = nullptr;
-  co_return Result<>{};
-}
-
 Task<Result<Summary>> complete_run(BackupRun& run) {
   DOHLE_CO_TRY(result_of(co_await run.admin.refresh_metadata(), "reach the source"));
   DOHLE_CO_ASSIGN(run.baseline, co_await load_baseline(run));
   DOHLE_CO_TRY(check_selection(run));
   DOHLE_CO_ASSIGN(run.manifest, co_await run.writer.begin(run.cluster.metadata().cluster_id, run.options.selection,
                                                           run.options.is_full));
-  DOHLE_CO_TRY(co_await choose_record_check(run));
   DOHLE_CO_ASSIGN(Window window, co_await take_point(run));
   Manifest& manifest = run.manifest;
   for (const std::string& doubt : window.doubts) add_sentence(manifest.summary.doubts, doubt);

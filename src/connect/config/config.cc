@@ -1,13 +1,13 @@
 #include <connect/config.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 
 #include <base/ascii.h>
 #include <base/property_lists.h>
 #include <fmt/format.h>
 #include <security/secret_addresses.h>
+#include <security/secret_names.h>
 
 #include "config/resolved_config.h"
 
@@ -15,20 +15,6 @@ namespace dohle::connect {
 namespace {
 
 constexpr std::size_t kNowhere = std::string_view::npos;
-
-// Of a setting, a URL's parameter, an HTTP header or a JSON member.
-bool is_secret_name(std::string_view name) {
-  // basic.auth.user.info is NAME:PASSWORD for a Schema Registry.
-  constexpr auto kEnds = std::to_array<std::string_view>(
-      {"password", "passwd", "pwd", "passphrase", "secret", "token", "jaasconfig", "credential", "credentials",
-       "credentialsjson", "userinfo", "authorization", "signature", "keyfile", "apikey", "accesskey", "secretkey",
-       "privatekey", "keystorekey", "accountkey", "customerkey", "encryptionkey", "licensekey", "saskey", "sharedkey",
-       "masterkey", "signingkey", "secretkeyid", "keypem"});
-  std::string text = "." + ascii_lower(name);
-  if (text == ".sig" || text.ends_with(".pass") || text.ends_with("_pass")) return true;
-  std::erase_if(text, [](char c) { return c < 'a' || c > 'z'; });
-  return std::ranges::any_of(kEnds, [&](std::string_view end) { return text.ends_with(end); });
-}
 
 // Where the value at `at` ends. `lead` is the character before its name. In doubt, the rest of the text belongs to it.
 std::size_t end_of_secret(std::string_view text, std::size_t at, char lead) {
@@ -51,7 +37,7 @@ void hide_named_secrets(std::string& text, bool has_headers) {
     while (begin > 0 && is_of_name(text[begin - 1])) --begin;
     const std::size_t value = text.find_first_not_of(' ', at + 1);
     if (value == kNowhere || (text[at] == ':' && !has_headers && text[end] != '"')) continue;
-    if (!is_secret_name(std::string_view(text).substr(begin, end - begin))) continue;
+    if (!security::is_secret_name(std::string_view(text).substr(begin, end - begin))) continue;
     text.replace(value, end_of_secret(text, value, begin > 0 ? text[begin - 1] : ' ') - value, kHidden);
   }
 }
@@ -126,7 +112,8 @@ std::string shown(const ConfigKeys& keys, std::string_view key, const std::strin
   if (value.starts_with(kMemoryReference)) return std::string(kHidden);
   if (is_reference(value)) return value;
   const auto known = std::ranges::find(keys, key, &ConfigKey::name);
-  if (known == keys.end() ? is_secret_name(key) : known->type == KeyType::kPassword) return std::string(kHidden);
+  if (known == keys.end() ? security::is_secret_name(key) : known->type == KeyType::kPassword)
+    return std::string(kHidden);
   // In SQL, "token = 1" is a condition.
   if (key.contains("query") || key.contains("statement")) return value;
   std::string out = value;

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 #include <security/secret_addresses.h>
+#include <security/secret_names.h>
 
 #include "api/json_fields.h"
 
@@ -37,15 +38,11 @@ bool holds_password(const std::string& text) {
 }
 
 bool is_secret(const std::string& name, const Json& value) {
-  static const re2::RE2 kSecretName(
-      R"((?i)password|passwd|passphrase|secret|token$|credentials?([._]json)?$|jaas\.config|user\.info|keyfile$|)"
-      R"(key\.pem$|)"
-      R"(authorization$|(api|private|keystore)[._]?key|(access|account|customer|encryption|license|sas)[._]?key$)");
   // A reference to a config provider is not the secret itself.
   static const re2::RE2 kReference(R"(\$\{[^}]*\})");
   const std::string& text = value.as_string();
   if (!value.is_string() || text.empty() || name == "documentation") return false;
-  return !re2::RE2::FullMatch(text, kReference) && (re2::RE2::PartialMatch(name, kSecretName) || holds_password(text));
+  return !re2::RE2::FullMatch(text, kReference) && (security::may_be_secret_name(name) || holds_password(text));
 }
 
 // Drivers quote their URLs in errors. The rest of the text is needed to find the cause.
@@ -91,6 +88,21 @@ std::unexpected<client::KafkaError> mask_error(std::string_view name) {
 }
 
 }  // namespace
+
+bool holds_plain_secret(std::string_view name, const std::string& value) {
+  static const re2::RE2 kVariable(R"(\$\{[^}:]+:[^}]*\})");
+  const auto is_plain = [](re2::StringPiece text) { return !text.empty() && !re2::RE2::PartialMatch(text, kVariable); };
+  // A JAAS entry need not have a password, and a key file can be given by its path or by its content.
+  const bool may_be_public = name.ends_with("jaas.config") || (name.ends_with("keyfile") && !value.contains('{'));
+  if (security::is_secret_name(name) && !may_be_public) return is_plain(value);
+  for (const re2::RE2& pattern : password_patterns()) {
+    for (re2::StringPiece rest(value), match; pattern.Match(rest, 0, rest.size(), re2::RE2::UNANCHORED, &match, 1);) {
+      if (is_plain(match)) return true;
+      rest.remove_prefix(static_cast<std::size_t>(match.end() - rest.begin()));
+    }
+  }
+  return false;
+}
 
 Json with_hidden_secrets(const Json& response) {
   if (!response.is_array() && !response.is_object()) return response;

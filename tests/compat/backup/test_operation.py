@@ -252,11 +252,21 @@ def test_a_bucket_gets_no_secret_of_a_connector_in_the_clear(source, sandbox, bu
 
     source.create('settings', cleanup_policy='compact')
     configure(password='${file:/secrets:db}', url='jdbc:postgresql://db/shop?password=${env:DB}')
+    configure(
+        **{
+            'transforms.maskPassword.fields': 'pin',
+            'aws.secretsmanager.region': 'eu-west-1',
+            'keyfile': '/etc/gcp.json',
+            'producer.override.sasl.jaas.config': 'software.amazon.msk.auth.iam.IAMLoginModule required;',
+            'consumer.override.sasl.jaas.config': 'PlainLoginModule required username="a" password="${env:KAFKA}";',
+            'connection.password': '',
+        }
+    )
     location('running').take(source)
     location('older').take(source, '--allow-plaintext-secrets')  # as release 1.3 began a location
 
-    configure(url='jdbc:postgresql://db/shop?password=canary')
-    for name in ('running', 'new'):
+    configure(url='jdbc:postgresql://db/shop?password=canary&user=${env:USER}')
+    for name in ('running', 'older', 'new'):
         packs = [key for key in bucket.keys() if key.endswith('.pack')]
         rejection = location(name).take(source, code=1)
         assert re.search('"url" of "connector-shop".*--key-file.*--allow-plaintext-secrets', rejection)
@@ -267,7 +277,6 @@ def test_a_bucket_gets_no_secret_of_a_connector_in_the_clear(source, sandbox, bu
     key.write_text(base64.b64encode(os.urandom(32)).decode())
     location('encrypted').take(source, '--key-file', key)
     location('running').take(source, '--allow-plaintext-secrets')
-    location('older').take(source)
     backup.take(source)
 
 

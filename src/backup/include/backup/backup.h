@@ -28,7 +28,7 @@ struct BackupOptions {
   // If the store is full, a run that follows an earlier point discards its progress, which would hinder a prune.
   bool yields_to_prune = false;
   // For an archive that must not hold secrets. Gets the records of each topic that could be Connect's configuration
-  // topic, and fails the run before one is stored. It is not called if the archive's first point was taken without it.
+  // topic, and fails the run before one is stored.
   std::function<Result<>(std::string_view topic, std::string_view key, std::string_view value)> check_record = {};
 };
 
