@@ -82,9 +82,10 @@ Result<bool> Log::State::is_active_overdue(std::int64_t now_ms, Probe probe) {
   }
   if (config.cleanup_delete && config.retention_ms >= 0) {
     // Timestamps that do not advance never cause a roll, and each append would extend the grace period of all records.
+    // A backfill, in turn, would expire with the records that are in the segment already.
     DOHLE_ASSIGN(const std::int64_t largest, segments.active().retention_timestamp(probe));
-    const bool is_old = segments.active().created_ms() < now_ms - LocalSegment::min_grace_ms(config.retention_ms);
-    if (is_old && largest < now_ms - config.retention_ms) return true;
+    const std::int64_t quiet_since_ms = now_ms - LocalSegment::min_grace_ms(config.retention_ms);
+    if (segments.active().created_ms() < quiet_since_ms && largest < quiet_since_ms) return true;
   }
   const std::int64_t max_age_ms = max_active_age_ms(config);
   if (max_age_ms == kMaxLong) return false;

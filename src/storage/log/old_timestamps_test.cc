@@ -73,6 +73,19 @@ TEST_F(OldTimestamps, BackfillStaysForTheWholeRetention) {
   EXPECT_EQ(check_retention(), 0);
 }
 
+TEST_F(OldTimestamps, BackfillDoesNotExpireWithAnEarlierRecord) {
+  for (int quiet_hours = 0; quiet_hours < 100; quiet_hours += 7) {
+    append({.timestamp_ms = now_ms()});
+    pass_hours(quiet_hours);
+    check_retention();
+    append({.records = 5, .timestamp_ms = kMonthAgoMs});
+    pass_hours(89);
+    EXPECT_GE(check_retention(), 5) << quiet_hours;
+    pass_hours(12);
+    EXPECT_EQ(check_retention(), 0) << quiet_hours;
+  }
+}
+
 TEST_F(OldTimestamps, RecordsStayForATenthOfTheRetentionAfterTheirAppend) {
   append({.timestamp_ms = now_ms() - (99 * kHourMs)});
   pass_hours(9);
