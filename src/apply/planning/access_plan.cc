@@ -75,6 +75,10 @@ void plan_quotas(Planner& planner) {
   }
 }
 
+Step set_step(const Credential& credential) {
+  return credential.second == "SCRAM-SHA-256" ? Step::kSetSha256 : Step::kSetSha512;
+}
+
 void plan_password(Planner& planner, const Credential& credential) {
   const auto& [user, mechanism] = credential;
   const Password& password = planner.declared.passwords.at(user);
@@ -93,8 +97,8 @@ void plan_password(Planner& planner, const Credential& credential) {
         fmt::format("no password was found for {}; set {}, or use --secrets DIR with the file DIR/{}/{}", mechanism,
                     password.variable(), password.secret, password.key));
   }
-  Change change{mechanism == "SCRAM-SHA-256" ? Step::kSetSha256 : Step::kSetSha512,
-                AlterCredential{credential, password.value}, '+', user_owner(user), mechanism + " password"};
+  Change change{set_step(credential), AlterCredential{credential, password.value}, '+', user_owner(user),
+                mechanism + " password"};
   if (exists && password.is_generated) {
     change.sign = '~';
     change.harm = "clients with the old password can no longer log in";
@@ -113,6 +117,9 @@ void plan_password(Planner& planner, const Credential& credential) {
       change.harm = fmt::format(
           "the user also has an undeclared {} password, as after a rotation, so this may restore a retired password",
           other.second);
+      // The previous password must not go on working with the other mechanism.
+      planner.plan.changes.push_back(
+          {set_step(other), AlterCredential{other, password.value}, '~', user_owner(user), other.second + " password"});
     }
   }
   planner.plan.changes.push_back(std::move(change));

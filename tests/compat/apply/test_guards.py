@@ -39,6 +39,8 @@ def test_rotated_password_is_not_restored(cluster):
     assert 'may restore a retired password' in reject(cluster, [user('shop', 'leaked')])
     apply(cluster, [user('shop', 'rotated')])
     assert '~ user:shop' in apply(cluster, [user('shop', 'third')], '--allow-destructive')
+    both = [user('shop', 'third', mechanisms=['scram-sha-256', 'scram-sha-512'])]
+    apply(cluster, both, '--check')
 
 
 def test_password_is_unknown_without_scram(dohle_broker):
