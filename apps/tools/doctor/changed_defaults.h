@@ -9,7 +9,7 @@
 namespace dohle::app {
 
 // One sentence for each changed default that applies to the node's roles and that `config` does not set. It names the
-// setting that keeps the previous behaviour, as the first table of docs/UPGRADING.md does.
+// setting that keeps the previous behaviour, if there is one, as the first table of docs/UPGRADING.md does.
 [[nodiscard]] std::vector<std::string> changed_defaults_in_effect(const broker::config::ServerConfig& config);
 
 }  // namespace dohle::app

@@ -104,4 +104,13 @@ def test_doctor_names_the_new_defaults_until_the_file_sets_them(broker):
     previous = advice(settings)
     assert {'default.replication.factor', 'offsets.retention.minutes', 'log.erase.delay.ms'} <= set(previous)
     assert [pair for pair in previous.items() if '`{}={}`'.format(*pair) not in page_text('UPGRADING.md')] == []
-    assert advice(settings | previous) == {}
+    settings |= previous
+    assert advice(settings) == {}
+
+    assert advice(settings | {'sasl.enabled.mechanisms': 'SCRAM-SHA-512'}) == {}
+    assert advice(settings | {'sasl.enabled.mechanisms': 'GSSAPI'}) == {'connections.max.reauth.ms': '0'}
+    settings['config.providers'] = 'file'
+    settings['config.providers.file.class'] = 'org.apache.kafka.common.config.provider.FileConfigProvider'
+    limit = {'config.providers.file.param.allowed.paths': '/'}
+    assert advice(settings) == limit
+    assert advice(settings | limit) == {}
