@@ -123,7 +123,8 @@ std::string_view JsonCursor::take_value() {
 Outcome<> JsonCursor::finish() {
   if (peek() != '\0' || position_ < text_.size()) set_error();
   if (!error_position_) return {};
-  return reject(kBadRequest, fmt::format("Invalid or too deeply nested JSON at byte {}", *error_position_));
+  const char* const cause = valid_utf8_size(text_) < text_.size() ? "; it must be UTF-8" : "";
+  return reject(kBadRequest, fmt::format("Invalid or too deeply nested JSON at byte {}{}", *error_position_, cause));
 }
 
 void append_compact_json(std::string& out, std::string_view json) {

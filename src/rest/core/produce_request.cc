@@ -185,7 +185,7 @@ Outcome<BatchEntry> read_batch_entry(std::string_view json) {
 Outcome<V2Produce> parse_v2_produce(std::string_view body, std::size_t max_field_bytes) {
   V2Produce out;
   JsonCursor cursor(skip_byte_order_mark(body));
-  if (!cursor.enter('{')) return reject(kInvalidPayload, "The body must be a JSON object with records");
+  if (!cursor.enter('{')) return reject(kInvalidPayload, "The body must be a JSON object with records, in UTF-8");
   while (const auto name = cursor.next_member()) {
     DOHLE_TRY(name == "records" ? read_v2_records(cursor, max_field_bytes, out.records)
                                 : read_v2_member(*name, cursor.take_value(), out));
@@ -219,7 +219,7 @@ Outcome<std::vector<BatchEntry>> parse_v3_batch(std::string_view body, std::size
   std::set<std::string> ids;
   Outcome<> unknown_member;
   JsonCursor cursor(skip_byte_order_mark(body));
-  if (!cursor.enter('{')) return reject(kInvalidBatch, "The body must be a JSON object with entries");
+  if (!cursor.enter('{')) return reject(kInvalidBatch, "The body must be a JSON object with entries, in UTF-8");
   while (const auto name = cursor.next_member()) {
     if (name != "entries" || !cursor.enter('[')) {
       const std::string_view json = cursor.take_value();
