@@ -22,7 +22,9 @@ if [ ! -e "$suite/complete" ]; then
   mv ../vendor/rdkafka-sys/librdkafka ../sources
   cd ../sources
   # The tests judge brokers; to be fast is not asked of them.
-  { ./configure --disable-sasl --disable-zstd && sed -i 's/-O2/-O0/g' Makefile.config && make -j "$(nproc)" libs && make -j "$(nproc)" -C tests test-runner; } \
+  # Three of them need RapidJSON, whose release 1.1 has an error in a template that nothing instantiates.
+  { ./configure --disable-sasl --disable-zstd --CXXFLAGS=-Wno-template-body &&
+    sed -i 's/-O2/-O0/g' Makefile.config && make -j "$(nproc)" libs && make -j "$(nproc)" -C tests test-runner; } \
     >"$suite/make.log" 2>&1 || { echo "librdkafka's tests could not be built:"; tail -5 "$suite/make.log"; exit 1; }
   touch "$suite/complete"
 fi
