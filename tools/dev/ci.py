@@ -25,6 +25,8 @@ from ci_summary import Result
 DEFAULT_MINUTES = 75
 # Required jobs may overrun by this much. They then report what was running, before the CI service stops them.
 OVERRUN_MINUTES = 10
+# A part of the gate then fails, so that a test that hangs does not hold up the later parts.
+MAX_PART_MINUTES = 120
 # Before the end of the run, the last optional job starts, and those that still run are stopped.
 LAST_START_S = 60
 STOP_S = 40
@@ -180,7 +182,8 @@ def time_limit_minutes() -> int:
 
 def run_plan(plan: Plan, used_s: float = 0, record: Record | None = None) -> tuple[bool, bool]:
     """Prints the summary, and returns whether the run has passed and whether it was cancelled."""
-    run = Run(plan, time_limit_minutes() if plan.has_time_limit else math.inf, used_s, record)
+    default_minutes = MAX_PART_MINUTES - OVERRUN_MINUTES if record else math.inf
+    run = Run(plan, time_limit_minutes() if plan.has_time_limit else default_minutes, used_s, record)
     for folder in (LOGS, REPORTS / 'ci'):
         shutil.rmtree(folder, ignore_errors=True)
         folder.mkdir(parents=True)

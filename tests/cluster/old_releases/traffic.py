@@ -32,13 +32,20 @@ class Stream:
         wait_for_brokers(cluster)
         self.name, self.number, self.committed = name, 0, []
         self._config = {**cluster.client_config(), 'reconnect.backoff.max.ms': 500, 'log_level': 2}
+        self._producer = None
         self._start_producer()
         self._ledger = self._consumer('ledger')
         self._member = self._consumer('members', {'group.protocol': protocol, 'auto.commit.interval.ms': 1000})
         self._member.subscribe([name])
         self._consumed = set()
 
+    def _drop_producer(self):
+        """On another thread, because librdkafka can wait for ever when it destroys a client whose brokers restarted."""
+        last_reference, self._producer = [self._producer], None
+        threading.Thread(target=last_reference.clear, daemon=True).start()
+
     def _start_producer(self):
+        self._drop_producer()
         self._producer = Producer(
             {**self._config, 'transactional.id': self.name, 'transaction.timeout.ms': 900_000, 'max.in.flight': 1}
         )
@@ -114,7 +121,7 @@ class Stream:
     def close(self):
         self._member.close()
         self._ledger.close()
-        del self._producer
+        self._drop_producer()
 
 
 class ShareGroup:
