@@ -36,7 +36,7 @@ dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validati
                         connectors/mirror/group_offsets.cc connectors/mirror/mirror_promotion.cc
                         connectors/mirror/verifying/mi*.cc
                         connectors/mysql/ddl/*_parser.cc connectors/mysql/ddl/schema_catalog.cc connectors/mysql/ddl/table_edits.cc
-                        connectors/mysql/*history*.cc connectors/mysql/server_state.cc connectors/mysql/mysql_tables.cc
+                        connectors/mysql/ddl/foreign_keys.cc connectors/mysql/*history*.cc connectors/mysql/server_state.cc connectors/mysql/mysql_tables.cc
                         connectors/debezium/heartbeats.cc connectors/debezium/name_patterns.cc connectors/debezium/signal_topic.cc
                         connectors/debezium/table_layout.cc connectors/debezium/postgres/server_checks.cc connectors/debezium/postgres/table_shape.cc
                         connectors/elasticsearch/search_server.cc connectors/jdbc/source_query.cc connectors/jdbc/source_tables.cc

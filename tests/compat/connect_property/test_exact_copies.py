@@ -158,7 +158,7 @@ class Pipeline:
         how(self)
         self.source.resume()
         if how is Pipeline.swap and not self.is_postgres:
-            self.source.wait_for('a table renamed', state='FAILED')
+            self.source.wait_for('a table was renamed', state='FAILED')
             self.source.configure({'unlogged.changes.handling.mode': 'ignore'})
             self.truncate()
 

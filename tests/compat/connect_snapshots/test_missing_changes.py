@@ -120,6 +120,35 @@ def test_dropped_table_fails_the_task_until_it_is_created_again(postgres, captur
     cdc.wait_for(health='HEALTHY')
 
 
+def test_tables_without_records_come_and_go_unnoticed(postgres, capture):
+    postgres.run('create table unused (id int primary key); create table emptied (id int primary key)')
+    cdc = capture(postgres)
+    cdc.wait_for_snapshot()
+    postgres.run("""
+        insert into emptied values (1); truncate emptied; create table keyless as select * from t;
+        create schema repack; create table repack.log_1 (id int primary key); insert into repack.log_1 values (1)""")
+    cdc.topic('repack.log_1').wait_for('{"id":1}')
+    cdc.wait_for('such as public.keyless', health='FAILING')
+    cdc.stop()
+    postgres.run('drop table unused, emptied, keyless, repack.log_1; create table unused as select 2 as id')
+    postgres.run('alter table unused add primary key (id)')
+    cdc.resume()
+    eventually_equal(lambda: cdc.operations('unused'), ['r'])
+    cdc.wait_for(health='HEALTHY')
+
+
+def test_published_tables_count_as_sent_after_an_offset_without_oids(postgres, capture):
+    cdc = capture(postgres)
+    cdc.wait_for_snapshot()
+    cdc.stop()
+    offset = {name: value for name, value in cdc.offset().items() if name != 'table_oids'}
+    cdc.request('PATCH', 'offsets', {'offsets': [{'partition': {'server': cdc.name}, 'offset': offset}]})
+    cdc.resume()
+    cdc.wait_for(health='HEALTHY')
+    postgres.run('drop table t')
+    cdc.wait_for('The table public.t was dropped', state='FAILED')
+
+
 def test_table_that_gets_its_name_back_is_read_again(postgres, capture):
     cdc = capture(postgres, {'table.include.list': 'public.t'})
     cdc.wait_for_snapshot()

@@ -72,3 +72,43 @@ def test_slot_is_dropped_on_stop_despite_a_slow_wal_sender(cdc, postgres):
     cdc.delete()
     postgres.wait_for('select slot_name from pg_replication_slots', [])
     assert postgres.column('select pubname from pg_publication') == ['rich']
+
+
+@pytest.mark.parametrize('flavor', ['postgres', 'mariadb'])
+def test_manuals_steps_rebuild_a_copy(request, flavor, postgres, capture, jdbc, private_broker):
+    source = request.getfixturevalue(flavor)
+    if flavor == 'postgres':
+        source.run("""
+            create table t (id int primary key) partition by list (id);
+            create table one partition of t for values in (1); create table rest partition of t default""")
+        settings = {'table.include.list': 'public.t', 'publish.via.partition.root': True}
+        loss, remedy = 'drop table one', 'select 1'
+    else:
+        source.run("""
+            create table parent (id int primary key); insert into parent values (1), (2), (3);
+            create table t (id int primary key, constraint fk foreign key (id) references parent (id) on delete cascade)""")
+        settings = {'table.include.list': 'shop.t'}
+        loss, remedy = 'delete from parent where id = 1', 'alter table t drop foreign key fk'
+    source.run('insert into t values (1), (2)')
+    postgres.run('create table copied (id int primary key)')
+    cdc = capture(source, settings, plain=False)
+    topic = cdc.topic('t').name
+    sink = jdbc.sink(postgres.jdbc(), topic, SINK | {'collection.name.format': 'copied'})
+    postgres.wait_for('select id from copied order by id', [1, 2])
+    cdc.wait_for_snapshot()
+    source.run(loss)
+    cdc.wait_for('Rebuild the copy', state='FAILED')
+    source.run(remedy)
+
+    for connector in cdc, sink:
+        connector.stop()
+        connector.request('DELETE', 'offsets')
+    private_broker.run('topics', '--delete', '--topic', topic)
+    postgres.run('truncate copied')
+    for connector in cdc, sink:
+        connector.resume()
+
+    source.run('insert into t values (3)')
+    postgres.wait_for('select id from copied order by id', [2, 3])
+    for connector in cdc, sink:
+        connector.wait_for(health='HEALTHY')

@@ -38,8 +38,8 @@ ConfigKeys capture_keys() {
        .otherwise = "fail",
        .about =
            "What happens at a change whose rows the database's log lacks, such as a dropped partition or a cascading "
-           "delete.",
-       .allowed = {"fail", "ignore"}},
+           "delete. ignore_cascades accepts only the actions of foreign keys.",
+       .allowed = {"fail", "ignore_cascades", "ignore"}},
       {.name = "snapshot.include.collection.list",
        .otherwise = "",
        .about = "Tables whose rows are read; otherwise all."},
@@ -302,7 +302,20 @@ Error unlogged_change(std::string_view cause, std::string_view remedy) {
 }
 
 Error moved_rows(std::string_view table, std::string_view cause) {
-  return unlogged_change(fmt::format("Rows of {} have no records, because {}", table, cause), "Rebuild the copy");
+  return unlogged_change(fmt::format("Rows of {} have no records, because {}", table, cause), kRebuildSteps);
+}
+
+Error dropped_table(std::string_view table) {
+  return unlogged_change(fmt::format("The table {} was dropped or renamed, and its rows have no delete events", table),
+                         "Empty the copy and stop capturing that name");
+}
+
+Error cascaded_rows(std::string_view table, std::string_view cause) {
+  return {Errc::kInvalidConfig,
+          fmt::format("Rows of {} may have no records, because the server does not log what a foreign key's action "
+                      "changes after {}. Remove the action. {}, or accept this with "
+                      "unlogged.changes.handling.mode=ignore_cascades",
+                      table, cause, kRebuildSteps)};
 }
 
 std::size_t max_batch_bytes(const Config& config) {

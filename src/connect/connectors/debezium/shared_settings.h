@@ -28,7 +28,12 @@ namespace dohle::connect::debezium {
 // Whether the task continues after a change whose rows the database's log lacks, and its errors if it does not.
 [[nodiscard]] bool ignores_unlogged_changes(const Config& config);
 [[nodiscard]] Error unlogged_change(std::string_view cause, std::string_view remedy);
+[[nodiscard]] Error dropped_table(std::string_view table);
 [[nodiscard]] Error moved_rows(std::string_view table, std::string_view cause);
+[[nodiscard]] Error cascaded_rows(std::string_view table, std::string_view cause);
+inline constexpr std::string_view kRebuildSteps =
+    "Rebuild the copy (stop the connector and its sinks, delete their offsets, the tables' topics and the copied rows, "
+    "and resume them)";
 // A batch ends once its rows have this many bytes.
 [[nodiscard]] std::size_t max_batch_bytes(const Config& config);
 // database.initial.statements, where ";;" stands for a semicolon.

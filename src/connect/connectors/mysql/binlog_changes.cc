@@ -31,14 +31,6 @@ std::string xid_after(std::string_view keywords, std::string_view sql) {
 
 }  // namespace
 
-Result<> check_cascades(const ServerInfo& server, const TableName& table, const Statement& definition) {
-  if (server.logs_cascades || !has_cascading_key(definition, server.is_mariadb)) return {};
-  return fail(unlogged_change(
-      fmt::format("A foreign key of {} cascades or sets NULL, and the server does not log the rows that this changes",
-                  table.text()),
-      "Change them in the application"));
-}
-
 BinlogChanges::BinlogChanges(const CaptureRules& rules, ServerInfo server, SchemaCatalog& catalog,
                              ServerLookups& lookups, BinlogPosition from)
     : rules_(rules),
@@ -47,6 +39,7 @@ BinlogChanges::BinlogChanges(const CaptureRules& rules, ServerInfo server, Schem
       lookups_(lookups),
       schema_records_(rules),
       includes_query_(rules.config.flag("include.query")),
+      checks_cascades_(!server_.logs_cascades && rules.config.is("unlogged.changes.handling.mode", "fail")),
       ignored_statements_(NamePatterns::of(rules.config, "statement.ignore.list").value_or(NamePatterns())),
       sources_(rules.config.flag("gtid.source.filter.dml.events") ? rules.sources : NameFilter()),
       max_held_bytes_(2 * max_batch_bytes(rules.config)),
@@ -58,6 +51,12 @@ BinlogChanges::BinlogChanges(const CaptureRules& rules, ServerInfo server, Schem
   if (is_located_) position_.server = server_.identity;
   if (skip_until_ == 0) end_pos_ = position_.pos;
   position_.in_snapshot = false;
+  if (!position_.sent_tables) {
+    position_.sent_tables.emplace();
+    for (const auto& [name, definition] : catalog_.tables()) {
+      if (is_copied(name)) note_sent(name);
+    }
+  }
   const bool has_annotations = server_.is_mariadb && includes_query_;
   if (position_.counts_annotations && !has_annotations) position_.restart_transaction();
   // Between transactions, Debezium's offsets have event=1.
@@ -382,9 +381,8 @@ Statement BinlogChanges::statement_of(const QueryEvent& query) const {
 Result<> BinlogChanges::on_statement(const Step& step, const QueryEvent& query) {
   const Statement statement = statement_of(query);
   bool changes_schema = false;
-  const std::vector<SchemaChange> changes = catalog_.apply(statement);
-  if (!ignores_unlogged_changes(rules_.config)) DOHLE_TRY(check_unlogged_rows(statement, changes));
-  for (const SchemaChange& change : changes) {
+  DOHLE_TRY(check_moved_rows(statement));
+  for (const SchemaChange& change : catalog_.apply(statement)) {
     changes_schema |= change.type != SchemaChange::Type::kRowsWritten && change.type != SchemaChange::Type::kTruncate;
     if (change.type == SchemaChange::Type::kDrop) known_tables_.erase(change.table);
     if (change.old_name) known_tables_.erase(*change.old_name);
@@ -393,25 +391,6 @@ Result<> BinlogChanges::on_statement(const Step& step, const QueryEvent& query) 
   }
   if (!is_replayed() && !is_source_excluded_) DOHLE_TRY(check_indirect_write(statement));
   if (changes_schema) record_history(step, statement);
-  return {};
-}
-
-Result<> BinlogChanges::check_unlogged_rows(const Statement& statement, const std::vector<SchemaChange>& changes) {
-  std::vector<TableName> moved = tables_with_moved_rows(statement, server_.is_mariadb);
-  for (const SchemaChange& change : changes) {
-    if (change.old_name && *change.old_name != change.table) moved.push_back(*change.old_name);
-    // A source's database is often dropped when its copy has replaced it, and a truncate event would empty that copy.
-    for (const auto& [name, definition] : change.dropped) {
-      if (change.type == SchemaChange::Type::kDatabase) moved.push_back(name);
-    }
-    if (change.definition && is_captured(change.table)) DOHLE_TRY(check_cascades(server_, change.table, statement));
-  }
-  if (!moved.empty() && is_online_schema_change(statement, server_.is_mariadb)) return {};
-  for (const TableName& table : moved) {
-    if (!is_captured(table)) continue;
-    return fail(moved_rows(table.text(),
-                           "a database was dropped, a table renamed, or a partition dropped, truncated or exchanged"));
-  }
   return {};
 }
 
@@ -443,20 +422,19 @@ Result<> BinlogChanges::on_schema_change(const Step& step, const SchemaChange& c
                                                        "binlog_format=ROW",
                                                        change.table.text()));
   }
+  if (change.type == SchemaChange::Type::kCopyTrigger) return {};
   const bool is_truncation = change.type == SchemaChange::Type::kTruncate;
   if (!is_truncation) schema_records_.add(change, sql, origin_, "false", step.now_ms, step.out);
-  if (rules_.style.skips('t') || is_source_excluded_) return {};
-  for (const auto& [name, definition] : change.dropped) {
-    if (ignores_unlogged_changes(rules_.config) || !rules_.filter.takes(name.schema, name.table)) continue;
-    DOHLE_TRY(add_truncation(step, CapturedTable::make(name, definition, rules_)));
+  // The rows of an earlier table of this name got no delete events.
+  const bool is_recreated = change.type == SchemaChange::Type::kCreate && has_sent(change.table);
+  if ((!is_truncation && !is_recreated) || is_source_excluded_) return {};
+  if (!rules_.style.skips('t')) {
+    const auto table = captured(change.table);
+    if (!table) return handle_failure(kSchemaMode, table.error().message);
+    if (!*table) return {};
+    rules_.envelope.add(**table, {.operation = "t"}, context(step, **table), step.out);
   }
-  // The earlier table of this name may have been replaced, renamed, or dropped without a truncate event.
-  return is_truncation || change.is_recreated ? add_truncation(step, captured(change.table)) : Result<>();
-}
-
-Result<> BinlogChanges::add_truncation(const Step& step, const Result<std::shared_ptr<const CapturedTable>>& table) {
-  if (!table) return handle_failure(kSchemaMode, table.error().message);
-  if (*table) rules_.envelope.add(**table, {.operation = "t"}, context(step, **table), step.out);
+  position_.sent_tables->erase(change.table);
   return {};
 }
 
@@ -476,6 +454,7 @@ Result<> BinlogChanges::on_rows(const Step& step) {
   if (scan_.is_rolled_back(rows_events_++) || rows.rows.empty()) return {};
   const auto mapped = mapped_tables_.find(rows.table_id);
   if (mapped == mapped_tables_.end()) return fail(Errc::kMalformed, "the binlog has rows without a table map");
+  if (!is_replayed()) DOHLE_TRY(check_cascades(rows, mapped->second));
   if (!mapped->second.table) return {};
   ++captured_rows_events_;
   if (scan_.is_prepared()) return {};
@@ -498,6 +477,7 @@ Result<> BinlogChanges::on_rows(const Step& step) {
   DOHLE_TRY(resolve_labels(step, rows, in, mapped->second));
   for (origin_.row = 0; !in.rest().empty(); ++origin_.row) DOHLE_TRY(add_row(step, rows, mapped->second, in));
   origin_.row = 0;
+  note_sent(mapped->second.name);
   return {};
 }
 

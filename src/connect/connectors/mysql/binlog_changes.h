@@ -39,9 +39,6 @@ class ServerLookups {
   [[nodiscard]] virtual Result<ExactLabels> current_labels(const TableName& table, const ColumnDefinition& column) = 0;
 };
 
-// Fails if a CREATE or ALTER TABLE has a foreign key whose actions the server's binlog lacks.
-[[nodiscard]] Result<> check_cascades(const ServerInfo& server, const TableName& table, const Statement& definition);
-
 // Only rows that took effect become records. The events of a transaction are held from its first captured table until
 // its end is known, and those of a prepared XA transaction until it commits. What exceeds the memory for that, or was
 // held before a restart, is read a second time.
@@ -60,6 +57,11 @@ class BinlogChanges {
 
   // Where the server's binlog has recently ended. The events before it are read with a delay.
   void set_backlog_end(LogPosition end) { backlog_end_ = std::move(end); }
+
+  // For a table whose rows a snapshot sends.
+  void note_sent(const TableName& name);
+  // Names a table that has sent records and is now missing. Empty if there is none, or if the settings accept it.
+  [[nodiscard]] std::string describe_stale_copy() const;
 
   // After the records so far.
   [[nodiscard]] const BinlogPosition& position() const { return resumed_ ? *resumed_ : position_; }
@@ -87,6 +89,7 @@ class BinlogChanges {
     std::shared_ptr<const CapturedTable> table = {};  // null: its rows are skipped
     std::vector<BinlogColumn> columns = {};
     TableName name = {};
+    bool is_parent = false;  // of a foreign key with an action that the binlog lacks
   };
   struct KnownTable {
     bool is_captured = false;
@@ -130,9 +133,6 @@ class BinlogChanges {
   void record_history(const Step& step, const Statement& statement);
   [[nodiscard]] Result<> check_indirect_write(const Statement& statement) const;
   [[nodiscard]] Result<> on_schema_change(const Step& step, const SchemaChange& change, const std::string& sql);
-  // Fails if the statement removes or adds rows of a captured table without the binlog, or lets a foreign key do so.
-  [[nodiscard]] Result<> check_unlogged_rows(const Statement& statement, const std::vector<SchemaChange>& changes);
-  [[nodiscard]] Result<> add_truncation(const Step& step, const Result<std::shared_ptr<const CapturedTable>>& table);
   [[nodiscard]] Result<> on_table_map(const Step& step);
   [[nodiscard]] Result<> on_rows(const Step& step);
   [[nodiscard]] Result<> add_row(const Step& step, const RowsEvent& rows, const MappedTable& mapped, ByteCursor& in);
@@ -153,6 +153,15 @@ class BinlogChanges {
                                                       std::vector<SourceRecord>& out);
   [[nodiscard]] static Result<std::optional<BinlogEvent>> next_read_again(CommittedXa& xa, EventsFrom& events);
   void forget_xa(const std::string& xid);
+
+  // In binlog_changes_unlogged.cc.
+  // Whether the table is captured, and is not a helper table of an online schema change.
+  [[nodiscard]] bool is_copied(const TableName& name) const;
+  [[nodiscard]] bool has_sent(const TableName& name) const;
+  // Before the catalog has the statement.
+  [[nodiscard]] Result<> check_moved_rows(const Statement& statement) const;
+  [[nodiscard]] bool may_cascade(const TableName& parent, bool on_delete) const;
+  [[nodiscard]] Result<> check_cascades(const RowsEvent& rows, const MappedTable& parent) const;
 
   // In binlog_changes_tables.cc.
   [[nodiscard]] KnownTable& known_table(const TableName& name);
@@ -184,11 +193,12 @@ class BinlogChanges {
   ServerLookups& lookups_;
   SchemaChangeRecords schema_records_;
   bool includes_query_;
+  bool checks_cascades_;
   NamePatterns ignored_statements_;
   NameFilter sources_;  // whose rows are sent
   std::size_t max_held_bytes_;
 
-  BinlogPosition position_;
+  BinlogPosition position_;                // it always has sent_tables
   std::optional<BinlogPosition> resumed_;  // within a transaction, until the binlog has passed it
   Origin origin_;
   std::int64_t end_pos_ = 0;     // of the current event

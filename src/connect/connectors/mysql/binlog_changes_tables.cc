@@ -48,8 +48,12 @@ Result<std::shared_ptr<const CapturedTable>> BinlogChanges::fitting(const TableN
 
 Result<> BinlogChanges::on_table_map(const Step& step) {
   DOHLE_ASSIGN(const TableMapEvent map, parse_table_map(step.event));
-  MappedTable& mapped = mapped_tables_[map.id] = {};
-  if (!is_captured(map.table)) return {};
+  MappedTable& mapped = mapped_tables_[map.id] = {.name = map.table};
+  mapped.is_parent = may_cascade(map.table, true) || may_cascade(map.table, false);
+  if (!is_captured(map.table)) {
+    if (mapped.is_parent) mapped.columns = parse_columns(map).value_or(std::vector<BinlogColumn>());
+    return {};
+  }
   DOHLE_ASSIGN(mapped.columns, parse_columns(map));
   auto table = fitting(map.table, mapped.columns);
   KnownTable& known = known_table(map.table);
@@ -66,7 +70,6 @@ Result<> BinlogChanges::on_table_map(const Step& step) {
   }
   if (!table) return handle_failure(kSchemaMode, table.error().message);
   mapped.table = std::move(*table);
-  mapped.name = map.table;
   return {};
 }
 
@@ -103,7 +106,7 @@ Result<> BinlogChanges::confirm_definition(const Step& step, const TableMapEvent
     return fail(unlogged_change(fmt::format("{} was altered without the binlog ({}), and its new definition may not "
                                             "apply to the unread rows",
                                             name.text(), doubt),
-                                "Rebuild the copy"));
+                                kRebuildSteps));
   }
   log::warn("connect", "Using the server's definition of {} from {}:{} on, instead of the schema history's ({})",
             name.text(), origin_.file, origin_.pos, doubt);

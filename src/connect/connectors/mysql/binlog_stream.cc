@@ -62,24 +62,15 @@ Result<> BinlogStream::measure_if_due(const runtime::Clock& clock) {
     DOHLE_ASSIGN(const auto tables, session_.captured_tables());
     const std::string missing = session_.rules.filter.missing_tables(to_vector(tables, &TableName::text));
     if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
-    DOHLE_TRY(check_foreign_keys(tables));
     catalog_check_at_ = next_catalog_check(now, clock.now());
   }
+  const std::string stale = changes_.describe_stale_copy();
+  if (std::exchange(stale_copy_, stale) != stale && !stale.empty()) log::warn("connect", "{}", stale);
   DOHLE_ASSIGN(end_, read_end());
   changes_.set_backlog_end(end_);
   // A new connection verifies the position.
   if (end_ < converted_up_to()) return fail(Errc::kClosed, "the binlog ends before the position that was read");
   measured_at_ = clock.now();
-  return {};
-}
-
-// The information schema hides foreign keys from a user who may only read.
-Result<> BinlogStream::check_foreign_keys(const std::vector<TableName>& tables) {
-  if (session_.server.logs_cascades || ignores_unlogged_changes(session_.rules.config)) return {};
-  for (const TableName& table : tables) {
-    DOHLE_ASSIGN(const std::optional<Statement> definition, session_.current_definition(table));
-    if (definition) DOHLE_TRY(check_cascades(session_.server, table, *definition));
-  }
   return {};
 }
 
@@ -89,7 +80,8 @@ SourceHealth BinlogStream::health(const runtime::Clock& clock) const {
                    .unknown_because = joined_warnings({replication_.unknown_because, missing_tables_}),
                    .measured_at = measured_at_,
                    .measure_interval = kMeasureInterval,
-                   .position = changes_.progress()};
+                   .position = changes_.progress(),
+                   .incomplete_because = stale_copy_};
   if (!measured_at_) return out;
   const LogPosition converted = converted_up_to();
   const bool is_behind = converted < end_;

@@ -35,7 +35,6 @@ class BinlogStream final : public ChangeLog {
 
  private:
   [[nodiscard]] Result<std::size_t> pass_event(std::int64_t now_ms, std::vector<SourceRecord>& out);
-  [[nodiscard]] Result<> check_foreign_keys(const std::vector<TableName>& tables);
 
   ServerSession& session_;
   std::unique_ptr<ServerConnection> binlog_;
@@ -47,6 +46,7 @@ class BinlogStream final : public ChangeLog {
   std::optional<runtime::MonotonicTime> catalog_check_at_;
   std::string warning_;
   std::string missing_tables_;
+  std::string stale_copy_;
 };
 
 }  // namespace dohle::connect::debezium::mysql

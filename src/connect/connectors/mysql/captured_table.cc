@@ -40,6 +40,33 @@ std::size_t size_of_row(const TextRow& row) {
   return out;
 }
 
+Result<std::vector<bool>> changed_columns(const RowsEvent& update, const std::vector<BinlogColumn>& stored) {
+  std::string inflated;
+  if (update.is_compressed) {
+    DOHLE_ASSIGN(inflated, inflate_event_data(update.rows));
+  }
+  ByteCursor in(update.is_compressed ? std::string_view(inflated) : update.rows);
+  const auto read_image = [&](std::string_view present, TextRow& cells) {
+    const std::string_view nulls = read_null_bits(in, stored.size(), present);
+    for (std::size_t i = 0, read = 0; i < stored.size(); ++i) {
+      cells[i].reset();
+      if (bit_at(present, i) && !bit_at(nulls, read++)) cells[i] = stored[i].read(in);
+    }
+  };
+  std::vector<bool> out(stored.size());
+  TextRow before(stored.size());
+  TextRow after(stored.size());
+  while (in.ok() && !in.rest().empty()) {
+    read_image(update.first_columns, before);
+    read_image(update.second_columns, after);
+    for (std::size_t i = 0; i < out.size(); ++i) {
+      if (bit_at(update.second_columns, i) && before[i] != after[i]) out[i] = true;
+    }
+  }
+  if (!in.ok()) return fail(Errc::kMalformed, "the binlog has a truncated row");
+  return out;
+}
+
 Result<CaptureRules> CaptureRules::of(const Config& config, bool is_mariadb_connector) {
   DOHLE_ASSIGN(CaptureFilter filter, CaptureFilter::of(config, CaptureFilter::Container::kDatabase));
   const std::vector<Field> source_fields{

@@ -20,6 +20,10 @@ using TextRow = std::vector<std::optional<std::string_view>>;
 
 [[nodiscard]] std::size_t size_of_row(const TextRow& row);
 
+// For each of `stored`, whether any row of an update changes it. It needs no definition of the table.
+[[nodiscard]] Result<std::vector<bool>> changed_columns(const RowsEvent& update,
+                                                        const std::vector<BinlogColumn>& stored);
+
 // A task's settings, shared by all tables.
 struct CaptureRules {
   Config config;

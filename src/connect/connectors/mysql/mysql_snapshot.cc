@@ -229,6 +229,7 @@ Result<bool> MysqlSnapshot::read(runtime::Cancellation& interruption, const runt
     if (!reading_) {
       DOHLE_TRY(open_table(tables_.front().table, tables_.front().filter));
       tables_.pop_front();
+      has_read_row_ = false;
     }
     DOHLE_ASSIGN(const bool has_row, reader_->next_row(row));
     if (!has_row) {
@@ -238,6 +239,7 @@ Result<bool> MysqlSnapshot::read(runtime::Cancellation& interruption, const runt
     }
     bytes += size_of_row(row);
     ++rows_;
+    if (!std::exchange(has_read_row_, true)) sent_tables_.push_back({reading_->schema, reading_->table});
     DOHLE_ASSIGN(RowImage image, reading_->read_text(row));
     records_.add(reading_, std::move(image), clock.wall_ms(), out);
   }

@@ -4,6 +4,7 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <base/result.h>
@@ -35,6 +36,8 @@ class MysqlSnapshot {
   // Appends a batch of rows; true after the last one. kClosed when a table was altered since begin().
   [[nodiscard]] Result<bool> read(runtime::Cancellation& interruption, const runtime::Clock& clock,
                                   std::vector<SourceRecord>& out);
+  // The tables whose first row was read since the last call.
+  [[nodiscard]] std::vector<TableName> take_sent_tables() { return std::exchange(sent_tables_, {}); }
 
  private:
   [[nodiscard]] Result<> lock();
@@ -58,6 +61,8 @@ class MysqlSnapshot {
   SnapshotRecords records_;
   std::deque<ChunkQuery> tables_;  // that are left; several signals may name one table
   std::shared_ptr<const CapturedTable> reading_;
+  bool has_read_row_ = false;  // of that table
+  std::vector<TableName> sent_tables_;
   std::int64_t rows_ = 0;
 };
 

@@ -184,6 +184,9 @@ class BinlogSourceTask final : public SourceTask {
       session.catalog = session.snapshot->catalog();
       DOHLE_TRY(store_definitions(session.snapshot->definitions()));
     }
+    // The topics keep the records from before this snapshot.
+    session.from.sent_tables = BinlogPosition::of(offset_).value_or(BinlogPosition()).sent_tables;
+    if (!session.from.sent_tables) session.from.sent_tables.emplace();
     return with_offset(std::move(out), session.from);
   }
 
@@ -192,6 +195,13 @@ class BinlogSourceTask final : public SourceTask {
     if (session.snapshot) {
       Records out;
       DOHLE_ASSIGN(const bool is_complete, session.snapshot->read(context_.interruption, context_.clock, out));
+      for (const TableName& table : session.snapshot->take_sent_tables()) {
+        if (session.stream) {
+          session.stream->changes().note_sent(table);
+        } else {
+          session.from.sent_tables->insert(session.catalog.folded(table));
+        }
+      }
       if (is_complete) session.snapshot.reset();
       if (session.stream) {
         if (is_complete) session.incremental->end_blocking_snapshot();
@@ -224,6 +234,7 @@ class BinlogSourceTask final : public SourceTask {
     const BinlogPosition& position = stream.changes().position();
     const std::int64_t now_ms = context_.clock.wall_ms();
     const auto source_of = [&](const TableLayout& table) {
+      stream.changes().note_sent({table.schema, table.table});
       const Origin origin{.time_us = now_ms * 1000, .file = position.file, .pos = position.pos};
       return mysql_source_block(rules_.style, origin, table.schema, table.table, "incremental");
     };

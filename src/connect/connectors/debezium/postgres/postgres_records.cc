@@ -65,4 +65,26 @@ SourceRecord message_record(const Envelope& envelope, const Position& position, 
   return out;
 }
 
+void visit_changed_tables(const std::vector<SourceRecord>& records,
+                          const std::function<void(const std::string& table, bool is_truncation)>& visit) {
+  constexpr std::size_t kSourceIndex = 2;
+  constexpr std::size_t kOperationIndex = 4;
+  constexpr std::size_t kSchemaIndex = 9;  // in the source block, before the table
+  const Value::Struct* previous = nullptr;
+  for (const SourceRecord& record : records) {
+    const auto* event = record.value.value.as<Value::Struct>();
+    if (event == nullptr || event->fields.size() <= kOperationIndex) continue;
+    const auto* operation = event->fields[kOperationIndex].as<std::string>();
+    const auto* source = event->fields[kSourceIndex].as<Value::Struct>();
+    if (operation == nullptr || source == nullptr) continue;
+    const Value& schema = source->fields[kSchemaIndex];
+    const Value& table = source->fields[kSchemaIndex + 1];
+    const bool is_truncation = *operation == "t";
+    const bool is_same =
+        previous != nullptr && previous->fields[kSchemaIndex] == schema && previous->fields[kSchemaIndex + 1] == table;
+    if (is_truncation || !is_same) visit(*schema.as<std::string>() + "." + *table.as<std::string>(), is_truncation);
+    previous = is_truncation ? nullptr : source;
+  }
+}
+
 }  // namespace dohle::connect::debezium

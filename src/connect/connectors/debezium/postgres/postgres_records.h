@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "connectors/debezium/envelope.h"
 #include "connectors/debezium/postgres/pgoutput.h"
@@ -17,5 +19,10 @@ namespace dohle::connect::debezium {
 // For a call of pg_logical_emit_message().
 [[nodiscard]] SourceRecord message_record(const Envelope& envelope, const Position& position, const Message& message,
                                           Value transaction, std::int64_t now_ms);
+
+// Calls `visit` for the change events among `records`, with the table as "schema.table". Omits an event that repeats
+// the previous call.
+void visit_changed_tables(const std::vector<SourceRecord>& records,
+                          const std::function<void(const std::string& table, bool is_truncation)>& visit);
 
 }  // namespace dohle::connect::debezium

@@ -186,9 +186,12 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_ASSIGN(const std::vector<TableId> tables, list_tables(*database_, config_, filter_));
     DOHLE_ASSIGN(UnpublishedTables unpublished, unpublished_tables(*database_, config_, tables));
     new_tables_ = std::move(unpublished.addable);
+    const bool is_inherited = oids_.take_is_inherited();
     for (const TableId& table : tables) {
       // A table that is published already can replace another, by a rename or in a publication FOR ALL TABLES.
       DOHLE_TRY(request_attached_rows(table, oids_.note(table.name.text(), table.oid, table.partition_tree)));
+      if (is_inherited && !find_by(unpublished.others, &TableId::name, table.name) && !find_by(new_tables_, &TableId::name, table.name))
+        oids_.set_has_records(table.name.text(), true);
       const bool is_replaced = oids_.is_replaced(table.name.text(), table.oid);
       if (is_replaced && !envelope_.style().skips('t') && !find_by(unpublished.others, &TableId::name, table.name))
         new_tables_.push_back(table);
@@ -238,8 +241,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     if (const std::string& parent = oids_.table_with_lost_partition(); !parent.empty())
       return moved_rows(parent, "a partition was dropped or detached");
     if (dropped.empty()) return std::nullopt;
-    return unlogged_change(fmt::format("The table {} was dropped or renamed, and its rows have no delete events", dropped),
-                           "Empty the copy and stop capturing that name");
+    return dropped_table(dropped);
   }
 
   // Without a snapshot at this start, tables that the publication lacks are added later, each with its own snapshot.
@@ -287,6 +289,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     if (out.empty()) return out;
     offset_ = position.offset();
     if (follows_) offset_.as<Value::Map>()->push_back({kSourceIdentity, identity_.text()});
+    visit_changed_tables(out, [this](const std::string& table, bool is_truncation) { oids_.set_has_records(table, !is_truncation); });
     oids_.save(offset_);
     if (is_lossless_) mark_lossless(offset_);
     offset_ = snapshot_state(std::move(offset_));

@@ -18,10 +18,11 @@ namespace dohle::connect::debezium {
 namespace {
 
 constexpr std::string_view kMember = "table_oids";
+constexpr std::string_view kWithoutRecordsMember = "empty_table_oids";
 constexpr std::string_view kLostPartitionMember = "unlogged_table";
 
 // Each value is an OID, or an array of the OID and the partition tree.
-std::string newest_as_json(const std::map<std::string, TableOids::Table>& tables) {
+std::string newest_as_json(const std::map<std::string, TableOids::Table>& tables, bool has_records) {
   constexpr std::size_t kMaxBytes = std::size_t{256} << 10U;
   constexpr std::size_t kBytesBesideName = 16;
   constexpr std::size_t kBytesPerPartition = 11;
@@ -32,7 +33,7 @@ std::string newest_as_json(const std::map<std::string, TableOids::Table>& tables
   for (const auto& [oid, name] : newest) {
     const TableOids::PartitionTree& tree = tables.at(name).partition_tree;
     const std::size_t size = name.size() + kBytesBesideName + (tree.size() * kBytesPerPartition);
-    if (bytes + size > kMaxBytes) continue;
+    if (tables.at(name).has_records != has_records || bytes + size > kMaxBytes) continue;
     bytes += size;
     Value::List oids{Value(std::int64_t{oid})};
     for (const std::uint32_t member : tree) oids.emplace_back(std::int64_t{member});
@@ -65,15 +66,21 @@ bool is_selected(const std::string& name, const CaptureFilter& filter) {
 }  // namespace
 
 TableOids::TableOids(const Value& offset) {
-  if (offset.text_at(kSourceIdentity).empty()) return;
+  is_inherited_ = !offset.is_null();
+  if (offset.text_at(kSourceIdentity).empty() || offset.text_at(kMember).empty()) return;
+  is_inherited_ = false;
   table_with_lost_partition_ = offset.text_at(kLostPartitionMember);
-  const auto stored = parse_json(offset.text_at(kMember));
-  const auto* entries = stored ? stored->as<Value::Map>() : nullptr;
-  if (entries == nullptr) return;
-  for (const auto& [key, value] : *entries) {
-    if (const auto* name = key.as<std::string>()) tables_[*name] = parse_table(value);
+  for (const std::string_view member : {kMember, kWithoutRecordsMember}) {
+    const auto stored = parse_json(offset.text_at(member));
+    const auto* entries = stored ? stored->as<Value::Map>() : nullptr;
+    if (entries == nullptr) continue;
+    for (const auto& [key, value] : *entries) {
+      if (const auto* name = key.as<std::string>())
+        (tables_[*name] = parse_table(value)).has_records = member == kMember;
+    }
   }
-  text_ = newest_as_json(tables_);
+  text_ = newest_as_json(tables_, true);
+  text_without_records_ = newest_as_json(tables_, false);
 }
 
 TableOids::PartitionTree TableOids::note(const std::string& name, std::uint32_t oid, const PartitionTree& tree) {
@@ -96,9 +103,15 @@ bool TableOids::is_replaced(const std::string& name, std::uint32_t oid) const {
 
 bool TableOids::replace(const std::string& name, std::uint32_t oid, const PartitionTree& tree) {
   const bool has_replaced = is_replaced(name, oid);
+  const bool had_records = has_replaced && tables_.at(name).has_records;
   if (has_replaced) tables_.erase(name);
   if (!tables_.contains(name)) note(name, oid, tree);
-  return has_replaced;
+  return had_records;
+}
+
+void TableOids::set_has_records(const std::string& name, bool has_records) {
+  Table* table = find_or_null(tables_, name);
+  if (table != nullptr && std::exchange(table->has_records, has_records) != has_records) has_changed_ = true;
 }
 
 std::string TableOids::find_dropped(const std::vector<std::string>& present, const CaptureFilter& filter) {
@@ -106,8 +119,10 @@ std::string TableOids::find_dropped(const std::vector<std::string>& present, con
   std::string dropped;
   for (auto& [name, table] : tables_) {
     if (names.contains(name) || !is_selected(name, filter)) continue;
-    if (std::exchange(table, {}).oid != 0) has_changed_ = true;
-    dropped = name;
+    if (std::exchange(table.oid, 0) != 0) has_changed_ = true;
+    table.partition_tree.clear();
+    // pg_repack collects changes in a temporary table of its own.
+    if (table.has_records && !name.starts_with("repack.")) dropped = name;
   }
   return dropped;
 }
@@ -117,9 +132,13 @@ void TableOids::accept_lost_partitions() {
 }
 
 void TableOids::save(Value& offset) {
-  if (std::exchange(has_changed_, false)) text_ = newest_as_json(tables_);
+  if (std::exchange(has_changed_, false)) {
+    text_ = newest_as_json(tables_, true);
+    text_without_records_ = newest_as_json(tables_, false);
+  }
   Value::Map& members = *offset.as<Value::Map>();
-  if (!text_.empty()) members.push_back({kMember, text_});
+  members.push_back({kMember, text_});
+  if (text_without_records_ != "{}") members.push_back({kWithoutRecordsMember, text_without_records_});
   if (!table_with_lost_partition_.empty()) members.push_back({kLostPartitionMember, table_with_lost_partition_});
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <connect/value.h>
@@ -19,6 +20,7 @@ class TableOids {
   struct Table {
     std::uint32_t oid = 0;  // 0 once its name has been missing
     PartitionTree partition_tree = {};
+    bool has_records = false;  // since the last truncate event of its name
   };
 
   TableOids() = default;
@@ -29,11 +31,16 @@ class TableOids {
   // the partitions that were added since the last tree.
   PartitionTree note(const std::string& name, std::uint32_t oid, const PartitionTree& tree = {});
   [[nodiscard]] bool is_replaced(const std::string& name, std::uint32_t oid) const;
-  // For a table that a snapshot reads. Returns whether it has replaced another one.
+  // For a table that a snapshot reads. Returns whether it has replaced one that has records.
   bool replace(const std::string& name, std::uint32_t oid, const PartitionTree& tree = {});
 
-  // Returns a name that `filter` still selects and that `present` lacks, or an empty one. Any table that gets such a
-  // name counts as a replacement, even the original, whose changes under another name were not sent for this one.
+  // After a record or a truncate event for a name that note() knows.
+  void set_has_records(const std::string& name, bool has_records);
+  // True once if there was an offset without OIDs, which does not show which tables have records.
+  [[nodiscard]] bool take_is_inherited() { return std::exchange(is_inherited_, false); }
+
+  // Returns a name with records that `filter` still selects and that `present` lacks, or an empty one. Any table that
+  // gets a missing name counts as a replacement, even the original, whose changes under another name were not sent.
   [[nodiscard]] std::string find_dropped(const std::vector<std::string>& present, const CaptureFilter& filter);
   // The last table from which a partition has disappeared, until that is accepted. Empty if there is none.
   [[nodiscard]] const std::string& table_with_lost_partition() const { return table_with_lost_partition_; }
@@ -41,13 +48,15 @@ class TableOids {
 
   // Whether something has changed since the last save().
   [[nodiscard]] bool has_changed() const { return has_changed_; }
-  // Adds strings to `offset`, which Debezium ignores. Omits the oldest tables if they would exceed 256 KiB.
+  // Adds strings to `offset`, which Debezium ignores. Omits the oldest tables if a string would exceed 256 KiB.
   void save(Value& offset);
 
  private:
   std::map<std::string, Table> tables_;
   std::string table_with_lost_partition_;
-  std::string text_;
+  std::string text_ = "{}";
+  std::string text_without_records_ = "{}";
+  bool is_inherited_ = false;
   bool has_changed_ = false;
 };
 

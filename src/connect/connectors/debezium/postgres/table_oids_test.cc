@@ -15,7 +15,10 @@ namespace {
 TEST(TableOids, KeepsTheNewestTablesInABoundedOffset) {
   constexpr std::uint32_t kTables = 50'000;
   TableOids oids;
-  for (std::uint32_t oid = 1; oid <= kTables; ++oid) oids.note("public.t" + std::to_string(oid), oid);
+  for (std::uint32_t oid = 1; oid <= kTables; ++oid) {
+    oids.note("public.t" + std::to_string(oid), oid);
+    oids.set_has_records("public.t" + std::to_string(oid), true);
+  }
   Value offset = object({{kSourceIdentity, "1"}});
   oids.save(offset);
   EXPECT_LT(to_json(offset).size(), 300'000U);

@@ -333,7 +333,8 @@ Result<RowsEvent> parse_rows_event(const BinlogEvent& event) {
                 .table_id = in.number(6),
                 .is_compressed = family >= kCompressedRowsV1Type,
                 .has_partial_json = family == 0};
-  in.bytes(2);  // flags
+  constexpr std::uint64_t kNoForeignKeyChecks = 2;
+  out.checks_foreign_keys = (in.number(2) & kNoForeignKeyChecks) == 0;
   if (family != kRowsV1Type && family != kCompressedRowsV1Type) in.bytes(in.number(2) - 2);
   out.width = in.packed();
   const std::uint64_t bitmap_size = out.width / 8 + (out.width % 8 == 0 ? 0 : 1);

@@ -139,6 +139,7 @@ struct RowsEvent {
   std::string_view rows = {};
   bool is_compressed = false;  // `rows` needs inflate_event_data()
   bool has_partial_json = false;
+  bool checks_foreign_keys = true;  // otherwise their actions have not run either
 };
 [[nodiscard]] Result<RowsEvent> parse_rows_event(const BinlogEvent& event);
 // For MariaDB's log_bin_compress.

@@ -2,6 +2,7 @@
 
 #include <charconv>
 #include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -61,6 +62,33 @@ std::string deferred_text(const std::map<std::string, TransactionStart>& deferre
   return to_json(std::move(out));
 }
 
+std::optional<std::set<TableName>> parse_sent_tables(std::string_view text) {
+  const Value json = parse_json(text).value_or(Value());
+  const auto* databases = json.as<Value::Map>();
+  if (databases == nullptr) return std::nullopt;
+  std::set<TableName> out;
+  for (const auto& [database, tables] : *databases) {
+    for (const Value& table : json_items(tables)) {
+      if (const auto* name = table.as<std::string>()) out.insert(TableName{*database.as<std::string>(), *name});
+    }
+  }
+  return out;
+}
+
+// Adds nothing if the offset might no longer fit a record.
+void add_sent_tables(const std::set<TableName>& tables, Value::Map& offset) {
+  constexpr std::size_t kMaxBytes = std::size_t{256} << 10U;
+  Value::Map databases;
+  for (auto at = tables.begin(); at != tables.end();) {
+    const std::string& database = at->schema;
+    Value::List names;
+    for (; at != tables.end() && at->schema == database; ++at) names.emplace_back(at->table);
+    databases.push_back({database, std::move(names)});
+  }
+  std::string text = to_json(std::move(databases));
+  if (text.size() <= kMaxBytes) offset.push_back({"sent_tables", std::move(text)});
+}
+
 }  // namespace
 
 std::optional<BinlogPosition> BinlogPosition::of(const Value& offset) {
@@ -81,6 +109,7 @@ std::optional<BinlogPosition> BinlogPosition::of(const Value& offset) {
   out.counts_annotations = is_set(offset.find("counts_annotations"));
   out.server = offset.text_at("binlog_server");
   out.file_created_s = offset_number(offset.find(kSourceIdentity));
+  out.sent_tables = parse_sent_tables(offset.text_at("sent_tables"));
   out.prefers_file = is_set(offset.find("prefers_file"));
   if (is_set(offset.find("replicated_gtids")))
     out.replicated_gtids = GtidSet::parse(offset.text_at("replicated_gtids"));
@@ -122,6 +151,7 @@ Value BinlogPosition::offset() const {
   if (!deferred_xids.empty()) out.push_back({"deferred_xids", deferred_text(deferred_xids)});
   if (!server.empty()) out.push_back({"binlog_server", server});
   if (file_created_s != 0) out.push_back({kSourceIdentity, std::to_string(file_created_s)});
+  if (sent_tables) add_sent_tables(*sent_tables, out);
   if (prefers_file) out.push_back({"prefers_file", true});
   if (replicated_gtids) out.push_back({"replicated_gtids", replicated_gtids->text()});
   if (!history_id.empty()) out.push_back({"schema_history", history_id + history_suffix(*this, gtids_text)});

@@ -9,6 +9,7 @@
 
 #include <connect/value.h>
 
+#include "connectors/debezium/chunk_source.h"
 #include "connectors/debezium/envelope.h"
 #include "connectors/mysql/binlog/gtid_set.h"
 
@@ -55,6 +56,8 @@ struct BinlogPosition {
   std::string history_id = {};
   // When `file` was created, in seconds. A server that is reset or restored reuses names and GTIDs. 0: unknown.
   std::int64_t file_created_s = 0;
+  // The tables that have had a record since their last truncate event, also dropped ones. Nothing if unknown.
+  std::optional<std::set<TableName>> sent_tables = {};
 
   // Nothing when the offset names no file.
   [[nodiscard]] static std::optional<BinlogPosition> of(const Value& offset);

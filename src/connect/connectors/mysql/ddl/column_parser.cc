@@ -216,7 +216,7 @@ void make_serial(ParsedColumn& out) {
 // Attributes that do not change how values are read are skipped.
 void parse_attribute(SqlTokens& in, ParsedColumn& out) {
   ColumnDefinition& column = out.definition;
-  if (take_charset(in, column.charset) || in.take("SET NULL") || in.take("SET DEFAULT")) return;
+  if (take_charset(in, column.charset)) return;
   if (in.take("COLUMN_FORMAT DEFAULT") || in.take("STORAGE DEFAULT")) return;
   if (in.take("NOT NULL")) {
     column.is_nullable = false;
@@ -242,8 +242,10 @@ void parse_attribute(SqlTokens& in, ParsedColumn& out) {
     out.is_versioned = true;
   } else if (in.take("AS ROW END")) {
     column.is_row_end = true;
-  } else if (in.take("REFERENCES") || (in.take("CONSTRAINT") && !in.at("CHECK"))) {
-    static_cast<void>(in.table_name({}));
+  } else if (in.take("REFERENCES")) {
+    parse_reference(in, out.foreign_key);
+  } else if (in.take("CONSTRAINT")) {
+    if (!in.at("CHECK") && !in.at("REFERENCES")) out.foreign_key.name = in.name();
   } else {
     in.skip();
   }

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "connectors/mysql/ddl/foreign_keys.h"
 #include "connectors/mysql/ddl/sql_tokens.h"
 #include "connectors/mysql/ddl/table_definition.h"
 
@@ -12,7 +13,8 @@ struct ParsedColumn {
   ColumnDefinition definition;  // its charset is empty unless the column names one
   bool is_primary = false;
   bool is_unique = false;
-  bool is_versioned = false;  // WITH SYSTEM VERSIONING
+  bool is_versioned = false;    // WITH SYSTEM VERSIONING
+  ForeignKey foreign_key = {};  // without a parent if the column has none
 };
 
 // From the name up to the end of the item, FIRST or AFTER. Failures are left in `in`.

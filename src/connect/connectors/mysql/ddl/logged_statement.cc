@@ -1,6 +1,9 @@
 #include "connectors/mysql/ddl/logged_statement.h"
 
 #include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
 
 #include "connectors/mysql/ddl/table_edits.h"
 
@@ -31,66 +34,56 @@ bool may_define(const Statement& statement, const std::string& name, bool is_mar
   return !in.error().empty();
 }
 
-std::vector<TableName> tables_with_moved_rows(const Statement& statement, bool is_mariadb) {
+std::vector<RowMove> row_moves(const Statement& statement, bool is_mariadb) {
   SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode});
   in.skip_statement_prefix();
   if (in.take("RENAME TABLE") || in.take("RENAME TABLES")) {
-    std::vector<TableName> targets;
-    while (!in.at_end()) {
-      if (in.take("TO")) {
-        targets.push_back(in.table_name(statement.database));
-      } else {
-        in.next();
-      }
-    }
-    return targets;
+    std::vector<RowMove> renames;
+    in.take("IF EXISTS");
+    do {
+      TableName from = in.table_name(statement.database);
+      while (!in.at_end() && !in.take("TO")) in.next();
+      renames.push_back({std::move(from), in.table_name(statement.database)});
+    } while (in.take(","));
+    return renames;
   }
   if (!in.take("ALTER")) return {};
   while (in.take("ONLINE") || in.take("IGNORE")) {
   }
   if (!in.take("TABLE")) return {};
   in.take("IF EXISTS");
-  std::vector<TableName> out{in.table_name(statement.database)};
+  const TableName table = in.table_name(statement.database);
   SqlTokens alterations = in;
   const std::optional<TableName> new_name = parse_alterations(alterations, statement.database).new_name;
-  if (new_name && *new_name != out.front()) return {*new_name};
-  bool moves_rows = false;
+  if (new_name && *new_name != table) return {RowMove{table, *new_name}};
+  std::vector<RowMove> out;
   while (!in.at_end()) {
     if (in.take("DROP PARTITION") || in.take("TRUNCATE PARTITION") || in.take("EXCHANGE PARTITION") ||
-        in.take("CONVERT PARTITION") || in.take("CONVERT TABLE")) {
-      moves_rows = true;
-    } else if (moves_rows && in.take("TABLE")) {
-      out.push_back(in.table_name(statement.database));
+        in.take("CONVERT PARTITION") || in.at("CONVERT TABLE")) {
+      in.take("CONVERT");
+      out.push_back({table, table});
+    } else if (!out.empty() && in.take("TABLE")) {
+      const TableName other = in.table_name(statement.database);
+      out.push_back({other, table});
+      out.push_back({table, other});
     } else {
       in.next();
     }
   }
-  return moves_rows ? out : std::vector<TableName>();
+  return out;
 }
 
-bool is_online_schema_change(const Statement& statement, bool is_mariadb) {
-  SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode});
-  const auto name_after = [&](std::string_view words) {
-    return in.take(words) ? in.table_name(statement.database) : TableName();
-  };
-  const TableName table = name_after("RENAME TABLE");
-  name_after("TO");
-  const TableName copy = name_after(",");
-  if (name_after("TO") != table || !in.at_end()) return false;
-  // pt-online-schema-change adds underscores until the name is free.
-  const auto stem = [](const std::string& name) {
-    return name.substr(std::min(name.find_first_not_of('_'), name.size()));
-  };
-  if (copy.schema != table.schema || !copy.table.starts_with('_')) return false;
-  return stem(copy.table) == stem(table.table + "_gho") || stem(copy.table) == stem(table.table + "_new");
+// A proxy may remove the comment, and a revert has no such name.
+bool is_gh_ost_swap(const Statement& statement, const RowMove& move) {
+  const bool has_its_comment = statement.sql.starts_with("rename /* gh-ost */");
+  return is_helper_table(move.from) && !is_helper_table(move.to) &&
+         (move.from.table.ends_with("_gho") || has_its_comment);
 }
 
-bool has_cascading_key(const Statement& statement, bool is_mariadb) {
-  for (SqlTokens in(statement.sql, {.is_mariadb = is_mariadb, .sql_mode = statement.sql_mode}); !in.at_end();
-       in.next()) {
-    if ((in.take("ON DELETE") || in.take("ON UPDATE")) && (in.at("CASCADE") || in.at("SET"))) return true;
-  }
-  return false;
+bool is_helper_table(const TableName& name) {
+  static constexpr std::array<std::string_view, 6> kSuffixes{"_gho", "_ghc", "_ghk", "_del", "_new", "_old"};
+  const auto is_suffix = [&name](std::string_view suffix) { return name.table.ends_with(suffix); };
+  return name.table.starts_with('_') && std::ranges::any_of(kSuffixes, is_suffix);
 }
 
 std::optional<TableName> written_by(const Statement& statement, bool is_mariadb) {

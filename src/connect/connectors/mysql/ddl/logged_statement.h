@@ -13,15 +13,19 @@ namespace dohle::connect::debezium::mysql {
 // may write to any other table as well. Nothing for a statement that changes no rows.
 [[nodiscard]] std::optional<TableName> written_by(const Statement& statement, bool is_mariadb);
 
-// The tables that lose or gain rows because the statement drops, truncates, exchanges or converts a partition, or
-// gives their name to another table.
-[[nodiscard]] std::vector<TableName> tables_with_moved_rows(const Statement& statement, bool is_mariadb);
+// The rows of `from` replace those of `to`, or some of them.
+struct RowMove {
+  TableName from;
+  TableName to;
+};
+// The renames of a statement, and the partitions that it exchanges or converts. A table that loses a partition's rows
+// is both `from` and `to`.
+[[nodiscard]] std::vector<RowMove> row_moves(const Statement& statement, bool is_mariadb);
 
-// Whether the statement is the swap with which gh-ost or pt-online-schema-change replaces a table by its copy.
-[[nodiscard]] bool is_online_schema_change(const Statement& statement, bool is_mariadb);
-
-// Whether a CREATE or ALTER TABLE has a foreign key whose action changes the table's rows.
-[[nodiscard]] bool has_cascading_key(const Statement& statement, bool is_mariadb);
+// Whether gh-ost replaces a table by its copy, or reverts that.
+[[nodiscard]] bool is_gh_ost_swap(const Statement& statement, const RowMove& move);
+// Whether the name is one that gh-ost or pt-online-schema-change gives to a temporary table.
+[[nodiscard]] bool is_helper_table(const TableName& name);
 
 // Whether the statement may create, alter, rename or drop a table or column of this name. It does not rely on the DDL
 // parser.

@@ -58,6 +58,11 @@ std::shared_ptr<const TableDefinition> SchemaCatalog::find(const TableName& name
   return find_or(tables_, folded(name));
 }
 
+std::optional<TableName> SchemaCatalog::original_of(const TableName& copy) const {
+  const TableName* original = originals_.empty() ? nullptr : find_or_null(originals_, folded(copy));
+  return original == nullptr ? std::nullopt : std::optional(*original);
+}
+
 std::string SchemaCatalog::charset_of(const std::string& database) const {
   return find_or(database_charsets_, database, server_charset_);
 }
@@ -133,6 +138,7 @@ void SchemaCatalog::on_create(const Context& context) {
   const bool replaces = in.take("OR REPLACE");
   if (in.take("TABLE")) return create_table(context);
   if (in.take("DATABASE") || in.take("SCHEMA")) return define_database(context, true, replaces);
+  if (in.at("DEFINER") || in.at("TRIGGER")) return create_trigger(context);
   if (in.take("SEQUENCE")) {
     in.take("IF NOT EXISTS");
     context.out.push_back({.table = {sequences_.insert(read_name(context)).first->schema, ""}});
@@ -159,19 +165,56 @@ void SchemaCatalog::create_table(const Context& context) {
   if (is_conditional && tables_.contains(name)) return;
   sequences_.erase(name);
   TableDefinition table;
+  TableEdits edits;
   if (in.take("LIKE") || in.take("( LIKE")) {
     const TableName model = read_name(context);
     const auto known = find(model);
     if (known) table = *known;
     if (!known) table.problem = "it was created like " + model.text() + ", which the schema history does not have";
   } else {
-    apply_edits(parse_table_body(in), charset_of(name.schema), table);
+    edits = parse_table_body(in);
+    apply_edits(edits, charset_of(name.schema), table);
     if (context.statement.is_from_snapshot) mark_lossy_labels(table);
   }
   note_parse_error(in, table);
-  const bool is_recreated = former_tables_.erase(name) > 0 || tables_.contains(name);
+  remove_table(name);
   tables_[name] = std::make_shared<const TableDefinition>(std::move(table));
-  context.out.push_back({SchemaChange::Type::kCreate, name, tables_[name], {}, is_recreated});
+  edit_foreign_keys(name, edits);
+  context.out.push_back({SchemaChange::Type::kCreate, name, tables_[name]});
+}
+
+// TRIGGER pt_osc_... AFTER UPDATE ON original FOR EACH ROW ... REPLACE INTO copy ...
+void SchemaCatalog::create_trigger(const Context& context) {
+  SqlTokens& in = context.in;
+  const auto name_after = [&](std::string_view words) {
+    while (!in.at_end() && !in.take(words)) in.next();
+    return read_name(context);
+  };
+  if (!name_after("TRIGGER").table.starts_with("pt_osc_")) return;
+  const TableName original = name_after("ON");
+  // The tokens end at the body's first semicolon.
+  const std::string_view sql = context.statement.sql;
+  SqlTokens body(sql.substr(std::min(sql.find("REPLACE INTO "), sql.size())), in.dialect());
+  if (!body.take("REPLACE INTO")) return;
+  const TableName copy = folded(body.table_name(context.statement.database));
+  if (!tables_.contains(copy)) return;
+  originals_[copy] = original;
+  context.out.push_back({SchemaChange::Type::kCopyTrigger, copy});
+}
+
+void SchemaCatalog::edit_foreign_keys(const TableName& name, const TableEdits& edits) {
+  std::map<std::string, std::string> new_names;
+  for (const ColumnEdit& edit : edits.columns) {
+    const std::string& new_name = edit.column.definition.name;
+    if (!edit.old_name.empty() && edit.old_name != new_name) new_names[lower_name(edit.old_name)] = new_name;
+  }
+  foreign_keys_.rename_columns(name, new_names);
+  std::vector<ForeignKey> added = edits.foreign_keys;
+  for (ForeignKey& key : added) {
+    key.parent = folded({key.parent.schema.empty() ? name.schema : key.parent.schema, key.parent.table});
+    if (const auto parent = find(key.parent); parent && key.parent_columns.empty()) key.parent_columns = parent->key;
+  }
+  foreign_keys_.edit(name, edits.dropped_foreign_keys, std::move(added));
 }
 
 void SchemaCatalog::define_database(const Context& context, bool is_new, bool replaces) {
@@ -185,23 +228,26 @@ void SchemaCatalog::define_database(const Context& context, bool is_new, bool re
   while (!in.at_end()) {
     if (!take_charset(in, charset)) in.skip();
   }
-  if (replaces) drop_database(context.out.back());
+  if (replaces) drop_database(name.schema);
   if (charset == "default" || (is_new && charset.empty())) {
     charset = context.statement.server_charset.empty() ? server_charset_ : context.statement.server_charset;
   }
   if (!charset.empty()) database_charsets_[name.schema] = charset;
 }
 
-void SchemaCatalog::drop_database(SchemaChange& change) {
-  database_charsets_.erase(change.table.schema);
-  for (const auto& [table, definition] : tables_) {
-    if (table.schema == change.table.schema) change.dropped.emplace(table, definition);
+void SchemaCatalog::drop_database(const std::string& database) {
+  database_charsets_.erase(database);
+  auto at = tables_.lower_bound({database, ""});
+  while (at != tables_.end() && at->first.schema == database) {
+    const TableName name = (at++)->first;
+    remove_table(name);
   }
-  for (const auto& [table, definition] : change.dropped) remove_table(table);
 }
 
 void SchemaCatalog::remove_table(const TableName& name) {
-  if (tables_.erase(name) > 0) former_tables_.insert(name);
+  tables_.erase(name);
+  originals_.erase(name);
+  foreign_keys_.drop_table(name);
 }
 
 void SchemaCatalog::on_alter(const Context& context) {
@@ -235,11 +281,15 @@ void SchemaCatalog::edit_table(const Context& context, const TableName& name, co
   apply_edits(edits, charset_of(name.schema), table);
   note_parse_error(context.in, table);
   SchemaChange change{SchemaChange::Type::kAlter, name, std::make_shared<const TableDefinition>(std::move(table))};
+  edit_foreign_keys(name, edits);
   if (edits.new_name) {
     change.table = folded(*edits.new_name);
     change.old_name = name;
   }
-  if (edits.new_name) remove_table(name);
+  if (change.table != name) {
+    foreign_keys_.rename_table(name, change.table);
+    remove_table(name);
+  }
   sequences_.erase(change.table);
   tables_[change.table] = change.definition;
   context.out.push_back(std::move(change));
@@ -250,13 +300,12 @@ void SchemaCatalog::on_drop(const Context& context) {
   if (in.take("DATABASE") || in.take("SCHEMA")) {
     in.take("IF EXISTS");
     context.out.push_back({.table = folded({in.name(), ""})});
-    drop_database(context.out.back());
+    drop_database(context.out.back().table.schema);
   } else if (in.take("TABLE") || in.take("TABLES")) {
     in.take("IF EXISTS");
     do {
-      SchemaChange& change = context.out.emplace_back(SchemaChange{SchemaChange::Type::kDrop, read_name(context)});
-      if (auto definition = find(change.table)) change.dropped.emplace(change.table, std::move(definition));
-      remove_table(change.table);
+      context.out.push_back({SchemaChange::Type::kDrop, read_name(context)});
+      remove_table(context.out.back().table);
     } while (in.take(","));
   } else if (in.take("INDEX")) {
     in.take("IF EXISTS");

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "connectors/mysql/ddl/foreign_keys.h"
 #include "connectors/mysql/ddl/sql_tokens.h"
 #include "connectors/mysql/ddl/table_definition.h"
 
@@ -44,13 +45,12 @@ struct SchemaChange {
     kDrop,
     kTruncate,
     kRowsWritten,  // INSERT, UPDATE, DELETE or LOAD, logged as a statement
+    kCopyTrigger,  // pt-online-schema-change begins to repeat the changes of its original in the table
   };
   Type type = Type::kDatabase;
   TableName table;
   std::shared_ptr<const TableDefinition> definition = {};  // after kCreate and kAlter
   std::optional<TableName> old_name = {};                  // after a rename
-  bool is_recreated = false;                               // kCreate: an earlier table had this name
-  TableDefinitions dropped = {};                           // by DROP TABLE, or with their database
 };
 
 class SchemaCatalog {
@@ -63,6 +63,12 @@ class SchemaCatalog {
   std::vector<SchemaChange> apply(const Statement& statement);
   // Null for an unknown table. A definition is never changed, only replaced.
   [[nodiscard]] std::shared_ptr<const TableDefinition> find(const TableName& name) const;
+  [[nodiscard]] const TableDefinitions& tables() const { return tables_; }
+  // The name under which tables() and foreign_keys() have a table.
+  [[nodiscard]] TableName folded(TableName name) const;
+  [[nodiscard]] const ForeignKeys& foreign_keys() const { return foreign_keys_; }
+  // The table of which pt-online-schema-change has made this one a copy.
+  [[nodiscard]] std::optional<TableName> original_of(const TableName& copy) const;
 
   // MariaDB logs the use of a sequence as rows of a table.
   [[nodiscard]] bool is_sequence(const TableName& name) const { return sequences_.contains(folded(name)); }
@@ -73,7 +79,6 @@ class SchemaCatalog {
     const Statement& statement;
     std::vector<SchemaChange>& out;
   };
-  [[nodiscard]] TableName folded(TableName name) const;
   [[nodiscard]] TableName read_name(const Context& context) const;
   [[nodiscard]] std::string charset_of(const std::string& database) const;
   void on_create(const Context& context);
@@ -82,9 +87,11 @@ class SchemaCatalog {
   void on_rename(const Context& context);
   void on_write(const Context& context, bool has_one_target) const;
   void create_table(const Context& context);
+  void create_trigger(const Context& context);
+  void edit_foreign_keys(const TableName& name, const TableEdits& edits);
   void define_database(const Context& context, bool is_new, bool replaces);
   void set_labels(const std::string& database, const ExactLabels& exact);
-  void drop_database(SchemaChange& change);
+  void drop_database(const std::string& database);
   void remove_table(const TableName& name);
   void edit_table(const Context& context, const TableName& name, const TableEdits& edits);
 
@@ -93,8 +100,9 @@ class SchemaCatalog {
   std::string server_charset_ = "utf8mb4";
   std::map<std::string, std::string> database_charsets_;
   std::set<TableName> sequences_;
-  std::set<TableName> former_tables_;  // dropped or renamed, and not created again; a rename may have reused one
   TableDefinitions tables_;
+  ForeignKeys foreign_keys_;
+  std::map<TableName, TableName> originals_;  // by copy
 };
 
 }  // namespace dohle::connect::debezium::mysql

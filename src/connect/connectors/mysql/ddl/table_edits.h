@@ -37,6 +37,8 @@ struct TableEdits {
   std::vector<KeyEdit> keys;
   std::vector<std::string> dropped_indexes;
   std::vector<std::pair<std::string, std::string>> renamed_indexes;
+  std::vector<ForeignKey> foreign_keys;
+  std::vector<std::string> dropped_foreign_keys;
   std::string charset;            // the table's default; "default" is the database's
   std::string converted_charset;  // CONVERT TO CHARACTER SET
   bool converts_json = false;     // in MariaDB it is text

@@ -30,7 +30,13 @@ bool parse_constraint(SqlTokens& in, TableEdits& out) {
                         .columns = parse_key_columns(in),
                         .is_unique = is_unique,
                         .is_conditional = is_conditional});
-  } else if (!at_any(in, {"FOREIGN", "CHECK", "PERIOD FOR", "PERIOD IF", "VECTOR INDEX", "VECTOR KEY", "VECTOR ("})) {
+  } else if (in.take("FOREIGN KEY")) {
+    in.take("IF NOT EXISTS");
+    // Only MariaDB gives the name of the index to the constraint.
+    if (name.empty() && !in.at("(") && in.dialect().is_mariadb) name = in.name();
+    ForeignKey& key = out.foreign_keys.emplace_back(ForeignKey{.name = name, .columns = parse_key_columns(in)});
+    if (in.take("REFERENCES")) parse_reference(in, key);
+  } else if (!at_any(in, {"CHECK", "PERIOD FOR", "PERIOD IF", "VECTOR INDEX", "VECTOR KEY", "VECTOR ("})) {
     return false;
   }
   in.skip_item();
@@ -48,6 +54,8 @@ void add_column_edit(SqlTokens& in, ColumnEdit edit, TableEdits& out) {
                         .is_in_column = true,
                         .is_conditional = edit.is_conditional && edit.old_name.empty()});
   if (edit.column.is_versioned) out.is_versioned = true;
+  if (!edit.column.foreign_key.parent.table.empty())
+    out.foreign_keys.emplace_back(edit.column.foreign_key).columns = {name};
   out.columns.push_back(std::move(edit));
 }
 
@@ -95,12 +103,18 @@ void parse_change(SqlTokens& in, bool has_new_name, TableEdits& out) {
 void parse_drop(SqlTokens& in, TableEdits& out) {
   if (in.take("PRIMARY KEY")) {
     out.dropped_indexes.emplace_back("PRIMARY");
-  } else if (in.take("INDEX") || in.take("KEY") || in.take("CONSTRAINT")) {
+  } else if (in.take("INDEX") || in.take("KEY")) {
     in.take("IF EXISTS");
     out.dropped_indexes.push_back(in.name());
+  } else if (in.take("CONSTRAINT")) {
+    in.take("IF EXISTS");
+    out.dropped_foreign_keys.push_back(out.dropped_indexes.emplace_back(in.name()));
+  } else if (in.take("FOREIGN KEY")) {
+    in.take("IF EXISTS");
+    out.dropped_foreign_keys.push_back(in.name());
   } else if (in.take("SYSTEM VERSIONING")) {
     out.is_versioned = false;
-  } else if (!at_any(in, {"FOREIGN", "CHECK", "PERIOD FOR", "PERIOD IF"})) {
+  } else if (!at_any(in, {"CHECK", "PERIOD FOR", "PERIOD IF"})) {
     in.take("COLUMN");
     in.take("IF EXISTS");
     out.dropped_columns.push_back(in.column_name());
