@@ -7,6 +7,7 @@
 #include <base/ascii.h>
 
 #include "api/source_identity.h"
+#include "config/resolved_config.h"
 #include "data/json_members.h"
 #include "rest/java_requests.h"
 #include "rest/rest_face.h"
@@ -21,7 +22,22 @@ std::optional<std::int64_t> number_or_text_at(const Value& json, std::string_vie
   return number ? number : json_integer(json, key);
 }
 
-std::string group_of(const std::string& connector) { return "connect-" + connector; }
+Result<kafka::Admin> open_rest_admin(kafka::Settings settings) {
+  settings.try_emplace("default.api.timeout.ms", "10000");
+  settings.try_emplace("request.timeout.ms", "5000");
+  return open_client<kafka::Admin>(settings);
+}
+
+struct SinkGroup {
+  std::string id;
+  kafka::Settings admin;  // for the cluster that has the group
+};
+
+SinkGroup sink_group(const PropertyMap& worker, const std::string& connector, const ResolvedConfig& config) {
+  const kafka::Settings consumer = client_settings(worker, "consumer", config.values());
+  const bool has_own_cluster = config.values().contains("consumer.override.bootstrap.servers");
+  return {sink_group_id(consumer, connector), has_own_cluster ? consumer : client_settings(worker, "admin")};
+}
 
 constexpr runtime::Duration kBetweenTries = std::chrono::milliseconds(100);
 constexpr int kMostTries = 150;
@@ -61,8 +77,9 @@ Result<> acknowledge_topics(Herder& herder, const std::string& connector, const 
 }
 
 // Raises a sink's offsets in the topics that `altered` names to the log start offsets, which accepts the gaps.
-Result<> skip_deleted_records(kafka::Admin& client, const std::string& connector, const OffsetList& altered) {
-  DOHLE_ASSIGN(kafka::Offsets committed, to_result(client.list_group_offsets(group_of(connector)).get()));
+Result<> skip_deleted_records(const SinkGroup& group, const OffsetList& altered) {
+  DOHLE_ASSIGN(kafka::Admin client, open_rest_admin(group.admin));
+  DOHLE_ASSIGN(kafka::Offsets committed, to_result(client.list_group_offsets(group.id).get()));
   const auto topic_of = [](const auto& entry) { return entry.first.text_at("kafka_topic"); };
   PartitionOffsets wanted;
   for (const auto& [partition, position] : committed) {
@@ -75,7 +92,30 @@ Result<> skip_deleted_records(kafka::Admin& client, const std::string& connector
     if (start && *start > committed[partition].offset) raised[partition] = {.offset = *start};
   }
   if (raised.empty()) return {};
-  return once_group_is_empty([&] { return client.alter_group_offsets(group_of(connector), raised).get(); });
+  return once_group_is_empty([&] { return client.alter_group_offsets(group.id, raised).get(); });
+}
+
+Result<OffsetList> list_sink_offsets(const SinkGroup& group) {
+  OffsetList out;
+  DOHLE_ASSIGN(kafka::Admin client, open_rest_admin(group.admin));
+  DOHLE_ASSIGN(const auto offsets, to_result(client.list_group_offsets(group.id).get()));
+  for (const auto& [partition, committed] : offsets) {
+    out.emplace_back(object({{"kafka_topic", partition.topic}, {"kafka_partition", partition.partition}}),
+                     object({{"kafka_offset", committed.offset}}));
+  }
+  return out;
+}
+
+Result<> write_sink_offsets(const SinkGroup& group, const OffsetList& offsets) {
+  DOHLE_ASSIGN(const SinkOffsetChanges changes, read_sink_offsets(offsets));
+  DOHLE_ASSIGN(kafka::Admin client, open_rest_admin(group.admin));
+  if (!changes.altered.empty()) {
+    DOHLE_TRY(once_group_is_empty([&] { return client.alter_group_offsets(group.id, changes.altered).get(); }));
+  }
+  if (!changes.deleted.empty()) {
+    DOHLE_TRY(once_group_is_empty([&] { return client.delete_group_offsets(group.id, changes.deleted).get(); }));
+  }
+  return {};
 }
 
 }  // namespace
@@ -136,22 +176,7 @@ Result<SinkOffsetChanges> read_sink_offsets(const OffsetList& offsets) {
 }
 
 Result<kafka::Admin> RestFace::admin() const {
-  kafka::Settings settings = client_settings(herder_.options().worker, "admin");
-  settings.try_emplace("default.api.timeout.ms", "10000");
-  settings.try_emplace("request.timeout.ms", "5000");
-  return open_client<kafka::Admin>(settings);
-}
-
-Result<OffsetList> RestFace::offsets_of(const std::string& name, bool is_source) {
-  if (is_source) return herder_.offsets().all(name);
-  OffsetList out;
-  DOHLE_ASSIGN(kafka::Admin client, admin());
-  DOHLE_ASSIGN(const auto offsets, to_result(client.list_group_offsets(group_of(name)).get()));
-  for (const auto& [partition, committed] : offsets) {
-    out.emplace_back(object({{"kafka_topic", partition.topic}, {"kafka_partition", partition.partition}}),
-                     object({{"kafka_offset", committed.offset}}));
-  }
-  return out;
+  return open_rest_admin(client_settings(herder_.options().worker, "admin"));
 }
 
 Reply RestFace::show_offsets(const http::Request& request) {
@@ -159,24 +184,16 @@ Reply RestFace::show_offsets(const http::Request& request) {
   if (!connector) return no_connector(name_of(request));
   const PropertyMap& config = connector->config;
   if (runs_in_java(config, plugin_of(config))) return list_java_offsets(config, herder_.options().look_up);
-  const auto offsets = offsets_of(name_of(request), type_of(connector->config) == "source");
-  if (!offsets) return refusal(500, offsets.error().message);
+  const std::string name = name_of(request);
+  const ResolvedConfig resolved(config, herder_.options().look_up);
+  const auto offsets = type_of(config) == "source"
+                           ? herder_.offsets().all(name)
+                           : list_sink_offsets(sink_group(herder_.options().worker, name, resolved));
+  if (!offsets) return refusal(500, resolved.concealed(offsets.error().message));
   Value::List out;
   for (const auto& [partition, offset] : *offsets)
     out.emplace_back(object({{"partition", partition}, {"offset", offset}}));
   return {.body = object({{"offsets", std::move(out)}})};
-}
-
-Result<> RestFace::write_sink_offsets(const std::string& name, const OffsetList& offsets) {
-  DOHLE_ASSIGN(const SinkOffsetChanges changes, read_sink_offsets(offsets));
-  DOHLE_ASSIGN(kafka::Admin client, admin());
-  if (!changes.altered.empty()) {
-    DOHLE_TRY(once_group_is_empty([&] { return client.alter_group_offsets(group_of(name), changes.altered).get(); }));
-  }
-  if (!changes.deleted.empty()) {
-    DOHLE_TRY(once_group_is_empty([&] { return client.delete_group_offsets(group_of(name), changes.deleted).get(); }));
-  }
-  return {};
 }
 
 // A stopped connector's tasks have a moment to end, and what they store last must not come after what people say.
@@ -208,21 +225,24 @@ Reply RestFace::change_offsets(const http::Request& request) {
   if (!checked) return refusal(400, checked.error().message);
   if (const auto ended = wait_for_end(name); !ended) return refusal(500, ended.error().message);
 
+  const ResolvedConfig resolved(connector->config, herder_.options().look_up);
+  const SinkGroup group = sink_group(herder_.options().worker, name, resolved);
   const std::string outcome = deletes_all ? "deleted" : "altered";
   Reply reply{.body = object({{"message", "The offsets of the connector have been " + outcome}})};
   if (runs_in_java(connector->config, plugin)) {
     const Value body = deletes_all ? Value() : *parse_json(request.body);
     reply = modify_java_offsets(connector->config, herder_.options().look_up, body);
   } else {
-    auto offsets = deletes_all ? offsets_of(name, is_source) : altered;
-    if (!offsets) return refusal(500, offsets.error().message);
+    auto offsets = altered;
+    if (deletes_all) offsets = is_source ? herder_.offsets().all(name) : list_sink_offsets(group);
+    if (!offsets) return refusal(500, resolved.concealed(offsets.error().message));
     if (deletes_all) std::ranges::fill(*offsets | std::views::values, Value());
-    const auto done = is_source ? herder_.put_offsets(name, *offsets) : write_sink_offsets(name, *offsets);
-    if (!done) return refusal(done.error().code == Errc::kMalformed ? 400 : 500, done.error().message);
+    const auto done = is_source ? herder_.put_offsets(name, *offsets) : write_sink_offsets(group, *offsets);
+    if (!done) return refusal(done.error().code == Errc::kMalformed ? 400 : 500, resolved.concealed(done.error().message));
   }
   if (is_source || reply.status != 200) return reply;
   // The offsets are altered in any case. If this fails, the task reports its gap again.
-  if (auto client = admin()) static_cast<void>(skip_deleted_records(*client, name, *altered));
+  static_cast<void>(skip_deleted_records(group, *altered));
   const auto acknowledged = acknowledge_topics(herder_, name, *altered);
   return acknowledged ? reply : refusal(500, acknowledged.error().message);
 }

@@ -77,9 +77,7 @@ class RestFace {
   // offsets.cc
   Reply show_offsets(const http::Request& request);
   Reply change_offsets(const http::Request& request);  // PATCH alters some, and DELETE removes all
-  Result<OffsetList> offsets_of(const std::string& name, bool is_source);
   [[nodiscard]] Result<> wait_for_end(const std::string& name) const;
-  Result<> write_sink_offsets(const std::string& name, const OffsetList& offsets);
   Result<kafka::Admin> admin() const;
   // plugins.cc
   Reply root(const http::Request& request);

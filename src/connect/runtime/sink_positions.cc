@@ -87,6 +87,7 @@ Result<PartitionOffsets> SinkPositions::check_jumps(const Jumps& jumps) {
       store(state, with_note(state.entry, "gap",
                              fmt::format("The offsets {} to {} of {}-{} were deleted before the task read them", from,
                                          end - 1, partition.topic, partition.partition)));
+      if (stops_at_gap_) fatal_gap_ = state.entry.text_at("gap");
     } else {
       harmless[partition] = to;
     }
@@ -103,6 +104,7 @@ Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
   DOHLE_ASSIGN(kafka::Offsets committed, consumer_.committed(map_keys(partitions), interruption_));
   // Another worker may have written the entries. An open transaction can delay this, which must not stop a sink.
   if (states_.empty()) static_cast<void>(services_.offsets_log->catch_up(std::chrono::seconds(2)));
+  std::vector<kafka::TopicPartition> uncommitted;
   for (const auto& [partition, first] : partitions) {
     const TopicIdentity& topic = topics[partition.topic];
     if (topic.id.empty() && first) return fail(Errc::kTimedOut, "The topic " + partition.topic + " does not exist");
@@ -114,9 +116,30 @@ Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
       state.entry = services_.offsets->find(connector_, state.key);
     }
     if (!state.has_records) state.next = std::max(state.next, committed[partition].offset);
-    if (!topic.id.empty()) DOHLE_TRY(verify_partition(partition, topic.id, first, state));
+    if (topic.id.empty()) continue;
+    if (state.next < 0) uncommitted.push_back(partition);
+    DOHLE_TRY(verify_partition(partition, topic.id, first, state));
   }
+  if (stops_at_gap_) commit_starts(uncommitted);
   return {};
+}
+
+// Without a committed offset, the next run could not tell which records were deleted in the meantime.
+// An unavailable partition must not delay the others, so this ignores errors.
+void SinkPositions::commit_starts(const std::vector<kafka::TopicPartition>& partitions) {
+  std::vector<kafka::TopicPartition> unread = partitions;
+  std::erase_if(unread, [this](const auto& partition) { return states_.at(partition).has_records; });
+  if (!unread.empty()) {
+    for (const auto& [partition, start] : consumer_.log_starts(unread).value_or(PartitionOffsets())) {
+      states_.at(partition).next = start;
+      states_.at(partition).is_at_log_start = true;
+    }
+  }
+  kafka::Offsets starts;
+  for (const kafka::TopicPartition& partition : partitions) {
+    if (const std::int64_t next = states_.at(partition).next; next >= 0) starts[partition] = {.offset = next};
+  }
+  if (!starts.empty()) static_cast<void>(consumer_.commit(std::move(starts)));
 }
 
 Result<> SinkPositions::verify_partition(const kafka::TopicPartition& partition, const std::string& topic_id,
@@ -130,6 +153,7 @@ Result<> SinkPositions::verify_partition(const kafka::TopicPartition& partition,
     return fail(source_changed(fmt::format("the topic {} was deleted and created again (its id was {}, and is {}); {}",
                                            partition.topic, stored_id, topic_id, kAdvice)));
   }
+  if (first && std::exchange(state.is_at_log_start, false)) state.next = std::min(state.next, *first);
   if (first && *first < state.next) {
     store(state, with_note(state.entry, "truncation",
                            fmt::format("{}-{} was truncated below the task's position {}, and would be read from {}",

@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include <base/collections.h>
+
 #include "api/resuming_sink.h"
 #include "runtime/sink_offsets.h"
 #include "runtime/task_run.h"
@@ -28,6 +30,10 @@ using RecordSpan = std::span<const kafka::ConsumerRecord>;
 // What replaces a partition's entry when an operator alters or resets its offset.
 [[nodiscard]] Value acknowledged_entry(const Value& entry);
 
+[[nodiscard]] inline std::string sink_group_id(const kafka::Settings& consumer, const std::string& connector) {
+  return find_or(consumer, "group.id", "connect-" + connector);
+}
+
 // Whether a sink with these consumer settings fails at records that were deleted before it read them.
 [[nodiscard]] inline bool stops_at_gap(const kafka::Settings& consumer) {
   return !consumer.contains("auto.offset.reset");
@@ -38,8 +44,12 @@ using RecordSpan = std::span<const kafka::ConsumerRecord>;
 class SinkPositions {
  public:
   SinkPositions(const TaskServices& services, std::string connector, TaskConsumer& consumer,
-                runtime::Cancellation& interruption)
-      : services_(services), connector_(std::move(connector)), consumer_(consumer), interruption_(interruption) {}
+                runtime::Cancellation& interruption, bool stops_at_gap)
+      : services_(services),
+        connector_(std::move(connector)),
+        consumer_(consumer),
+        interruption_(interruption),
+        stops_at_gap_(stops_at_gap) {}
 
   // Precedes the delivery of each poll, and updates gap(). kSourceChanged if a topic was re-created or a partition
   // truncated. Asks the brokers only about partitions that are new to the task, or whose offsets go back or jump.
@@ -52,6 +62,8 @@ class SinkPositions {
   [[nodiscard]] std::string topic_id(const kafka::TopicPartition& partition) const;
   // Describes records that were deleted before the task read them. Empty if there are none.
   [[nodiscard]] std::string gap() const;
+  // The same for a gap at which the task must stop. That excludes one that an earlier run has passed.
+  [[nodiscard]] const std::string& fatal_gap() const { return fatal_gap_; }
   // Follows the delivery of each poll. Returns the partitions whose buffered records retention may soon delete.
   [[nodiscard]] std::vector<SinkPartition> expiring(RecordSpan delivered, const BufferedOffsets& buffered);
 
@@ -67,6 +79,7 @@ class SinkPositions {
     Value entry;
     std::int64_t next = -1;
     bool has_records = false;
+    bool is_at_log_start = false;  // `next` is the log start offset, of which the consumer may have seen an earlier one
     Buffer buffer = {};
   };
   // The first polled offset of each partition; nothing for one without records.
@@ -80,12 +93,15 @@ class SinkPositions {
   [[nodiscard]] Result<> verify_with_brokers(const FirstOffsets& partitions);
   [[nodiscard]] Result<> verify_partition(const kafka::TopicPartition& partition, const std::string& topic_id,
                                           std::optional<std::int64_t> first, State& state);
+  void commit_starts(const std::vector<kafka::TopicPartition>& partitions);
   void store(State& state, Value entry);
 
   const TaskServices& services_;
   std::string connector_;
   TaskConsumer& consumer_;
   runtime::Cancellation& interruption_;
+  bool stops_at_gap_;
+  std::string fatal_gap_;
   std::map<kafka::TopicPartition, State> states_;
   Retentions retentions_;
   runtime::MonotonicTime next_retention_check_;

@@ -46,8 +46,8 @@ Result<> SinkRun::open() {
     DOHLE_ASSIGN(letters_, run_.services_.clients.open_producer(producer));
   }
   kafka::Settings settings = run_.settings_for("consumer");
-  settings.try_emplace("group.id", "connect-" + run_.id_.connector);
-  stops_at_gap_ = stops_at_gap(settings);
+  settings["group.id"] = sink_group_id(settings, run_.id_.connector);
+  const bool stops = stops_at_gap(settings);
   settings.try_emplace("auto.offset.reset", "earliest");
   settings.try_emplace("isolation.level", "read_committed");
   settings.try_emplace("max.poll.records", "3000");  // one batch for a database
@@ -57,7 +57,7 @@ Result<> SinkRun::open() {
   run_.sensors_.declare({Sensor::kRead, Sensor::kSent, Sensor::kPutTime, Sensor::kSinkCommits, Sensor::kCommitTime});
   DOHLE_ASSIGN(consumer_, run_.services_.clients.open_consumer(settings));
   merge_ = TimestampMerge(parse_number<std::size_t>(settings["max.poll.records"]).value_or(SIZE_MAX));
-  positions_.emplace(run_.services_, run_.id_.connector, *consumer_, run_.interruption_);
+  positions_.emplace(run_.services_, run_.id_.connector, *consumer_, run_.interruption_, stops);
   // Leaving the group hands the partitions to the task's successor at once.
   run_.gate_.on_abandon([this] { close_clients(std::chrono::seconds(1)); });
   DOHLE_TRY(subscribe());
@@ -202,8 +202,8 @@ void SinkRun::skip_empty_offsets() {
 }
 
 Result<> SinkRun::check_gap() {
-  const std::string gap = positions_->gap();
-  if (gap.empty() || !stops_at_gap_) return {};
+  const std::string& gap = positions_->fatal_gap();
+  if (gap.empty()) return {};
   // The task may have the only copy of its buffered records.
   for (const auto& [partition, offset] : task_->first_buffered_offsets()) {
     if (resuming_ != nullptr) resuming_->make_due(partition);

@@ -70,7 +70,6 @@ class SinkRun {
   std::unique_ptr<TaskConsumer> consumer_;
   SinkOffsets offsets_;
   std::optional<SinkPositions> positions_;
-  bool stops_at_gap_ = true;
   runtime::MonotonicTime next_skip_;
   TimestampMerge merge_;
   std::vector<kafka::TopicPartition> revoked_;  // during the last poll

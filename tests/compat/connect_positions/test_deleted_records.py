@@ -14,26 +14,26 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
 
 @pytest.fixture(params=['built-in', pytest.param('java', marks=pytest.mark.long)])
 def create_sink(request, start_worker, tmp_path):
-    """create_sink(name) copies the topic `t` to a file, whose lines `sink.copy()` returns."""
+    """create_sink(overrides) copies the topic `t` to a file, whose lines `sink.copy()` returns."""
     is_java = request.param == 'java'
     plugins = java_worker_settings(tmp_path / 'plugins', 'file') if is_java else {'plugin.path': 'connect-file'}
     worker = start_worker(plugins | {'offset.flush.interval.ms': 500})
 
-    def create(name='sink'):
-        file = tmp_path / name
+    def create(overrides=None):
+        file = tmp_path / 'sink'
         file.touch()
         settings = {'connector.class': 'FileStreamSink', 'topics': 't', 'file': str(file)}
         settings |= {'value.converter': 'StringConverter'} | ({'connector.runtime': 'java'} if is_java else {})
-        sink = worker.create(name, settings)
+        sink = worker.create('sink', settings | (overrides or {}))
         sink.copy = lambda: ''.join(file.read_text().split())
         return sink
 
     return create
 
 
-def delete_records(broker, before, topic='t'):
+def delete_records(broker, before, topic='t', partition=0):
     admin = AdminClient(broker.client_config())
-    [deleted] = admin.delete_records([confluent_kafka.TopicPartition(topic, 0, before)]).values()
+    [deleted] = admin.delete_records([confluent_kafka.TopicPartition(topic, partition, before)]).values()
     deleted.result()
 
 
@@ -44,9 +44,13 @@ def stopped_after(sink, topic, values):
     return sink
 
 
-@pytest.mark.parametrize('remaining', ['', 'ef'], ids=['all', 'some'])
-def test_sink_stops_at_a_gap_until_its_offsets_are_altered(create_sink, topics, private_broker, remaining):
-    sink = stopped_after(create_sink(), topics['t'], 'ab')
+@pytest.mark.parametrize(
+    ('remaining', 'overrides'),
+    [('', {}), ('ef', {}), ('ef', {'consumer.override.group.id': 'own'})],
+    ids=['all', 'some', 'own-group'],
+)
+def test_sink_stops_at_a_gap_until_its_offsets_are_altered(create_sink, topics, private_broker, remaining, overrides):
+    sink = stopped_after(create_sink(overrides), topics['t'], 'ab')
     topics['t'].write('cd' + remaining)
     delete_records(private_broker, 4)
     for _ in range(2):
@@ -62,13 +66,47 @@ def test_sink_stops_at_a_gap_until_its_offsets_are_altered(create_sink, topics, 
     eventually_equal(sink.copy, f'ab{remaining}g')
     sink.wait_for(health='HEALTHY')
 
+    sink.stop()
+    sink.request('DELETE', 'offsets')
+    sink.resume()
+    eventually_equal(sink.copy, f'ab{remaining}g{remaining}g')
 
-def test_explicit_reset_policy_skips_a_gap(create_sink, topics, private_broker):
+
+def test_partition_that_was_empty_can_have_a_gap(create_sink, topics, private_broker):
+    sink = stopped_after(create_sink(), topics['t'], '')
+    topics['t'].write('abc')
+    delete_records(private_broker, 2)
+    sink.resume()
+    sink.wait_for('The offsets 0 to 1 of t-0 were deleted', state='FAILED')
+
+
+@pytest.mark.parametrize('partition', [0, 1])
+def test_sink_that_has_never_delivered_a_record_detects_a_gap(postgres, jdbc, topics, private_broker, partition):
+    private_broker.run('topics', '--create', '--topic', 't', '--partitions', '2')
+    for number in 0, 1:
+        topics['t'].write(rows('string', (1, 'a'), (2, 'b'), (3, 'c')), partition=number)
+    settings = {'task.restart.max': 0, 'consumer.override.max.poll.records': 1}
+    sink = jdbc.sink(postgres.jdbc(), 't', settings)
+    sink.wait_for(state='FAILED')
+    delete_records(private_broker, 2, partition=partition)
+    postgres.run('create table t (id int, v text)')
+    sink.restart()
+    sink.wait_for(f'The offsets 0 to 1 of t-{partition} were deleted', state='FAILED')
+
+
+def test_explicit_reset_policy_skips_a_gap_for_good(create_sink, topics, private_broker):
     sink = stopped_after(create_sink(), topics['t'], 'ab')
     topics['t'].write('cde')
     delete_records(private_broker, 4)
     sink.restart({'consumer.override.auto.offset.reset': 'earliest'})
     eventually_equal(sink.copy, 'abe')
+    sink.wait_for('The offsets 2 to 3 of t-0 were deleted', state='RUNNING', health='FAILING')
+
+    # Release 1.3 leaves the same state by default.
+    eventually_equal(sink.offset, {'kafka_offset': 5})
+    sink.restart({'consumer.override.auto.offset.reset': None})
+    topics['t'].write('f')
+    eventually_equal(sink.copy, 'abef')
     sink.wait_for('The offsets 2 to 3 of t-0 were deleted', state='RUNNING', health='FAILING')
 
 
@@ -94,6 +132,11 @@ def test_sink_continues_if_no_unread_record_was_deleted(create_sink, topics, pri
     eventually_equal(sink.offset, {'kafka_offset': 10})
     sink.stop()
     delete_records(private_broker, 10)
+    sink.resume()
+    write('xx', producer.abort_transaction)
+    eventually_equal(sink.offset, {'kafka_offset': 13})
+    sink.stop()
+    delete_records(private_broker, 13)
     sink.resume()
     topics['t'].write('d')
     eventually_equal(sink.copy, 'bcd')

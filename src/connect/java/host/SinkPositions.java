@@ -43,7 +43,7 @@ final class SinkPositions implements InvocationHandler {
   private final Map<TopicPartition, OffsetAndMetadata> lastRead = new HashMap<>();
   /** On the task's thread: the committed offsets, read once for all partitions of a rebalance. */
   private final Map<TopicPartition, OffsetAndMetadata> committed = new HashMap<>();
-  /** The offset after the last polled record. */
+  /** The offset after the last polled record, or -1 after a seek. Absent if neither has followed the assignment. */
   private final Map<TopicPartition, Long> recordEnds = new HashMap<>();
   private final boolean stopsAtGap;
   private String sourceChange;
@@ -94,7 +94,7 @@ final class SinkPositions implements InvocationHandler {
   /** Once retention has deleted trailing markers and aborted records, they would look like a gap unless committed. */
   private synchronized OffsetAndMetadata pastEmptyOffsets(TopicPartition partition, OffsetAndMetadata offset) {
     OffsetAndMetadata last = lastRead.get(partition);
-    boolean isAtEnd = last != null && recordEnds.getOrDefault(partition, -1L) == offset.offset();
+    boolean isAtEnd = last != null && recordEnds.getOrDefault(partition, offset.offset()) == offset.offset();
     return isAtEnd && last.offset() - offset.offset() > 1 ? new OffsetAndMetadata(last.offset(), offset.metadata())
                                                           : offset;
   }
@@ -113,10 +113,13 @@ final class SinkPositions implements InvocationHandler {
     OffsetAndMetadata expected = committed.remove(partition);
     // Validates the committed offset's epoch, and moves back to where the logs diverge.
     long offset = consumer.position(partition);
+    // Without a committed offset, the next run could not tell which records were deleted in the meantime.
+    if (expected == null && stopsAtGap) consumer.commitAsync(Map.of(partition, new OffsetAndMetadata(offset)), null);
     synchronized (this) {
       if (expected != null && positions.getOrDefault(partition, -1L) != offset)
         noteTruncation(partition, expected.offset(), offset);
       lastRead.put(partition, expected);
+      recordEnds.remove(partition);
       positions.put(partition, offset);
       entries.remove(partition); // another task may have changed it
     }
@@ -127,6 +130,7 @@ final class SinkPositions implements InvocationHandler {
   private synchronized Void seek(TopicPartition partition, long offset) {
     consumer.seek(partition, withEpoch(partition, new OffsetAndMetadata(offset)));
     positions.put(partition, offset == 0 ? -1 : offset);
+    recordEnds.put(partition, -1L);
     return null;
   }
 
@@ -170,6 +174,10 @@ final class SinkPositions implements InvocationHandler {
     if (fatalGap != null) throw new ConnectException(fatalGap);
     positions.putAll(next);
     lastRead.putAll(records.nextOffsets());
+    // The runtime commits nothing until a record arrives, so pastEmptyOffsets() does not cover these.
+    Map<TopicPartition, OffsetAndMetadata> skipped = new HashMap<>(records.nextOffsets());
+    skipped.keySet().removeAll(recordEnds.keySet());
+    if (!skipped.isEmpty()) consumer.commitAsync(skipped, null);
   }
 
   private void verify(Set<TopicPartition> partitions, Set<TopicPartition> polled) {
@@ -206,8 +214,8 @@ final class SinkPositions implements InvocationHandler {
       entry.put("gap",
                 "The offsets " + position + " to " + (start - 1) + " of " + partition
                     + " were deleted before the task read them");
+      if (stopsAtGap) fatalGap = entry.get("gap").asText();
     }
-    if (stopsAtGap && entry.has("gap")) fatalGap = entry.get("gap").asText();
     return entry;
   }
 
