@@ -87,7 +87,7 @@ def test_remote_server_needs_a_trusted_certificate_or_an_explicit_mode(server, w
     assert errors(plain) == ('', '')
 
     other = enable_tls(server, '192.0.2.2')
-    assert 'trusted certificate' in errors(authority, other)[1]
+    assert all('trusted certificate' in error for error in errors(authority, other))
 
     certificate = enable_tls(server, REMOTE)
     assert_rejected(errors())
@@ -98,4 +98,6 @@ def test_remote_server_needs_a_trusted_certificate_or_an_explicit_mode(server, w
 @pytest.mark.parametrize('server', ['postgres'], indirect=True)
 def test_system_certificates_are_trusted(server, start_worker):
     worker = start_worker(env={'SSL_CERT_FILE': str(enable_tls(server, REMOTE))})
-    assert not Jdbc(worker).validation_errors(server.jdbc(host=REMOTE))
+    for parameter in '', 'sslmode=verify-full', 'ssl=true':
+        assert not Jdbc(worker).validation_errors(server.jdbc(parameter, REMOTE))
+    assert 'root certificate' in Jdbc(worker).validation_errors(server.jdbc('sslmode=verify-ca', REMOTE))

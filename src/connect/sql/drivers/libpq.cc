@@ -73,6 +73,12 @@ Result<PGconn*> connect_libpq(const ConnectionSettings& settings) {
   if (pq->status(out) == CONNECTION_OK) return out;
   std::string why = one_line(pq->error(out));
   pq->finish(out);
+  // libpq has found neither sslrootcert nor ~/.postgresql/root.crt.
+  const bool lacks_authority = find("sslrootcert") == nullptr && why.contains("Either provide the file");
+  if (lacks_authority && find("sslmode") != nullptr && find("sslmode")->second == "verify-full") {
+    complete.emplace_back("sslrootcert", system_certificates());
+    return connect_libpq(complete);
+  }
   if (is_refusal(why)) return fail(Errc::kPermissionDenied, why);
   if (verifies_by_default) {
     why += " (By default, a remote server needs TLS and a trusted certificate. In connection.url, sslrootcert names its "

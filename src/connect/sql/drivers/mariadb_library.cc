@@ -94,12 +94,15 @@ Result<std::shared_ptr<MYSQL>> log_in(const MariaDbOptions& options, const JdbcU
     const std::string_view why = lib.error(out.get());
     const bool is_about_tls = number == kTlsError && (why.contains("certificate") || why.contains("not support"));
     Errc code = is_about_tls ? tls_error : Errc::kClosed;
-    if (number == kTlsError && options.tls.mode == TlsMode::kUnset) {
+    const bool may_be_default =
+        options.tls.mode == TlsMode::kUnset || (mode == TlsMode::kVerifyIdentity && !options.reads_binlog);
+    if (number == kTlsError && may_be_default) {
       const std::string_view settings =
           options.reads_binlog
               ? "database.ssl.truststore names its authority, database.ssl.mode=trust (MySqlConnector: required) "
                 "skips the check, and preferred"
-              : "In connection.url, serverSslCert names its authority, sslMode=REQUIRED skips the check, and PREFERRED";
+              : "In connection.url, serverSslCert names its authority, sslMode=VERIFY_CA accepts any host name, "
+                "sslMode=REQUIRED skips the check, and PREFERRED";
       return fail(code, fmt::format("MariaDB at {}:{}: {}. By default, a remote server needs TLS and a trusted "
                                     "certificate. {} also allows plain text",
                                     name, port, why, settings));

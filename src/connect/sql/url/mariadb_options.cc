@@ -67,13 +67,15 @@ constexpr auto kUnsupportedByMariaDb = std::to_array<UrlParameters::Unsupported>
     {"clobCharacterEncoding", "UTF-8"},
 });
 
-MariaDbTls::Mode tls_mode_of(UrlParameters& parameters, bool is_connector_j, bool has_ca_file) {
+bool is_local_host(std::string_view host) { return host.empty() || is_loopback(host); }
+
+MariaDbTls::Mode tls_mode_of(UrlParameters& parameters, const JdbcUrl& url, bool has_ca_file) {
   using enum MariaDbTls::Mode;
   const auto mode = parameters.word("sslMode", {"disabled", "disable", "preferred", "required", "trust", "verify-ca",
                                                 "verify-identity", "verify-full", "true", "false", "1", "0"});
   const auto uses = parameters.flag("useSSL");
   const auto is_required = parameters.flag("requireSSL");
-  const bool verifies = parameters.flag("verifyServerCertificate").value_or(false);
+  const auto verifies = parameters.flag("verifyServerCertificate");
   const bool trusts = parameters.flag("trustServerCertificate").value_or(false);
   const bool skips_name = parameters.flag("disableSslHostnameVerification").value_or(false);
   if (mode) {
@@ -83,21 +85,25 @@ MariaDbTls::Mode tls_mode_of(UrlParameters& parameters, bool is_connector_j, boo
     return mode == "verify-ca" ? kVerifyCa : kVerifyIdentity;
   }
   if (uses == false) return kDisabled;
-  if (!is_connector_j && uses == true) {
+  if (!url.is_connector_j && uses == true) {
     if (trusts) return kRequired;
     return skips_name ? kVerifyCa : kVerifyIdentity;
   }
-  if (verifies || has_ca_file) return kVerifyCa;
+  // Connector/J's verifyServerCertificate never includes the host name.
+  const bool needs_name =
+      !verifies && !trusts && !skips_name && !std::ranges::all_of(url.hosts, is_local_host, &JdbcUrl::Host::name);
+  if (has_ca_file && needs_name) return kVerifyIdentity;
+  if (has_ca_file || verifies == true) return kVerifyCa;
   if (!is_required) return kUnset;
   return *is_required ? kRequired : kPreferred;
 }
 
-MariaDbTls tls_options_of(UrlParameters& parameters, bool is_connector_j) {
+MariaDbTls tls_options_of(UrlParameters& parameters, const JdbcUrl& url) {
   MariaDbTls out{.ca_file = parameters.text("serverSslCert").value_or(""),
                  .certificate_file = parameters.text("clientSslCert").value_or(""),
                  .key_file = parameters.text("clientSslKey").value_or(""),
                  .key_password = parameters.text("keyPassword").value_or("")};
-  out.mode = tls_mode_of(parameters, is_connector_j, !out.ca_file.empty());
+  out.mode = tls_mode_of(parameters, url, !out.ca_file.empty());
   if (parameters.flag("verifyServerCertificate") == false || parameters.flag("trustServerCertificate") == true)
     out.remote_default = MariaDbTls::Mode::kRequired;
   if (out.ca_file.starts_with("classpath:") || out.ca_file.starts_with("-----")) {
@@ -191,7 +197,7 @@ MariaDbTypeOptions type_options_of(UrlParameters& parameters) {
 
 MariaDbTls::Mode MariaDbTls::mode_for(std::string_view host) const {
   if (mode != Mode::kUnset) return mode;
-  return host.empty() || is_loopback(host) ? Mode::kPreferred : remote_default;
+  return is_local_host(host) ? Mode::kPreferred : remote_default;
 }
 
 Result<MariaDbOptions> MariaDbOptions::of(const JdbcUrl& url) {
@@ -200,7 +206,7 @@ Result<MariaDbOptions> MariaDbOptions::of(const JdbcUrl& url) {
                      .database = parameters.text("database").value_or(url.base),
                      .user = parameters.text("user").value_or(""),
                      .password = parameters.text("password").value_or(""),
-                     .tls = tls_options_of(parameters, url.is_connector_j),
+                     .tls = tls_options_of(parameters, url),
                      .server_public_key_file = parameters.text("serverRsaPublicKeyFile").value_or(""),
                      .authentication_plugins = parameters.text("restrictedAuth").value_or(""),
                      .socket_timeout_ms = parameters.number("socketTimeout"),

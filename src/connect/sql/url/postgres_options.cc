@@ -69,7 +69,7 @@ void add_postgres_tls(ConnectionSettings& out, UrlParameters& parameters) {
     if (verifies()) mode = "require";
   } else if (factory == "org.postgresql.ssl.DefaultJavaSSLFactory") {
     authority = X509_get_default_cert_file();
-    if (mode != "disable" && mode != "verify-full") mode = "verify-ca";
+    if (mode != "disable" && !verifies()) mode = "verify-ca";
   } else if (factory != "org.postgresql.ssl.LibPQFactory") {
     parameters.reject("sslfactory", "names a class that is not supported: use sslmode and sslrootcert");
   }

@@ -49,7 +49,10 @@ TEST(MariaDbOptions, TlsModeFollowsEachDriver) {
       {"mariadb://a/b?useSsl=true&disableSslHostnameVerification=true", kVerifyCa},
       {"mariadb://a/b?sslMode=trust", kRequired},
       {"mariadb:sequential://a,c/b?sslMode=verify-full", kVerifyIdentity},
-      {"mariadb://a/b?serverSslCert=/ca.pem", kVerifyCa},
+      {"mariadb://a/b?serverSslCert=/ca.pem", kVerifyIdentity},
+      {"mysql://localhost,a/b?serverSslCert=/ca.pem&requireSSL=true", kVerifyIdentity},
+      {"mariadb://a/b?serverSslCert=/ca.pem&disableSslHostnameVerification=true", kVerifyCa},
+      {"mariadb://localhost/b?serverSslCert=/ca.pem", kVerifyCa},
   };
   for (const auto& [url, mode] : modes) EXPECT_EQ(mariadb_options("jdbc:" + url).tls.mode, mode) << url;
 }
@@ -93,6 +96,7 @@ TEST(PostgresOptions, TlsFollowsTheDriver) {
   EXPECT_EQ(libpq_settings("ssl=true&sslfactory=org.postgresql.ssl.NonValidatingFactory")["sslmode"], "require");
   EXPECT_EQ(libpq_settings("sslmode=require&sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory")["sslmode"],
             "verify-ca");
+  EXPECT_FALSE(libpq_settings("sslfactory=org.postgresql.ssl.DefaultJavaSSLFactory").contains("sslmode"));
   EXPECT_EQ(libpq_settings("sslmode=VERIFY-CA&sslrootcert=/ca")["sslrootcert"], "/ca");
   EXPECT_NE(libpq_settings("sslmode=require&sslrootcert=/ca")["sslrootcert"], "/ca");
 }
