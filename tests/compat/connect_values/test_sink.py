@@ -136,6 +136,18 @@ def test_placeholder_keeps_a_value_but_cannot_create_its_row(postgres, jdbc, top
     assert (topics['dead'].count(), postgres.run('table t')) == (1, [(1, 'large')])
 
 
+@pytest.mark.parametrize('package', ['io.confluent.connect.jdbc', 'io.debezium.connector.jdbc'])
+def test_placeholder_is_inserted_only_on_request(postgres, jdbc, topics, package):
+    postgres.run('create table t (id int, v text)')
+    topics['t'].write(rows('string', (1, '__debezium_unavailable_value')))
+    settings = {'connector.class': f'{package}.JdbcSinkConnector', 'connection.username': 'dohle'}
+    sink = jdbc.sink(postgres.jdbc(), 't', settings)
+    sink.wait_for('behavior.on.unavailable.values=write', state='FAILED')
+    assert not postgres.run('table t')
+    sink.configure({'behavior.on.unavailable.values': 'write'})
+    postgres.wait_for('select v from t', ['__debezium_unavailable_value'])
+
+
 def test_repeated_placeholder_of_a_deleted_row_is_harmless(postgres, jdbc, topics):
     postgres.run('create table t (id int primary key, v text not null)')
     large, other = rows('string', (1, '__debezium_unavailable_value'), (2, 'b'))

@@ -132,6 +132,13 @@ Result<Value> time_in_zone(const Schema& schema, std::string_view text, const Ti
   return out.append(text.substr(0, end).substr(std::min(end, kThroughMicros)));
 }
 
+bool contains_unavailable(const Value& value) {
+  if (is_unavailable(value)) return true;
+  if (const auto* row = value.as<Value::Struct>()) return std::ranges::any_of(row->fields, contains_unavailable);
+  const auto* map = value.as<Value::Map>();
+  return map != nullptr && std::ranges::any_of(*map, contains_unavailable, &Value::Entry::value);
+}
+
 }  // namespace
 
 bool is_unavailable(const Value& value) {
@@ -147,6 +154,20 @@ bool is_unavailable(const Value& value) {
   }
   const auto* map = value.as<Value::Map>();
   return map != nullptr && map->size() == 1 && is_unavailable(map->front().key);
+}
+
+Result<> check_available(const Value& value) {
+  if (!contains_unavailable(value)) return {};
+  return fail(Errc::kMalformed,
+              "a record has the placeholder for a large value that PostgreSQL did not change; with REPLICA IDENTITY "
+              "FULL, later changes have such values, and behavior.on.unavailable.values=write stores the placeholder");
+}
+
+ConfigKey unavailable_values_key() {
+  return {.name = "behavior.on.unavailable.values",
+          .otherwise = "fail",
+          .about = "What happens to a record that would store Debezium's placeholder for an unchanged large value.",
+          .allowed = {"fail", "write"}};
 }
 
 DebeziumColumn::Target DebeziumColumn::Target::of(const Dialect& dialect, const TimeZone& zone) {

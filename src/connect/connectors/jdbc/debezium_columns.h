@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include <base/result.h>
+#include <connect/config.h>
 #include <connect/schema.h>
 
 #include "sql/dialects/dialect.h"
@@ -19,6 +20,10 @@ namespace dohle::connect {
 inline constexpr std::string_view kUnavailableValue = "__debezium_unavailable_value";
 // Also in the forms that it has for bytes, arrays and maps.
 [[nodiscard]] bool is_unavailable(const Value& value);
+// For a sink that has no earlier value to keep: kMalformed if the value, or a row in it, has the placeholder.
+[[nodiscard]] Result<> check_available(const Value& value);
+// The setting behavior.on.unavailable.values, whose value "write" turns that check off.
+[[nodiscard]] ConfigKey unavailable_values_key();
 
 class DebeziumColumn {
  public:

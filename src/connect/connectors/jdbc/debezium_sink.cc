@@ -43,6 +43,7 @@ const ConfigKeys& debezium_sink_keys() {
       {.name = "connection.username", .otherwise = "", .about = "The database user."},
       {.name = "connection.password", .type = kPassword, .otherwise = "", .about = "That user's password."},
       insert_mode_key(),
+      unavailable_values_key(),
       {.name = "primary.key.mode",
        .otherwise = "none",
        .about = "Where the primary key comes from.",
@@ -110,7 +111,7 @@ Config translated_settings(const Config& config) {
       {"retry.backoff.ms", config.text("flush.retry.delay.ms")},
   };
   for (const char* key : {"name", "connection.url", "connection.password", "batch.size", "oracle.empty.as.null",
-                          "dialect.sqlserver.identity.insert"}) {
+                          "dialect.sqlserver.identity.insert", "behavior.on.unavailable.values"}) {
     out[key] = config.text(key);
   }
   for (const auto& [name, value] : settings_under(config.all(), kHibernateConnection))

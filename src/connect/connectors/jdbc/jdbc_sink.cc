@@ -28,6 +28,7 @@ using enum KeyType;
 ConfigKeys table_writing_keys() {
   return {
       insert_mode_key(),
+      unavailable_values_key(),
       {.name = "pk.mode",
        .otherwise = "none",
        .about = "Where the primary key comes from: topic, partition and offset, the record's key, or its value.",

@@ -81,6 +81,7 @@ SinkOptions SinkOptions::from(const Config& config) {
   out.holds_lock = !config.is("mssql.use.merge.holdlock", "false");
   out.inserts_identity = config.flag("dialect.sqlserver.identity.insert");
   out.empty_as_null = config.flag("oracle.empty.as.null");
+  out.inserts_unavailable = config.is("behavior.on.unavailable.values", "write");
   out.string_column = config.text("string.output.value.column.name");
   return out;
 }
@@ -134,7 +135,7 @@ bool SinkTable::fits(const SinkRecord& record) const {
          same(record.value.schema, value_schema_) && unavailable_fields(record) == kept_fields_;
 }
 
-// An insert has no row whose value could stay, so it writes the placeholder.
+// An insert has no row whose value could stay; see bind().
 std::vector<std::size_t> SinkTable::unavailable_fields(const SinkRecord& record) const {
   std::vector<std::size_t> out;
   const auto* row = record.value.value.as<Value::Struct>();
@@ -249,6 +250,7 @@ Result<SqlParameters> SinkTable::row(const SinkRecord& record) const {
 
 Result<Value> SinkTable::bind(const Column& column, const ColumnType& type, const Value& value) const {
   if (value.is_null() || (options_.empty_as_null && type.limits.empty_is_null && is_empty_value(value))) return Value();
+  if (options_.insert == InsertMode::kInsert && !options_.inserts_unavailable) DOHLE_TRY(check_available(value));
   if (column.is_epoch_time) {
     DOHLE_ASSIGN(const std::int64_t micros, epoch_micros(value, options_.has_nanoseconds));
     DOHLE_ASSIGN(Value instant, fit_instant(micros, type, options_.times));

@@ -39,6 +39,7 @@ struct SinkOptions {
   bool holds_lock = true;  // mssql.use.merge.holdlock
   bool inserts_identity = false;  // dialect.sqlserver.identity.insert
   bool empty_as_null = false;  // oracle.empty.as.null
+  bool inserts_unavailable = false;  // behavior.on.unavailable.values
 
   [[nodiscard]] static SinkOptions from(const Config& config);
 };

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "api/joined_keys.h"
+#include "connectors/jdbc/debezium_columns.h"
 
 namespace dohle::connect {
 namespace {
@@ -181,10 +182,7 @@ ConfigKeys s3_record_keys() {
        .otherwise = "fail",
        .about = "What happens to a tombstone; write stores its key.",
        .allowed = {"fail", "ignore", "write"}},
-      {.name = "behavior.on.unavailable.values",
-       .otherwise = "fail",
-       .about = "What happens to a record with Debezium's placeholder for a large value that an update did not change.",
-       .allowed = {"fail", "write"}},
+      unavailable_values_key(),
       {.name = "report.null.values.to.dlq",
        .type = kBoolean,
        .otherwise = "true",

@@ -69,14 +69,6 @@ Result<> check_directory(const std::string& directory) {
   return {};
 }
 
-// Searches nested rows too, such as those of a change event.
-bool has_placeholder(const Value& value) {
-  if (is_unavailable(value)) return true;
-  if (const auto* row = value.as<Value::Struct>()) return std::ranges::any_of(row->fields, has_placeholder);
-  const auto* map = value.as<Value::Map>();
-  return map != nullptr && std::ranges::any_of(*map, has_placeholder, &Value::Entry::value);
-}
-
 SchemaCompatibility schema_compatibility(const Config& config) {
   if (config.is("schema.compatibility", "NONE")) return SchemaCompatibility::kNone;
   return config.is("schema.compatibility", "FORWARD") ? SchemaCompatibility::kForward : SchemaCompatibility::kBackward;
@@ -230,12 +222,8 @@ class S3SinkTask final : public ResumingSink {
     if (record.value.value.is_null()) {
       DOHLE_ASSIGN(const bool is_written, admit_tombstone());
       if (!is_written) return std::nullopt;
-    } else if (has_placeholder(record.value.value) && !config_.is("behavior.on.unavailable.values", "write")) {
-      return fail(
-          Errc::kMalformed,
-          "a record has the placeholder for a large value that PostgreSQL did not change; with REPLICA IDENTITY "
-          "FULL, later changes have such values, and behavior.on.unavailable.values=write stores the placeholder");
     } else {
+      if (!config_.is("behavior.on.unavailable.values", "write")) DOHLE_TRY(check_available(record.value.value));
       DOHLE_ASSIGN(const auto projection, project(record.value, current_schema));
       DOHLE_ASSIGN(out.views[kValueView], formats_[kValueView].encode(projection ? *projection : record.value));
     }
