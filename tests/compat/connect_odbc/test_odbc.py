@@ -87,6 +87,18 @@ def test_lost_connections_are_reopened(jdbc, postgres):
     postgres.wait_for('select id from copied order by id', [1, 2])
 
 
+@pytest.mark.parametrize('column', ['timestamptz', 'date'])
+def test_timestamp_cursor_needs_a_delay(jdbc, postgres, topics, column):
+    postgres.run(f"""
+        create table t (id serial primary key, changed {column} not null);
+        insert into t (changed) values (now() - interval '3 days'), (now())""")
+    source = jdbc.source(ODBC, 't', {'mode': 'timestamp', 'timestamp.column.name': 'changed'})
+    source.wait_for('timestamp.delay.interval.ms', state='FAILED')
+    source.configure({'timestamp.delay.interval.ms': 600_000})
+    source.wait_for(health='HEALTHY', lag=0, records=1)
+    assert topics['t'].count() == 1
+
+
 BLOCKED = ONCE | {'topic.prefix': 'slow', 'query': 'select 1 as a from pg_sleep(900)'}
 
 

@@ -16,8 +16,8 @@ pytestmark = [pytest.mark.shards(1), pytest.mark.connectors]
 
 ZONES = [-5, 0, 9]
 TYPES = {
-    'postgres': ['timestamptz', 'timestamp', 'timestamp(0)', 'date'],
-    'mysql': ['timestamp(6)', 'datetime(6)', 'datetime', 'date'],
+    'postgres': ['timestamptz', 'timestamp', 'timestamp(0)'],
+    'mysql': ['timestamp(6)', 'datetime(6)', 'datetime'],
 }
 CURSOR = {'mode': 'timestamp+incrementing', 'timestamp.column.name': 'changed', 'incrementing.column.name': 'id'}
 
@@ -67,7 +67,6 @@ def test_late_rows_arrive_or_the_status_names_the_zone(request, jdbc, topics, re
     choices = list(itertools.product(TYPES.get(release, TYPES['mysql']), ZONES, ZONES, stamps, [None, 0]))
     drawn = random.Random(f'{release}{server_zone}').sample(choices, 24)
     cases = [Case(server, server_zone, number, choice) for number, choice in enumerate(drawn)]
-    cases = [case for case in cases if not (case.is_ahead and case.kind == 'date')]  # These depend on the hour.
 
     def insert_everywhere(session):
         for case in cases:
@@ -95,6 +94,18 @@ def test_late_rows_arrive_or_the_status_names_the_zone(request, jdbc, topics, re
             assert case.source.summary()['lag_ms'] > 3_600_000, case.choice
         else:
             eventually_equal(lambda case=case: (case.choice, ids(topics, case.table)), (case.choice, [1, 2, 3]))
+
+
+@pytest.mark.parametrize('mode', ['timestamp', 'timestamp+incrementing'])
+@pytest.mark.parametrize('release', ['postgres', *long('mariadb')])
+def test_a_day_is_read_when_it_has_ended(request, jdbc, topics, release, mode):
+    server = request.getfixturevalue(release)
+    server.run('create table t (id serial primary key, changed date not null)')
+    today = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(minutes=10)).date()
+    server.run(f"insert into t (changed) values ('{today}'), ('2020-01-01'), ('2020-01-01')")
+    jdbc.source(server.jdbc(), 't', CURSOR | {'mode': mode}).wait_for('when it has ended', health='HEALTHY', lag=0)
+    server.run("insert into t (changed) values ('2020-01-02')")
+    eventually_equal(lambda: sorted(ids(topics, 't')), [2, 3, 4])
 
 
 def test_rows_of_the_future_and_a_corrected_zone_skip_nothing(postgres, jdbc, topics):

@@ -310,7 +310,7 @@ def test_missing_privilege_and_read_only_server_are_reported(mariadb, jdbc):
 
 @pytest.mark.long
 @pytest.mark.parametrize('database', ['mysql-9'], indirect=True)
-def test_revoked_privilege_and_xa_are_reported(database, jdbc):
+def test_revoked_privilege_is_reported(database, jdbc):
     server, connection = database
     create_table(server)
     source = jdbc.source(connection, 't', in_mode() | ACCEPTED)
@@ -319,8 +319,33 @@ def test_revoked_privilege_and_xa_are_reported(database, jdbc):
     source.wait_for('GRANT SELECT', records=1)
     server.run('grant select on performance_schema.metadata_locks to reader')
     eventually(source.summary, lambda summary: 'warning' not in summary)
-    server.run("xa start 'x'; insert into t (v) values ('b'); xa end 'x'; xa prepare 'x'; xa commit 'x'")
-    source.wait_for('XA PREPARE', records=2)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize('database', ['mysql-9'], indirect=True)
+def test_row_of_a_prepared_xa_transaction_arrives(database, jdbc, topics):
+    server, connection = database
+    create_table(server)
+    server.run("insert into t (v) values ('first')")
+    source = jdbc.source(connection, 't', in_mode())
+    wait_for_copy(topics, ['first'])
+    server.run("xa start 'x'; insert into t (v) values ('slow'); xa end 'x'; xa prepare 'x'")
+    server.run("insert into t (v) values ('quick')")
+    eventually(source.summary, lambda summary: summary['records'] == 2 or summary['health'] == 'WAITING')
+    server.run("xa commit 'x'")
+    wait_for_copy(topics, ['first', 'slow', 'quick'])
+    source.restart()
+    assert 'warning' not in source.wait_for(health='HEALTHY')
+
+
+@pytest.mark.parametrize('database', ['mariadb-uninstrumented'], indirect=True)
+def test_auto_increment_step_matters_only_to_an_id_cursor(database, jdbc):
+    server, connection = database
+    create_table(server)
+    server.set_global('auto_increment_increment', 2)
+    server.run("insert into t (v) values ('a')")
+    jdbc.source(connection, 't', in_mode()).wait_for('several primaries', state='FAILED')
+    jdbc.source(connection, 't', in_mode('timestamp')).wait_for(health='HEALTHY', records=1)
 
 
 @pytest.mark.long

@@ -12,6 +12,7 @@ namespace {
 
 constexpr runtime::Duration kLongTransaction = std::chrono::seconds(3);
 constexpr runtime::Duration kDirtyReadDelay = std::chrono::seconds(1);
+constexpr std::int64_t kDayEndsEverywhereMs = 36 * 3'600'000;  // after its start in UTC
 
 // For MySQL and MariaDB: compares a dirty read of the cursor values up to `bound` with a normal one. Neither locks
 // rows.
@@ -35,7 +36,8 @@ Result<bool> has_uncommitted_rows(Database& database, SourceQuery query, const S
 }  // namespace
 
 Result<> CommitGate::inspect(Database& database, const IdentifiedSource& source, const SourceQuery& query) {
-  WriterScope scope{source.tables, query.mode == SourceMode::kIncrementing ? query.incrementing : "", source.is_query};
+  WriterScope scope{source.tables, query.mode == SourceMode::kIncrementing ? query.incrementing : "", source.is_query,
+                    query.delay_ms > 0};
   // The tables of a query are guessed from its words, and many words name a system view.
   std::erase_if(scope.tables, [](const SourceTable& table) { return table.type.starts_with("SYSTEM"); });
   DOHLE_ASSIGN(WriterFilter filter, writers_.inspect(database, scope));
@@ -74,6 +76,7 @@ Result<Admission> CommitGate::admit(Database& database, const IdentifiedSource& 
   if (poll.query.mode == SourceMode::kIncrementing && !filter_.is_listed) return Admission::kRead;
   if (&database.dialect() != &postgres_dialect() && &database.dialect() != &mariadb_dialect()) {
     if (!source.is_query) DOHLE_TRY(watch_clock(database, poll));
+    if (poll.is_date) poll.query.delay_ms += kDayEndsEverywhereMs;
     return Admission::kRead;
   }
 

@@ -277,9 +277,8 @@ class JdbcSourceTask final : public SourceTask {
   std::string time_warning(const Reading& reading) const {
     const bool uses_zone = std::ranges::count(reading.rows.query().instants, reading.time_column.name) == 0;
     if (reading.time_column.type != SqlType::kDate) return reading.gate.newest().warning(uses_zone);
-    return mode_ == SourceMode::kTimestamp
-               ? "are dates, so a day can be read in full only when it has ended; use a column with the time of day"
-               : "are dates, so updates can be missed; use a column with the time of day";
+    return "are dates, so a day's rows are read when it has ended; use a column with the time of day, or "
+           "mode=incrementing if rows are never updated";
   }
 
   // From the row that was read last to the newest one.

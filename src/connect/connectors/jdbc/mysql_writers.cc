@@ -88,13 +88,13 @@ Result<std::vector<ListedLock>> list_innodb_writers(Database& database, bool is_
   return to_vector(out, [](const OpenTransaction& transaction) { return ListedLock{transaction}; });
 }
 
-Result<std::string> mysql_server_risk(Database& database, bool uses_metadata_locks) {
+Result<std::string> mysql_server_risk(Database& database, bool uses_metadata_locks, bool is_timestamp) {
   struct Check {
     std::string_view sql;  // returns a row if the risk applies
     std::string_view risk;
-    bool is_about_metadata_locks = false;
+    bool applies = true;
   };
-  static constexpr auto kChecks = std::to_array<Check>({
+  const auto checks = std::to_array<Check>({
       {"SHOW GLOBAL VARIABLES WHERE variable_name IN ('read_only', 'innodb_read_only') AND value <> 'OFF'",
        kReplicaRisk},
       {"SHOW GLOBAL STATUS WHERE variable_name = 'Slave_running' AND value = 'ON'", kReplicaRisk},
@@ -102,14 +102,12 @@ Result<std::string> mysql_server_risk(Database& database, bool uses_metadata_loc
        "LIKE 'group_replication%'",
        kReplicaRisk},
       {"SELECT 1 FROM DUAL WHERE @@global.auto_increment_increment > 1",
-       "auto_increment_increment suggests several primaries; write to this server only"},
+       "auto_increment_increment suggests several primaries; write to this server only", !is_timestamp},
       {"SHOW GLOBAL STATUS WHERE variable_name = 'Performance_schema_metadata_lock_lost' AND value <> '0'",
-       "the server has not recorded all locks; raise performance_schema_max_metadata_locks", true},
-      {"SHOW GLOBAL STATUS WHERE variable_name = 'Com_xa_prepare' AND value <> '0'",
-       "XA transactions cannot be followed after XA PREPARE; use change data capture for their tables", true},
+       "the server has not recorded all locks; raise performance_schema_max_metadata_locks", uses_metadata_locks},
   });
-  for (const Check& check : kChecks) {
-    if (check.is_about_metadata_locks && !uses_metadata_locks) continue;
+  for (const Check& check : checks) {
+    if (!check.applies) continue;
     DOHLE_ASSIGN(const SqlRows found, run_if_supported(database, check.sql));
     if (found.size() > 0) return std::string(check.risk);
   }
@@ -145,7 +143,7 @@ class MysqlWriters final : public WriterCatalog {
       if (!writers) return fail(writers.error());
       WriterFilter out{.is_listed = true, .remedy = kMetadataLocksRemedy};
       if (uses_metadata_locks) out.remedy = "read tables, or a query that names them, instead of a view";
-      DOHLE_ASSIGN(out.risk, mysql_server_risk(database, uses_metadata_locks));
+      DOHLE_ASSIGN(out.risk, mysql_server_risk(database, uses_metadata_locks, is_timestamp_));
       return out;
     }
     return WriterFilter{

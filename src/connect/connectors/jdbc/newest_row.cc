@@ -26,19 +26,14 @@ std::int64_t first_open_time(const CursorPoll& poll, std::int64_t micros) {
   return poll.is_date ? day_of(delayed) * kMicrosOfDay : start_of_second(delayed);
 }
 
-std::optional<std::int64_t> id_in(const SqlRows& rows, std::size_t column) {
-  return parse_number<std::int64_t>(without_fraction_zeros(rows.at(0, column).value_or("")));
-}
-
 std::string hours_text(std::int64_t micros) {
   const std::int64_t minutes = (std::abs(micros) + 30'000'000) / 60'000'000;
   return fmt::format("{} h {} min", minutes / 60, minutes % 60);
 }
 
-// Ids order the rows of the current day. Without them, a day is read once it has ended.
+// A day is read once it has ended, because an update during the day does not move a row's cursor.
 Result<CursorCandidate> read_newest_date(Database& database, const CursorPoll& poll) {
-  const std::int64_t limit = poll.query.has_incrementing() ? first_open_time(poll, poll.times.latest()) + kMicrosOfDay
-                                                           : first_open_time(poll, poll.times.earliest());
+  const std::int64_t limit = first_open_time(poll, poll.times.earliest());
   DOHLE_ASSIGN(const auto newest, read_newest_time(database, poll, limit));
   return CursorCandidate{newest.value_or(kBeforeAllRows)};
 }
@@ -48,14 +43,12 @@ Result<CursorCandidate> read_newest_date(Database& database, const CursorPoll& p
 Result<std::optional<CursorValue>> read_newest_time(Database& database, const CursorPoll& poll,
                                                     std::int64_t before_micros) {
   const Dialect& dialect = database.dialect();
-  const bool with_id = poll.is_date && poll.query.has_incrementing();
-  DOHLE_ASSIGN(const SqlRows rows,
-               database.run_query(poll.query.newest_after(poll.position, before_micros, with_id, dialect)));
+  DOHLE_ASSIGN(const SqlRows rows, database.run_query(poll.query.newest_after(poll.position, before_micros, dialect)));
   if (rows.size() == 0) return std::nullopt;
   // SQLite's time_of() gives microseconds. -infinity and zero dates precede the calendar.
   const std::int64_t micros =
       &dialect == &sqlite_dialect() ? rows.number(0, 0) : dialect.micros_of(rows.text(0, 0)).value_or(kFirstMicrosAd);
-  return CursorValue{std::max(micros, kFirstMicrosAd), with_id ? id_in(rows, 1).value_or(INT64_MAX) : INT64_MAX};
+  return CursorValue::end_of(std::max(micros, kFirstMicrosAd));
 }
 
 Result<std::optional<CursorCandidate>> NewestRow::read(Database& database, const CursorPoll& poll) {
@@ -64,10 +57,9 @@ Result<std::optional<CursorCandidate>> NewestRow::read(Database& database, const
                  poll.is_date ? read_newest_date(database, poll) : read_time(database, poll));
     return std::optional(time);
   }
-  DOHLE_ASSIGN(const SqlRows rows,
-               database.run_query(poll.query.newest_after(poll.position, 0, false, database.dialect())));
+  DOHLE_ASSIGN(const SqlRows rows, database.run_query(poll.query.newest_after(poll.position, 0, database.dialect())));
   if (rows.size() == 0) return CursorCandidate();
-  const auto id = id_in(rows, 0);
+  const auto id = parse_number<std::int64_t>(without_fraction_zeros(rows.at(0, 0).value_or("")));
   return id ? std::optional(CursorCandidate{{.id = *id}}) : std::nullopt;
 }
 

@@ -73,14 +73,11 @@ struct CursorConditions {
     return fmt::format("({} OR ({} AND {}))", later, same_time, id_is(">", *id));
   }
 
-  // For PostgreSQL and MariaDB. Adds no parameter in mode=timestamp.
+  // For PostgreSQL and MariaDB. Adds no parameter in the timestamp modes.
   [[nodiscard]] std::string is_within(CursorValue bound) const {
     if (bound == kBeforeAllRows) return "1 = 0";
     if (query.mode == SourceMode::kIncrementing) return id_is("<=", bound.id);
-    const std::string time = query.time(dialect);
-    const std::string literal = fmt::format("TIMESTAMP '{}'", timestamp_text(bound.micros));
-    if (bound.id == INT64_MAX) return fmt::format("{} <= {}", time, literal);
-    return fmt::format("{0} <= {1} AND ({0} < {1} OR {2})", time, literal, id_is("<=", bound.id));
+    return fmt::format("{} <= TIMESTAMP '{}'", query.time(dialect), timestamp_text(bound.micros));
   }
 };
 
@@ -156,7 +153,7 @@ std::string SourceQuery::time(const Dialect& dialect) const {
   return timestamps.size() > 1 ? "COALESCE(" + out + ")" : out;
 }
 
-SqlStatement SourceQuery::newest_after(const SourcePosition& position, std::int64_t before_micros, bool with_id,
+SqlStatement SourceQuery::newest_after(const SourcePosition& position, std::int64_t before_micros,
                                        const Dialect& dialect) const {
   SqlStatement out;
   const CursorConditions row{*this, dialect, out.parameters};
@@ -167,9 +164,8 @@ SqlStatement SourceQuery::newest_after(const SourcePosition& position, std::int6
     if (has_incrementing()) condition += " AND " + row.time_is(">=", *position.timestamp_micros);
     condition += " AND " + row.is_after(position);
   }
-  const std::string id = dialect.quoted(incrementing);
-  out.sql = fmt::format("SELECT {}{} FROM {} WHERE {} ORDER BY 1 DESC{} {}", has_time ? time(dialect) : id,
-                        with_id ? ", " + id : "", from, condition, with_id ? ", 2 DESC" : "", row_limit(1, dialect));
+  out.sql = fmt::format("SELECT {} FROM {} WHERE {} ORDER BY 1 DESC {}",
+                        has_time ? time(dialect) : dialect.quoted(incrementing), from, condition, row_limit(1, dialect));
   return out;
 }
 

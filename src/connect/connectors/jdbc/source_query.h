@@ -65,9 +65,8 @@ struct SourceQuery {
   }
   // The expression of the timestamp cursor.
   [[nodiscard]] std::string time(const Dialect& dialect) const;
-  // At most one row, with the greatest time or id after `position`. `before_micros` limits the
-  // time. `with_id` adds the greatest id of that time.
-  [[nodiscard]] SqlStatement newest_after(const SourcePosition& position, std::int64_t before_micros, bool with_id,
+  // At most one row, with the greatest time or id after `position`. `before_micros` limits the time.
+  [[nodiscard]] SqlStatement newest_after(const SourcePosition& position, std::int64_t before_micros,
                                           const Dialect& dialect) const;
   // The cursor columns of the last `max_rows` rows from about `start` up to `position`.
   [[nodiscard]] SqlStatement cursors_through(const SourcePosition& position, CursorValue start, std::size_t max_rows,

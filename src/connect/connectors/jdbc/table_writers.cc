@@ -42,6 +42,7 @@ Result<WriterFilter> TableWriters::inspect(Database& database, const WriterScope
   if (dialect == &sqlite_dialect()) return WriterFilter();  // it has one writer at a time
   if (wait_ == TransactionWait::kNone) return WriterFilter{.risk = "transaction.wait.mode is none; set it to all"};
   if (dialect != &postgres_dialect() && dialect != &mariadb_dialect()) {
+    if (is_timestamp_ && scope.has_delay) return WriterFilter();
     return WriterFilter{.risk =
                             "open transactions are not visible through ODBC; use a timestamp mode with a "
                             "timestamp.delay.interval.ms above the longest transaction"};

@@ -24,6 +24,7 @@ struct WriterScope {
   std::vector<SourceTable> tables;  // empty if they are unknown; all tables are then watched
   std::string id_column;            // in mode=incrementing
   bool is_query = false;
+  bool has_delay = false;  // timestamp.delay.interval.ms is above 0
 };
 
 // Which transactions the rows of one table or `query` wait for.
