@@ -361,8 +361,10 @@ def test_generated_values_cross_the_pipe_unchanged(kafka, worker, tmp_path):
         'transform': SUFFIX,
         'converter': dict.fromkeys(['value.converter', 'header.converter'], 'probe.Probes$Json'),
     }
+    # The default of this setting differs between the two JsonConverters.
+    nulls = {'value.converter': 'JsonConverter', 'value.converter.replace.null.with.default': 'false'}
     for name, config in variants.items():
-        worker.put(name, 'FileStreamSink', {'topics': 'values', 'file': tmp_path / name, **config})
+        worker.put(name, 'FileStreamSink', {'topics': 'values', 'file': tmp_path / name, **nulls, **config})
     assert (
         file_lines(tmp_path / 'built-in', count)
         == file_lines(tmp_path / 'transform', count)
