@@ -192,7 +192,8 @@ def random_walk(rng, recorder):
 
 
 def compare(sides, directory, name, kind, choose_steps):
-    settings = {'errors.tolerance': 'all'}
+    # Dohle's worker adds the second setting if it is unset.
+    settings = {'errors.tolerance': 'all', 'value.converter.replace.null.with.default': 'false'}
     pairs = [(side, Recorder(side.worker, directory / str(i), name, kind, settings)) for i, side in enumerate(sides)]
     history = [f'{name}:']
     for step in itertools.chain(['record', 'create'], choose_steps(pairs[0][1])):
