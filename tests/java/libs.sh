@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints a folder with Apache Kafka's jars, filled with Maven the first time:
+# Prints a folder with Apache Kafka's jars, which Maven fills the first time, and again when its pom has changed:
 #   libs.sh          broker and clients of 4.4.0: DOHLE_KAFKA_LIBS, or build/java/libs
 #   libs.sh tools    the newest published command-line tools, with their own broker and clients: DOHLE_KAFKA_TOOLS, or build/java/tools
 #   libs.sh streams  Kafka Streams 4.3.1 with its clients: DOHLE_KAFKA_STREAMS, or build/java/streams
@@ -58,14 +58,19 @@ mkdir -p "$libs"
 # Several ask at once; one fetches.
 exec 9>"$libs/lock"
 flock 9
-if [ ! -e "$libs/complete" ]; then
+if ! cmp -s "$pom" "$libs/complete"; then
   command -v mvn >/dev/null || skip "no mvn on this machine; $variable may name a folder with the jars"
+  # Maven would leave the old versions on the class path. The lock stays, because other processes may be waiting for it.
+  rm -f "$libs/complete"
+  find "$libs/" -mindepth 1 ! -name lock -delete
+  # The class archives of cluster/old_releases are valid only for jars with unchanged modification times.
+  rm -f "$libs"/../*.jsa
   # For so short a run, the optimizing compiler would double the CPU time.
   export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
   # All folders share Maven's local repository, which is not safe for concurrent downloads.
   flock "$libs/../maven.lock" timeout 240 mvn -q -B -f "$pom" dependency:copy-dependencies -Dkafka.release="${1:-}" \
     -DoutputDirectory="$libs" >"$libs/mvn.log" 2>&1 ||
     skip "mvn could not fetch the jars: $(grep -m1 ERROR "$libs/mvn.log" | cut -c1-150)"
-  touch "$libs/complete"
+  cp "$pom" "$libs/complete"
 fi
 cd "$libs" && pwd
