@@ -1,5 +1,5 @@
 <?xml version="1.0"?>
-<!-- Debezium's connectors, as plug-ins of a Connect worker. -->
+<!-- Debezium's connector for PostgreSQL, as a plug-in of a Connect worker. Kafka's jars come from tools.pom.xml. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dohle</groupId>
@@ -10,15 +10,11 @@
     <dependency>
       <groupId>io.debezium</groupId>
       <artifactId>debezium-connector-postgres</artifactId>
-      <version>3.3.1.Final</version>
+      <version>3.8.0.Final</version>
+      <exclusions><exclusion><groupId>org.apache.kafka</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
-      <groupId>io.debezium</groupId>
-      <artifactId>debezium-connector-jdbc</artifactId>
-      <version>3.3.1.Final</version>
-    </dependency>
-    <dependency>
-      <!-- For the worker's log. -->
+      <!-- For the worker's log. SLF4J 2 does not work with the slf4j-api 1.7 that Kafka's jars bring. -->
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
       <version>1.7.36</version>

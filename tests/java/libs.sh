@@ -1,12 +1,15 @@
 #!/bin/sh
 # Prints a folder with Apache Kafka's jars, which Maven fills the first time, and again when its pom has changed:
-#   libs.sh          broker and clients of 4.4.0: DOHLE_KAFKA_LIBS, or build/java/libs
-#   libs.sh tools    the newest published command-line tools, with their own broker and clients: DOHLE_KAFKA_TOOLS, or build/java/tools
+#   libs.sh          broker, clients and tools of 4.4.0: DOHLE_KAFKA_LIBS, or build/java/libs
+#   libs.sh tools    the same with the metadata shell, MirrorMaker and the file connectors: DOHLE_KAFKA_TOOLS, or build/java/tools
+#   libs.sh tools-golden  those of 4.3.1, which made the tools' recordings: DOHLE_KAFKA_TOOLS_GOLDEN, or build/java/tools-golden
 #   libs.sh streams  Kafka Streams 4.3.1 with its clients: DOHLE_KAFKA_STREAMS, or build/java/streams
 #   libs.sh streams-test  the same with its test driver: DOHLE_KAFKA_STREAMS_TEST, or build/java/streams-test
 #   libs.sh streams-avro  the same with Apache Avro: DOHLE_KAFKA_STREAMS_AVRO, or build/java/streams-avro
-#   libs.sh connect  Debezium's connectors for PostgreSQL and JDBC: DOHLE_DEBEZIUM, or build/java/connect
+#   libs.sh connect  Debezium's connector for PostgreSQL: DOHLE_DEBEZIUM, or build/java/connect
+#   libs.sh jdbc-sink  Debezium's JDBC sink: DOHLE_DEBEZIUM_JDBC, or build/java/jdbc-sink
 #   libs.sh binlog   Debezium's connectors for MySQL and MariaDB: DOHLE_DEBEZIUM_BINLOG, or build/java/binlog
+#   libs.sh debezium-golden  Debezium 3.3, which makes the golden records: DOHLE_DEBEZIUM_GOLDEN, or build/java/debezium-golden
 #   libs.sh strimzi  Strimzi's OAuth handlers: DOHLE_STRIMZI, or build/java/strimzi
 #   libs.sh tiered   Aiven's plug-in for tiered storage: DOHLE_TIERED_PLUGIN, or build/java/tiered
 #   libs.sh h2       the database H2: DOHLE_H2, or build/java/h2
@@ -26,11 +29,14 @@ here=$(cd "$(dirname "$0")" && pwd)
 case ${1:-libs} in
   libs) variable=DOHLE_KAFKA_LIBS given=${DOHLE_KAFKA_LIBS:-} pom=$here/pom.xml ;;
   tools) variable=DOHLE_KAFKA_TOOLS given=${DOHLE_KAFKA_TOOLS:-} pom=$here/tools.pom.xml ;;
+  tools-golden) variable=DOHLE_KAFKA_TOOLS_GOLDEN given=${DOHLE_KAFKA_TOOLS_GOLDEN:-} pom=$here/tools.pom.xml ;;
   streams) variable=DOHLE_KAFKA_STREAMS given=${DOHLE_KAFKA_STREAMS:-} pom=$here/streams.pom.xml ;;
   streams-test) variable=DOHLE_KAFKA_STREAMS_TEST given=${DOHLE_KAFKA_STREAMS_TEST:-} pom=$here/streams_test.pom.xml ;;
   streams-avro) variable=DOHLE_KAFKA_STREAMS_AVRO given=${DOHLE_KAFKA_STREAMS_AVRO:-} pom=$here/streams_avro.pom.xml ;;
   connect) variable=DOHLE_DEBEZIUM given=${DOHLE_DEBEZIUM:-} pom=$here/connect.pom.xml ;;
+  jdbc-sink) variable=DOHLE_DEBEZIUM_JDBC given=${DOHLE_DEBEZIUM_JDBC:-} pom=$here/jdbc_sink.pom.xml ;;
   binlog) variable=DOHLE_DEBEZIUM_BINLOG given=${DOHLE_DEBEZIUM_BINLOG:-} pom=$here/binlog.pom.xml ;;
+  debezium-golden) variable=DOHLE_DEBEZIUM_GOLDEN given=${DOHLE_DEBEZIUM_GOLDEN:-} pom=$here/debezium_golden.pom.xml ;;
   strimzi) variable=DOHLE_STRIMZI given=${DOHLE_STRIMZI:-} pom=$here/strimzi.pom.xml ;;
   tiered) variable=DOHLE_TIERED_PLUGIN given=${DOHLE_TIERED_PLUGIN:-} pom=$here/tiered.pom.xml ;;
   h2) variable=DOHLE_H2 given=${DOHLE_H2:-} pom=$here/h2.pom.xml ;;

@@ -1,5 +1,5 @@
 <?xml version="1.0"?>
-<!-- The simple binding of SLF4J, for tests that read the log of a Java client. -->
+<!-- The simple binding of SLF4J, for tests that read the log of a Java client. SLF4J 2 does not work with the slf4j-api 1.7 that Kafka's jars bring. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dohle</groupId>

@@ -76,10 +76,10 @@ def dohle_worker(broker):
     return Worker('Dohle', [DOHLE, 'connect-standalone'], broker)
 
 
-def java_worker(broker, libs, debezium, binlog):
+def java_worker(broker, libs, debezium, binlog, jdbc):
     """With a Jackson of its own, a plug-in cannot use the modules that it finds beside the worker's."""
     plugins = broker.directory / 'plugins'
-    for name, folder in (('debezium', debezium), ('binlog', binlog)):
+    for name, folder in (('debezium', debezium), ('binlog', binlog), ('jdbc', jdbc)):
         (plugins / name).mkdir(parents=True)
         for jar in pathlib.Path(folder).glob('*.jar'):
             if not jar.name.startswith(('jackson-core-', 'jackson-databind-', 'jackson-annotations-')):

@@ -10,8 +10,8 @@ at_exit 'end_binlog_servers; end_of_tests'
 flavor=$1
 class=io.debezium.connector.mariadb.MariaDbConnector
 [ "$flavor" = mariadb ] || { class=io.debezium.connector.mysql.MySqlConnector && find_mysql; } || exit 1
-tools=$("$here/../../java/libs.sh" tools) && debezium=$("$here/../../java/libs.sh" binlog) || exit 1
-javac -cp "$tools/*:$debezium/*" -d "$WORK/classes" "$here/../generate_debezium/CaptureDebezium.java" || exit 1
+debezium=$("$here/../../java/libs.sh" debezium-golden) || exit 1
+javac -cp "$debezium/*" -d "$WORK/classes" "$here/../generate_debezium/CaptureDebezium.java" || exit 1
 read -r PORT < <(free_ports 1)
 make_binlog_server "$flavor" "$PORT" || exit 1
 for name in "${@:2}"; do
@@ -22,7 +22,7 @@ for name in "${@:2}"; do
       database.server.id 77 schema.history.internal io.debezium.relational.history.MemorySchemaHistory
     cat "$here/$name.properties"
   } >"$WORK/$name.properties"
-  java -Xmx500m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Duser.timezone=UTC -cp "$WORK/classes:$debezium/*:$tools/*" CaptureDebezium "$WORK/$name.properties" \
+  java -Xmx500m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Duser.timezone=UTC -cp "$WORK/classes:$debezium/*" CaptureDebezium "$WORK/$name.properties" \
     >"$WORK/records" 2>"$WORK/log" &
   until is_dumping "$PORT"; do kill -0 $! || { tail -n 30 "$WORK/log"; exit 1; }; sleep 0.5; done
   { binlog_sql "$PORT" <"$here/after.sql" && wait $!; } || { tail -n 30 "$WORK/log"; exit 1; }

@@ -6,8 +6,8 @@ DOHLE=-
 . "$here/../../node_process.sh"
 . "$here/../../postgres_process.sh"
 at_exit 'end_databases; end_of_tests'
-tools=$("$here/../../java/libs.sh" tools) && debezium=$("$here/../../java/libs.sh" connect) || exit 1
-javac -cp "$tools/*:$debezium/*" -d "$WORK/classes" "$here/CaptureDebezium.java" || exit 1
+debezium=$("$here/../../java/libs.sh" debezium-golden) || exit 1
+javac -cp "$debezium/*" -d "$WORK/classes" "$here/CaptureDebezium.java" || exit 1
 [ $# -gt 0 ] || set -- $(cd "$here" && ls ./*.properties | sed 's/^..//; s/\.properties$//')
 is_followed() { [ "$(sql "$PORT" <<<'select active from pg_replication_slots')" = t ]; }
 for name; do
@@ -18,7 +18,7 @@ for name; do
       database.hostname 127.0.0.1 database.port "$PORT" database.user dohle database.password secret database.dbname postgres
     cat "$here/$name.properties"
   } >"$WORK/$name.properties"
-  java -Xmx500m -cp "$WORK/classes:$debezium/*:$tools/*" CaptureDebezium "$WORK/$name.properties" >"$WORK/records" 2>"$WORK/log" &
+  java -Xmx500m -cp "$WORK/classes:$debezium/*" CaptureDebezium "$WORK/$name.properties" >"$WORK/records" 2>"$WORK/log" &
   until is_followed; do kill -0 $! || { tail "$WORK/log"; exit 1; }; sleep 0.5; done
   sql "$PORT" <"$here/after.sql" >/dev/null && wait $! && python3 "$here/compare_form.py" <"$WORK/records" >"$here/../debezium/$name.txt" || exit 1
   echo "$name: $(wc -l <"$WORK/records") records"

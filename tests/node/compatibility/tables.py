@@ -83,7 +83,7 @@ def flags_table():
 
 
 def record():
-    jars = subprocess.run([ROOT / 'tests/java/libs.sh', 'tools'], check=True, capture_output=True, text=True).stdout.strip()
+    jars = subprocess.run([ROOT / 'tests/java/libs.sh', 'tools-golden'], check=True, capture_output=True, text=True).stdout.strip()
     classes = dict(re.findall(r'Map\.entry\("(kafka-[\w-]+)", "(.*?)"', (ROOT / 'tests/java/RunTools.java').read_text()))
     found = {}
     for tool in sorted(classes):

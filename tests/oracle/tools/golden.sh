@@ -5,11 +5,11 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../../node_process.sh"
 . "$here/prepare.sh"
-tools=$("$here/../../java/libs.sh" tools) || { echo "$tools"; exit 77; }
+tools=$("$here/../../java/libs.sh" tools-golden) || { echo "$tools"; exit 77; }
 libs=$("$here/../../java/libs.sh") || { echo "$libs"; exit 77; }
 run_tools() { echo java -Xmx512m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dlog4j2.level=OFF -cp "$1/*" "$here/../../java/RunTools.java"; }
 read -ra java_tools < <(run_tools "$tools")
-read -ra java_storage < <(run_tools "$libs")  # the storage tool comes with the broker, so it is there in 4.4
+read -ra java_storage < <(run_tools "$libs")  # the storage tool is recorded from 4.4
 golden=$(cd "$here/../../golden" && pwd)
 
 mkdir "$WORK/golden"
