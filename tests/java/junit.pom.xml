@@ -1,5 +1,5 @@
 <?xml version="1.0"?>
-<!-- JUnit 5 with its console launcher, for examples/fixtures/junit. -->
+<!-- JUnit with its console launcher, for examples/fixtures/junit. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dohle</groupId>
@@ -10,7 +10,7 @@
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-console-standalone</artifactId>
-      <version>1.11.4</version>
+      <version>6.1.3</version>
     </dependency>
   </dependencies>
 </project>

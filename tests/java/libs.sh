@@ -13,7 +13,7 @@
 #   libs.sh strimzi  Strimzi's OAuth handlers: DOHLE_STRIMZI, or build/java/strimzi
 #   libs.sh tiered   Aiven's plug-in for tiered storage: DOHLE_TIERED_PLUGIN, or build/java/tiered
 #   libs.sh h2       the database H2: DOHLE_H2, or build/java/h2
-#   libs.sh junit    JUnit 5: DOHLE_JUNIT, or build/java/junit
+#   libs.sh junit    JUnit 6: DOHLE_JUNIT, or build/java/junit
 #   libs.sh logging  the simple binding of SLF4J: DOHLE_SLF4J, or build/java/logging
 #   libs.sh testcontainers  the Kafka module of Testcontainers: DOHLE_TESTCONTAINERS, or build/java/testcontainers
 #   libs.sh opensearch  a node of OpenSearch 2.19: DOHLE_OPENSEARCH, or build/java/opensearch
