@@ -1,14 +1,19 @@
 // One node of OpenSearch without security, on this machine alone: RunOpenSearch FOLDER HTTP_PORT TRANSPORT_PORT
 import java.util.List;
 import java.util.Map;
+import org.opensearch.Version;
 import org.opensearch.common.settings.Settings;
 import org.opensearch.node.InternalSettingsPreparer;
 import org.opensearch.node.Node;
-import org.opensearch.transport.Netty4Plugin;
+import org.opensearch.plugins.PluginInfo;
+import org.opensearch.transport.Netty4ModulePlugin;
 
 public class RunOpenSearch extends Node {
+    private static final PluginInfo NETTY =
+        new PluginInfo("transport-netty4", "", "1", Version.CURRENT, "25", Netty4ModulePlugin.class.getName(), List.of(), false);
+
     private RunOpenSearch(Settings settings) {
-        super(InternalSettingsPreparer.prepareEnvironment(settings, Map.of(), null, () -> "search"), List.of(Netty4Plugin.class), false);
+        super(InternalSettingsPreparer.prepareEnvironment(settings, Map.of(), null, () -> "search"), List.of(NETTY), false);
     }
 
     public static void main(String[] arguments) throws Exception {

@@ -10,18 +10,18 @@
     <dependency>
       <groupId>org.opensearch</groupId>
       <artifactId>opensearch</artifactId>
-      <version>2.19.6</version>
+      <version>3.10.1</version>
     </dependency>
     <dependency>
       <groupId>org.opensearch.plugin</groupId>
       <artifactId>transport-netty4-client</artifactId>
-      <version>2.19.6</version>
+      <version>3.10.1</version>
     </dependency>
     <dependency>
       <!-- Of the same version as the log4j-api that comes with it. -->
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-core</artifactId>
-      <version>2.25.4</version>
+      <version>2.25.5</version>
     </dependency>
   </dependencies>
 </project>
