@@ -1,5 +1,5 @@
 <?xml version="1.0"?>
-<!-- Keycloak's distribution, as an archive. -->
+<!-- Keycloak's distribution, as an archive. Those of 26.8 are not available. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dohle</groupId>
@@ -10,7 +10,7 @@
     <dependency>
       <groupId>org.keycloak</groupId>
       <artifactId>keycloak-quarkus-dist</artifactId>
-      <version>26.4.0</version>
+      <version>26.7.3</version>
       <type>tar.gz</type>
       <exclusions>
         <exclusion>

@@ -10,7 +10,7 @@
     <dependency>
       <groupId>io.strimzi</groupId>
       <artifactId>kafka-oauth-server-plain</artifactId>
-      <version>0.17.1</version>
+      <version>0.18.1</version>
     </dependency>
   </dependencies>
 </project>

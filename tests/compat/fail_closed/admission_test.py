@@ -173,7 +173,7 @@ for changes, of_kafka, of_strimzi in [
     ({'padding': 'x' * 300_000}, 'app', 'client-app'),
     ({'kid': 'no-use'}, 'app', None),
     ({'kid': 'other'}, None, None),
-    ({'scope': 'a a'}, 'app', 'client-app'),
+    ({'scope': 'a a'}, 'app', None if PRODUCT == 'kafka' else 'client-app'),  # a documented difference
     ({'scope': []}, 'app', 'client-app'),
     ({'scope': ''}, None, 'client-app'),
     ({'scope': ['a', ' a']}, None, 'client-app'),
@@ -195,7 +195,7 @@ for changes, of_kafka, of_strimzi in [
     ({'typ': None, 'token_type': 'Bearer'}, 'app', 'client-app'),
     ({'user.info': {'name': ' anna '}}, 'app', 'user-anna'),
     ({'user.info': {'name': ''}}, 'app', 'client-app'),
-    ({'user.info': {'name': None}}, 'app', 'user-null' if PRODUCT == 'kafka' else None),  # a documented difference
+    ({'user.info': {'name': None}}, 'app', 'client-app' if PRODUCT == 'kafka' else None),  # a documented difference
     ({'sub': 7}, None, 'client-7'),
     ({'sub': None}, None, None),
 ]:
