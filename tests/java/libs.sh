@@ -6,6 +6,7 @@
 #   libs.sh streams  Kafka Streams 4.3.1 with its clients: DOHLE_KAFKA_STREAMS, or build/java/streams
 #   libs.sh streams-test  the same with its test driver: DOHLE_KAFKA_STREAMS_TEST, or build/java/streams-test
 #   libs.sh streams-avro  the same with Apache Avro: DOHLE_KAFKA_STREAMS_AVRO, or build/java/streams-avro
+#   libs.sh streams-newest  Kafka Streams 4.4.0 with its clients: DOHLE_KAFKA_STREAMS_NEWEST, or build/java/streams-newest
 #   libs.sh connect  Debezium's connector for PostgreSQL: DOHLE_DEBEZIUM, or build/java/connect
 #   libs.sh jdbc-sink  Debezium's JDBC sink: DOHLE_DEBEZIUM_JDBC, or build/java/jdbc-sink
 #   libs.sh binlog   Debezium's connectors for MySQL and MariaDB: DOHLE_DEBEZIUM_BINLOG, or build/java/binlog
@@ -33,6 +34,7 @@ case ${1:-libs} in
   streams) variable=DOHLE_KAFKA_STREAMS given=${DOHLE_KAFKA_STREAMS:-} pom=$here/streams.pom.xml ;;
   streams-test) variable=DOHLE_KAFKA_STREAMS_TEST given=${DOHLE_KAFKA_STREAMS_TEST:-} pom=$here/streams_test.pom.xml ;;
   streams-avro) variable=DOHLE_KAFKA_STREAMS_AVRO given=${DOHLE_KAFKA_STREAMS_AVRO:-} pom=$here/streams_avro.pom.xml ;;
+  streams-newest) variable=DOHLE_KAFKA_STREAMS_NEWEST given=${DOHLE_KAFKA_STREAMS_NEWEST:-} pom=$here/streams.pom.xml ;;
   connect) variable=DOHLE_DEBEZIUM given=${DOHLE_DEBEZIUM:-} pom=$here/connect.pom.xml ;;
   jdbc-sink) variable=DOHLE_DEBEZIUM_JDBC given=${DOHLE_DEBEZIUM_JDBC:-} pom=$here/jdbc_sink.pom.xml ;;
   binlog) variable=DOHLE_DEBEZIUM_BINLOG given=${DOHLE_DEBEZIUM_BINLOG:-} pom=$here/binlog.pom.xml ;;

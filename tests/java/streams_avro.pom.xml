@@ -1,5 +1,5 @@
 <?xml version="1.0"?>
-<!-- Kafka Streams with Apache Avro. -->
+<!-- Kafka Streams, in the release whose DSL Dohle's Streams library implements, with Apache Avro. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dohle</groupId>

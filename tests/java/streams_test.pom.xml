@@ -1,5 +1,5 @@
 <?xml version="1.0"?>
-<!-- Kafka Streams with its TopologyTestDriver. -->
+<!-- Kafka Streams with its TopologyTestDriver, in the release whose DSL Dohle's Streams library implements. It made tests/golden/streams. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dohle</groupId>
