@@ -18,7 +18,7 @@
 #   libs.sh logging  the simple binding of SLF4J: DOHLE_SLF4J, or build/java/logging
 #   libs.sh testcontainers  the Kafka module of Testcontainers: DOHLE_TESTCONTAINERS, or build/java/testcontainers
 #   libs.sh opensearch  a node of OpenSearch 3.10: DOHLE_OPENSEARCH, or build/java/opensearch
-#   libs.sh elasticsearch  the zip file of Elasticsearch 8.17: DOHLE_ELASTICSEARCH, or build/java/elasticsearch
+#   libs.sh elasticsearch  the zip file of Elasticsearch 8.19: DOHLE_ELASTICSEARCH, or build/java/elasticsearch
 #   libs.sh keycloak  the archive of Keycloak 26.7: DOHLE_KEYCLOAK, or build/java/keycloak
 #   libs.sh server-tests  Kafka 4.4.0's tests of its server and tools: in a folder of that name below DOHLE_KAFKA_TESTS, or build/java/server-tests
 #   libs.sh client-tests  Kafka 4.3.1's tests of its clients and Streams, likewise
