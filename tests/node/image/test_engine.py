@@ -308,8 +308,8 @@ def test_testcontainers_for_node(testcontainers, version):
                 '--prefix',
                 modules.parent,
                 '--ignore-scripts',
-                '@testcontainers/kafka@11.7.1',
-                'testcontainers@11.7.1',
+                '@testcontainers/kafka@12.2.0',
+                'testcontainers@12.2.0',
             ],
             check=True,
         )
