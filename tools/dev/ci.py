@@ -203,8 +203,8 @@ def run_plan(plan: Plan, used_s: float = 0, record: Record | None = None) -> tup
     if record:
         record.end_run(has_passed, run.now_s())
         # The next part would replace them.
-        shutil.copytree(LOGS, record.folder, dirs_exist_ok=True)
-        shutil.copy(REPORTS / 'ci.tsv', record.folder)
+        shutil.copytree(LOGS, record.logs, dirs_exist_ok=True)
+        shutil.copy(REPORTS / 'ci.tsv', record.logs)
     return has_passed, run.is_cancelled
 
 

@@ -10,8 +10,10 @@ import subprocess
 import sys
 from collections.abc import Mapping
 
-# Outside build/, so that it survives `make clean`.
-FOLDER = pathlib.Path('.cache/gate')
+# The records are committed, so that the gate can continue on another machine.
+RECORDS = pathlib.Path('docs/development/gate')
+# Outside build/, so that they survive `make clean`.
+LOGS = pathlib.Path('.cache/gate')
 DOCUMENTATION = re.compile(r'docs/.*|.*\.md')
 # Variables that can shorten a tier, select some of its cases or replace a program. An unknown DOHLE_* counts as one.
 SETTINGS = re.compile(
@@ -56,12 +58,15 @@ class Record:
 
     def __init__(self, code: Code, part: str) -> None:
         self.code = code
-        self.folder = FOLDER / code.id / part.removeprefix('gate/')
-        self.path = self.folder / 'record.json'
+        name = part.removeprefix('gate/')
+        self.logs = LOGS / name
+        self.path = RECORDS / f'{name}.json'
         try:
             stored = json.loads(self.path.read_text()) if self.path.exists() else {}
         except ValueError as error:
             sys.exit(f'{self.path} is damaged ({error}): remove it to run {part} again.')
+        if stored.get('code') != code.id:
+            stored = {}
         self.passed: list[str] = stored.get('passed', [])
         self.is_complete: bool = stored.get('is_complete', False)
         self.seconds: float = stored.get('seconds', 0)
@@ -75,9 +80,10 @@ class Record:
         self.write()
 
     def write(self) -> None:
-        self.folder.mkdir(parents=True, exist_ok=True)
+        RECORDS.mkdir(parents=True, exist_ok=True)
         new = self.path.with_suffix('.new')
-        new.write_text(json.dumps({'passed': self.passed, 'is_complete': self.is_complete, 'seconds': self.seconds}))
+        state = {'code': self.code.id, 'is_complete': self.is_complete, 'seconds': round(self.seconds)}
+        new.write_text(json.dumps({**state, 'passed': self.passed}) + '\n')
         new.replace(self.path)
 
 
@@ -86,9 +92,8 @@ def table(records: Mapping[str, Record]) -> list[str]:
         f'{part:<18} {"passed" if record.is_complete else "not passed":<12} {record.seconds / 60:.0f}'
         for part, record in records.items()
     ]
-    folder = next(iter(records.values())).folder.parent
     has_passed = all(record.is_complete for record in records.values())
     return [
         *lines,
-        f'The gate has {"" if has_passed else "NOT "}passed on this code. Its record and logs are in {folder}.',
+        f'The gate has {"" if has_passed else "NOT "}passed on this code. See {RECORDS}, and the logs in {LOGS}.',
     ]

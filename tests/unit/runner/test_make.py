@@ -72,8 +72,13 @@ def test_gate_resumes_after_a_failure_and_an_interruption(checkout, shell, inter
 
 def test_record_survives_only_changes_of_documentation(shell):
     assert shell(GATE)[::2] == (0, ALL_JOBS)
-    documentation = 'mkdir docs && echo text | tee docs/speed.svg README.md tests/README.md'
-    assert shell(f'{documentation} && {COMMIT} && make clean && make check LIST=gate-status && {GATE}')[::2] == (0, [])
+    documentation = 'echo text | tee docs/speed.svg README.md tests/README.md'
+    assert shell(f'{documentation} && {COMMIT} && git clean -qfdx -e ran && make check LIST=gate-status && {GATE}')[
+        ::2
+    ] == (
+        0,
+        [],
+    )
     for change in ('echo >>pyproject.toml', 'touch new.cc', 'chmod -x .ci/run', 'rm .ci/run'):
         assert shell(f'{change}; make check LIST=gate-status')[0] != 0, change
         assert shell('git checkout -q . && git clean -qf && make check LIST=gate-status')[0] == 0, change
