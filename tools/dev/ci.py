@@ -148,6 +148,8 @@ class Run:
             self.cancel()
         elif result.state is State.PASSED:
             record.add(result.job.name)
+        elif result.state is State.FAILED:
+            record.add_failure(result.job.name, result.output)
 
     def finish(self, result: Result) -> None:
         if self.record:

@@ -68,11 +68,19 @@ class Record:
         if stored.get('code') != code.id:
             stored = {}
         self.passed: list[str] = stored.get('passed', [])
+        self.failed: list[str] = stored.get('failed', [])
         self.is_complete: bool = stored.get('is_complete', False)
         self.seconds: float = stored.get('seconds', 0)
 
     def add(self, job: str) -> None:
         self.passed = sorted({*self.passed, job})
+        self.write()
+
+    def add_failure(self, job: str, output: str) -> None:
+        """Its entry and its output stay if the job passes later, since the fault may be sporadic."""
+        self.failed.append(job)
+        self.logs.mkdir(parents=True, exist_ok=True)
+        (self.logs / f'failure-{len(self.failed)}.log').write_text(output)
         self.write()
 
     def end_run(self, has_passed: bool, seconds: float) -> None:
@@ -83,17 +91,21 @@ class Record:
         RECORDS.mkdir(parents=True, exist_ok=True)
         new = self.path.with_suffix('.new')
         state = {'code': self.code.id, 'is_complete': self.is_complete, 'seconds': round(self.seconds)}
-        new.write_text(json.dumps({**state, 'passed': self.passed}) + '\n')
+        new.write_text(json.dumps({**state, 'failed': self.failed, 'passed': self.passed}) + '\n')
         new.replace(self.path)
 
 
 def table(records: Mapping[str, Record]) -> list[str]:
-    lines = [f'{"Part":<18} {"Result":<12} Minutes'] + [
-        f'{part:<18} {"passed" if record.is_complete else "not passed":<12} {record.seconds / 60:.0f}'
+    lines = [f'{"Part":<18} {"Result":<12} Minutes  Jobs that have failed'] + [
+        f'{part:<18} {"passed" if record.is_complete else "not passed":<12} {record.seconds / 60:<8.0f} '
+        + ' '.join(record.failed)
         for part, record in records.items()
     ]
     has_passed = all(record.is_complete for record in records.values())
+    has_failures = any(record.failed for record in records.values())
+    repeats = ', but only after failures, whose causes must be known before a release' if has_failures else ''
+    verdict = f'passed on this code{repeats}' if has_passed else 'NOT passed on this code'
     return [
         *lines,
-        f'The gate has {"" if has_passed else "NOT "}passed on this code. See {RECORDS}, and the logs in {LOGS}.',
+        f'The gate has {verdict}. See {RECORDS}, and the logs in {LOGS}.',
     ]

@@ -47,19 +47,18 @@ class Results:
             self.lines.append(line.split('\t'))
 
     def latest(self) -> dict[str, list[str]]:
-        """By test: the outcome, the test, the seconds and the cause."""
-        return {line[1]: line for line in list(self.lines) if line[0] != 'DONE'}
+        """By test: the outcome, the test, the seconds and the cause. An idle attempt does not replace an earlier one."""
+        lines = sorted(self.lines, key=lambda line: line[0] != 'IDLE')
+        return {line[1]: line for line in lines if line[0] != 'DONE'}
 
     def completed(self) -> set[str]:
         """The names whose tests have all run."""
         return {line[1] for line in list(self.lines) if line[0] == 'DONE'}
 
     def failures(self) -> collections.Counter[str]:
-        """How often each test has failed that has not passed since."""
-        latest = self.latest()
-        return collections.Counter(
-            line[1] for line in list(self.lines) if line[0] == 'FAIL' and latest[line[1]][0] == 'FAIL'
-        )
+        """How often each test has failed that may get another attempt: it has not passed since, and no node was at fault."""
+        failed = {test for test, line in self.latest().items() if line[0] == 'FAIL' and 'Node fault: ' not in line[3]}
+        return collections.Counter(line[1] for line in list(self.lines) if line[0] == 'FAIL' and line[1] in failed)
 
 
 class Run:

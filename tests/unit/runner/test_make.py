@@ -60,13 +60,17 @@ def test_each_list_runs_the_tiers_with_its_markers(checkout, shell):
 
 @pytest.mark.parametrize('interruption', ['kill -INT $PPID', 'kill -TERM $PPID', 'kill -HUP $PPID'])
 def test_gate_resumes_after_a_failure_and_an_interruption(checkout, shell, interruption):
-    status, _, ran = shell(f"ON_a=false ON_d='{interruption}; exec flock .cache/job sleep 600' {GATE}")
+    status, _, ran = shell(
+        f"ON_a='echo lost records; false' ON_d='{interruption}; exec flock .cache/job sleep 600' {GATE}"
+    )
     assert shell('flock --timeout 30 .cache/job true')[0] == 0, 'the job is still running'
     assert status != 0 and ran == ['a', 'b', 'c', 'd']
     assert shell('make check LIST=gate-status')[0] != 0
     checkout.write('builds', '')
     status, output, ran = shell(GATE)
-    assert (status, ran) == (0, ['a', 'd', 'e']) and 'The gate has passed' in output
+    assert (status, ran) == (0, ['a', 'd', 'e']) and 'passed on this code, but only after failures' in output
+    assert re.search(r'(?m)^gate/first +passed +\d+ +a$', output)
+    assert (checkout.path / '.cache/gate/first/failure-1.log').read_text() == 'lost records\n'
     assert (checkout.path / 'builds').read_text().split() == ['dohle', 'dohle']
 
 

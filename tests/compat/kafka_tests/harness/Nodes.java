@@ -44,7 +44,7 @@ final class Nodes {
   static void killAll() { started.forEach(Node::kill); }
 
   /** Fails the test even if its assertions hold. */
-  static void reportFault(String message) { fault = new AssertionError(message); }
+  static void reportFault(String message) { fault = new AssertionError("Node fault: " + message); }
   static Throwable fault() { return fault; }
 
   static void saveEvidence(String test, String stackTrace) {

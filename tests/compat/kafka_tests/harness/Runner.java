@@ -119,7 +119,7 @@ public final class Runner implements TestExecutionListener {
   }
 
   private synchronized void report(String name, Throwable thrown) {
-    Throwable failure = thrown != null ? thrown : Nodes.fault();
+    Throwable failure = Nodes.fault() != null ? Nodes.fault() : thrown;
     String outcome = "FAIL", cause = "";
     if (failure instanceof org.opentest4j.TestAbortedException || failure == null && !Nodes.wereUsed()) {
       outcome = "IDLE";  // says nothing about a server
