@@ -341,15 +341,12 @@ void RaftNodeImpl::start_commit() {
 runtime::Task<void> RaftNodeImpl::commit_loop() {
   const auto pass = gate_.enter();
   while (!failed_ && log_->flushed() < log_->written_end()) {
-    const Offset target = log_->written_end();
-    if (auto done = co_await log_->commit(target); !done) {
+    // A deposed leader may truncate and append meanwhile, so the same offsets can need another commit.
+    if (auto done = co_await log_->commit(log_->written_end()); !done) {
       fail_stop(done.error());
       break;
     }
     core_.on_flushed(now());
-    if (log_->flushed() < target && log_->written_end() >= target) {
-      fail_stop({Errc::kInternal, "a commit of the metadata log completed without effect"});
-    }
     co_await settle();
   }
   committing_ = false;
