@@ -166,6 +166,7 @@ Task<Checked<>> store_password(Admin& admin, init::ScramPassword credential, app
   declared.passwords[credential.user].value = credential.password;
   declared.locations[apply::user_owner(credential.user)] = "";
   apply::PlanOptions options;
+  options.is_rotation = true;
   options.caller = std::move(caller);
   const apply::Platform platform{.admin = &admin};
   DOHLE_CO_ASSIGN(const apply::Plan plan, co_await apply::prepare(platform, declared, options));

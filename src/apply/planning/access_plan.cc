@@ -112,14 +112,14 @@ void plan_password(Planner& planner, const Credential& credential) {
       change.text += " (Apache Kafka rejects every SCRAM login with a non-ASCII name)";
     // `dohle init --rotate` leaves both mechanisms behind.
     const Credential other{user, mechanism == "SCRAM-SHA-256" ? "SCRAM-SHA-512" : "SCRAM-SHA-256"};
-    if (change.sign == '~' && !planner.declared.edit && planner.observed.credentials.contains(other) &&
+    if (!planner.declared.edit && !planner.options.is_rotation && planner.observed.credentials.contains(other) &&
         !planner.declared.credentials.contains(other)) {
       change.harm = fmt::format(
           "the user also has an undeclared {} password, as after a rotation, so this may restore a retired password",
           other.second);
       // The previous password must not go on working with the other mechanism.
-      planner.plan.changes.push_back(
-          {set_step(other), AlterCredential{other, password.value}, '~', user_owner(user), other.second + " password"});
+      planner.plan.changes.push_back({set_step(other), AlterCredential{other, password.value}, change.sign,
+                                      user_owner(user), other.second + " password"});
     }
   }
   planner.plan.changes.push_back(std::move(change));

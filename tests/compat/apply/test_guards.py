@@ -38,15 +38,16 @@ def test_rotated_password_is_not_restored(cluster):
     apply(cluster, [user('shop', 'rotated', mechanisms=['scram-sha-256', 'scram-sha-512'])])
     assert 'may restore a retired password' in reject(cluster, [user('shop', 'leaked')])
     apply(cluster, [user('shop', 'rotated')])
-    assert '~ user:shop' in apply(cluster, [user('shop', 'third')], '--allow-destructive')
-    both = [user('shop', 'third', mechanisms=['scram-sha-256', 'scram-sha-512'])]
-    apply(cluster, both, '--check')
+    output = apply(cluster, [user('shop', 'third')], '--allow-destructive')
+    assert '~ user:shop: SCRAM-SHA-256' in output and '~ user:shop: SCRAM-SHA-512' in output
 
 
 def test_password_is_unknown_without_scram(dohle_broker):
     apply(dohle_broker, [user('ann', 'one')])
     assert 'cannot be compared' in apply(dohle_broker, [user('ann', 'two')], '--check', status=3)
     apply(dohle_broker, [user('ann', 'two')], '--check', '--keep-passwords')
+    apply(dohle_broker, [user('bob', 'rotated', mechanisms=['scram-sha-256', 'scram-sha-512'])])
+    assert 'may restore a retired password' in apply(dohle_broker, [user('bob', 'retired')], status=1)
     assert 'no authorizer' in apply(dohle_broker, [user('ann', acls=[acl('topic', 'a', 'Read')])], status=1)
 
 

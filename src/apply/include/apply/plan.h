@@ -67,7 +67,8 @@ struct Caller {
 struct PlanOptions {
   Scope prune;
   bool keeps_passwords = false;
-  bool checks_edit = true;  // false once it has been made, and its conditions no longer hold
+  bool is_rotation = false;  // a password changes for the declared SCRAM mechanism only
+  bool checks_edit = true;   // false once it has been made, and its conditions no longer hold
   Caller caller;
   // Settings that a broker accepts, but describes only once they are set.
   std::set<std::string, std::less<>> unlisted_broker_settings;
