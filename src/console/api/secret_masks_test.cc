@@ -47,5 +47,30 @@ TEST(MasksTest, StoredSecretDoesNotFollowAnEditedAddress) {
   EXPECT_TRUE(resolve_masks(settings_of(R"({"db.password": "s3cret", "db.hostname": "new"})"), stored));
 }
 
+TEST(PlainSecrets, AreFoundExactlyWhereNoVariableReplacesThem) {
+  const std::vector<std::pair<std::string, std::string>> places{
+      {"connection.password", "SECRET"},
+      {"value.converter.basic.auth.user.info", "USER:SECRET"},
+      {"mongodb.connection.string", "mongodb://USER:SECRET@db/shop"},
+      {"connection.url", "jdbc:postgresql://db/shop?password=SECRET&user=USER"},
+      {"connection.url", "jdbc:sqlserver://db:1433;user=USER@server;password=SECRET"},
+      {"connection.url", "jdbc:oracle:thin:USER/SECRET@db"},
+      {"producer.override.sasl.jaas.config", R"(PlainLoginModule required username="USER" password="SECRET";)"},
+      {"headers", "Authorization: Bearer SECRET"}};
+  for (const auto& [name, form] : places) {
+    for (const std::string user : {"ann", "${env:NAME}", "${file:/etc/db:name}"}) {
+      for (const std::string secret : {"canary", "ab${cd", "${env:KEY}", "${file:/etc/db:key}"}) {
+        std::string value = form;
+        if (value.contains("USER")) value.replace(value.find("USER"), 4, user);
+        value.replace(value.find("SECRET"), 6, secret);
+        EXPECT_EQ(holds_plain_secret(name, value), !secret.ends_with('}')) << value;
+      }
+    }
+  }
+  EXPECT_FALSE(holds_plain_secret("query", "SELECT * FROM notes WHERE is_secret = 0"));
+  EXPECT_FALSE(holds_plain_secret("useSessionCredentials", "false"));
+  EXPECT_FALSE(holds_plain_secret("gcp.credentials", "/etc/gcp.json"));
+}
+
 }  // namespace
 }  // namespace dohle::console

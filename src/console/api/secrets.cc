@@ -89,16 +89,24 @@ std::unexpected<client::KafkaError> mask_error(std::string_view name) {
 
 }  // namespace
 
-bool holds_plain_secret(std::string_view name, const std::string& value) {
+bool holds_plain_secret(std::string_view name, std::string value) {
   static const re2::RE2 kVariable(R"(\$\{[^}:]+:[^}]*\})");
-  const auto is_plain = [](re2::StringPiece text) { return !text.empty() && !re2::RE2::PartialMatch(text, kVariable); };
-  // A JAAS entry need not have a password, and a key file can be given by its path or by its content.
-  const bool may_be_public = name.ends_with("jaas.config") || (name.ends_with("keyfile") && !value.contains('{'));
-  if (security::is_secret_name(name) && !may_be_public) return is_plain(value);
+  // SQL and the names of tables may have any word.
+  if (name.contains("query") || name.contains("statement") || value == "true" || value == "false") return false;
+  re2::RE2::GlobalReplace(&value, kVariable, std::string(kHiddenSecret));
+  const auto is_plain = [](std::string_view secret) { return !secret.empty() && !secret.contains(kHiddenSecret); };
+
+  const bool is_path = value.starts_with('/') && (name.ends_with("keyfile") || name.ends_with("credentials"));
+  if (security::is_secret_name(name) && !is_path && !name.ends_with("jaas.config")) {
+    return is_plain(std::string_view(value).substr(name.ends_with("user.info") ? value.find(':') + 1 : 0));
+  }
+  // In host:1433;user=name@server, it only looks like the password of a URL's login.
+  static const re2::RE2 kPortAndParameters(R"(\d+[;?].*)");
   for (const re2::RE2& pattern : password_patterns()) {
-    for (re2::StringPiece rest(value), match; pattern.Match(rest, 0, rest.size(), re2::RE2::UNANCHORED, &match, 1);) {
-      if (is_plain(match)) return true;
-      rest.remove_prefix(static_cast<std::size_t>(match.end() - rest.begin()));
+    re2::StringPiece rest(value);
+    for (re2::StringPiece before, after; re2::RE2::FindAndConsume(&rest, pattern, &before, &after);) {
+      const std::string secret(before.end(), after.begin());
+      if (is_plain(secret) && !re2::RE2::FullMatch(secret, kPortAndParameters)) return true;
     }
   }
   return false;

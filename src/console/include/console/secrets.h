@@ -14,7 +14,7 @@ inline constexpr std::string_view kHiddenSecret = "[hidden]";
 
 // Whether a connector's setting evidently holds a secret, other than as a variable of a config provider. This is true
 // for fewer settings than with_hidden_secrets() hides.
-[[nodiscard]] bool holds_plain_secret(std::string_view name, const std::string& value);
+[[nodiscard]] bool holds_plain_secret(std::string_view name, std::string value);
 
 // Replaces, at any depth, the values of settings whose names suggest a secret, and URLs that hold a password.
 // In traces, messages and arrays of strings, only the password itself is replaced.
