@@ -85,7 +85,9 @@ Result<bool> Log::State::is_active_overdue(std::int64_t now_ms, Probe probe) {
     // A backfill, in turn, would expire with the records that are in the segment already.
     DOHLE_ASSIGN(const std::int64_t largest, segments.active().retention_timestamp(probe));
     const std::int64_t quiet_since_ms = now_ms - LocalSegment::min_grace_ms(config.retention_ms);
-    if (segments.active().created_ms() < quiet_since_ms && largest < quiet_since_ms) return true;
+    // created_ms() starts again when the segment is loaded.
+    const std::int64_t since_ms = std::min(segments.active().created_ms(), segments.active().written_ms().value_or(now_ms));
+    if (since_ms < quiet_since_ms && largest < quiet_since_ms) return true;
   }
   const std::int64_t max_age_ms = max_active_age_ms(config);
   if (max_age_ms == kMaxLong) return false;

@@ -77,6 +77,7 @@ TEST_F(OldTimestamps, BackfillDoesNotExpireWithAnEarlierRecord) {
   for (int quiet_hours = 0; quiet_hours < 100; quiet_hours += 7) {
     append({.timestamp_ms = now_ms()});
     pass_hours(quiet_hours);
+    if (quiet_hours % 2 == 1) restart(true);
     check_retention();
     append({.records = 5, .timestamp_ms = kMonthAgoMs});
     pass_hours(89);
