@@ -66,7 +66,7 @@ Split split(std::string_view line) {
 
 Result<PropertyMap> parse_java_properties(std::string_view text, PropertiesEncoding encoding) {
   // Java would read a byte order mark as a part of the first key. UTF-16, with or without a mark, is rejected below.
-  if (text.starts_with(kByteOrderMark) || text.substr(0, 4).contains('\0')) encoding = PropertiesEncoding::kUtf8;
+  if (text.starts_with(kByteOrderMark) || text.contains('\0')) encoding = PropertiesEncoding::kUtf8;
   if (encoding == PropertiesEncoding::kUtf8) {
     DOHLE_ASSIGN(text, utf8_text(text));
   }

@@ -36,7 +36,7 @@ TEST(Properties, AByteOrderMarkIsNoPartOfTheFirstKey) {
   EXPECT_EQ(parse("\xEF\xBB\xBFk=\xC3\xA4\r\n"), expected);
   const auto utf16 = parse_java_properties(std::string_view("\xFF\xFEk\0=\0\xE4\0\r\0\n\0", 12));
   EXPECT_TRUE(utf16.error().message.contains("UTF-16"));
-  EXPECT_TRUE(parse_java_properties(std::string_view("k\0=\0v\0", 6)).error().message.contains("UTF-16"));
+  EXPECT_TRUE(parse_java_properties(std::string_view("a=b\nk\0=\0v\0", 10)).error().message.contains("UTF-16"));
   EXPECT_FALSE(parse_java_properties("k=\xE4", PropertiesEncoding::kUtf8));
 }
 
