@@ -301,7 +301,7 @@ def test_missing_privilege_and_read_only_server_are_reported(mariadb, jdbc):
     source = jdbc.source(with_default_wait(mariadb), 't', in_mode())
     source.wait_for('GRANT PROCESS', state='FAILED')
     source.configure(ACCEPTED)
-    assert CAN_BE_MISSED in source.wait_for('GRANT PROCESS', records=1)['warning']
+    assert CAN_BE_MISSED in source.wait_for('GRANT PROCESS', state='RUNNING', records=1)['warning']
     mariadb.run('grant process on *.* to dohle')
     mariadb.set_global('read_only', 1)
     source.restart()
