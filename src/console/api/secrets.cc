@@ -90,7 +90,7 @@ std::unexpected<client::KafkaError> mask_error(std::string_view name) {
 }  // namespace
 
 bool holds_plain_secret(std::string_view name, std::string value) {
-  static const re2::RE2 kVariable(R"(\$\{[^}:]+:[^}]*\})");
+  static const re2::RE2 kVariable(R"(\$\{[\w.-]+:[^}]*\})");
   // SQL and the names of tables may have any word.
   if (name.contains("query") || name.contains("statement") || value == "true" || value == "false") return false;
   re2::RE2::GlobalReplace(&value, kVariable, std::string(kHiddenSecret));

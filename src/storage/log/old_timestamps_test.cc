@@ -76,8 +76,10 @@ TEST_F(OldTimestamps, BackfillStaysForTheWholeRetention) {
 TEST_F(OldTimestamps, BackfillDoesNotExpireWithAnEarlierRecord) {
   for (int quiet_hours = 0; quiet_hours < 100; quiet_hours += 7) {
     append({.timestamp_ms = now_ms()});
+    const bool is_stopped = quiet_hours % 2 == 1;
+    if (is_stopped) world_.stop_cleanly();
     pass_hours(quiet_hours);
-    if (quiet_hours % 2 == 1) restart(true);
+    if (is_stopped) start();
     check_retention();
     append({.records = 5, .timestamp_ms = kMonthAgoMs});
     pass_hours(89);
