@@ -34,6 +34,14 @@ def test_rows_of_an_application_with_its_own_ids_and_clock(server, jdbc, topics)
         assert [copied(topics, mode).count(value) for value in ('3', '4', '5', '51')] == [1] * 4
 
 
+def test_backdated_row_is_read_with_a_date_cursor(postgres, jdbc):
+    postgres.run("create table t (d date not null); insert into t values ('2020-01-01'), ('2020-01-05')")
+    source = jdbc.source(postgres.jdbc(), 't', {'mode': 'timestamp', 'timestamp.column.name': 'd'})
+    source.wait_for(records=2)
+    postgres.run("insert into t values ('2020-01-03')")
+    source.wait_for(records=3, health='HEALTHY')
+
+
 def test_an_import_beyond_the_window_is_not_understated(postgres, jdbc, worker, topics):
     create_table(postgres)
     postgres.run("insert into t (v) values ('0')")

@@ -200,7 +200,8 @@ SqlStatement SourceQuery::between(CursorValue first, CursorValue last, const Dia
     out.sql += " AND " + row.id_is("<=", last.id) + " ORDER BY " + dialect.quoted(incrementing);
     return out;
   }
-  out.sql += row.time_is("<", std::max(last.micros, kFirstMicrosAd) + 1);
+  // The microsecond more covers finer columns. Not "<": PostgreSQL truncates the parameter for a DATE column.
+  out.sql += row.time_is("<=", std::max(last.micros, kFirstMicrosAd) + 1);
   if (first.micros >= kFirstMicrosAd) out.sql += " AND " + row.time_is(">=", first.micros);
   out.sql += " ORDER BY " + time(dialect) + (has_incrementing() ? ", " + dialect.quoted(incrementing) : "");
   return out;

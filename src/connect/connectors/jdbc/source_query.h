@@ -73,7 +73,7 @@ struct SourceQuery {
                                              const Dialect& dialect) const;
   // Rows after `position`, in order.
   [[nodiscard]] SqlStatement after(const SourcePosition& position, const Dialect& dialect) const;
-  // The rows whose cursors are in this range; in the timestamp modes, only the times count.
+  // At least the rows whose cursors are in this range; in the timestamp modes, only the times count.
   [[nodiscard]] SqlStatement between(CursorValue first, CursorValue last, const Dialect& dialect) const;
 };
 
