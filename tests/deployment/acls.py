@@ -61,7 +61,7 @@ def source_connector(name, topic):
 
 def sink_connector(name, topic):
     """CONNECT.md"""
-    return consumer(topic, f'connect-{name}')
+    return [('topic', topic, 'READ'), ('group', f'connect-{name}', 'READ DELETE')]
 
 
 def mirror_source(topics, groups):

@@ -3,8 +3,10 @@
 #include <optional>
 #include <ranges>
 #include <utility>
+#include <vector>
 
 #include <base/ascii.h>
+#include <fmt/format.h>
 
 #include "api/source_identity.h"
 #include "config/resolved_config.h"
@@ -30,13 +32,38 @@ Result<kafka::Admin> open_rest_admin(kafka::Settings settings) {
 
 struct SinkGroup {
   std::string id;
-  kafka::Settings admin;  // for the cluster that has the group
+  std::vector<kafka::Settings> logins;  // for the cluster that has the group, in the order in which they are tried
 };
 
 SinkGroup sink_group(const PropertyMap& worker, const std::string& connector, const ResolvedConfig& config) {
   const kafka::Settings consumer = client_settings(worker, "consumer", config.values());
   const bool has_own_cluster = config.values().contains("consumer.override.bootstrap.servers");
-  return {sink_group_id(consumer, connector), has_own_cluster ? consumer : client_settings(worker, "admin")};
+  SinkGroup out{sink_group_id(consumer, connector), {}};
+  const auto add = [&out](const kafka::Settings& login) {
+    if (std::ranges::count(out.logins, login) == 0) out.logins.push_back(login);
+  };
+  // Kafka's workers use only the first of these.
+  if (config.values().contains("admin.override.bootstrap.servers") == has_own_cluster)
+    add(client_settings(worker, "admin", config.values()));
+  if (!has_own_cluster) add(client_settings(worker, "admin"));
+  add(consumer);
+  return out;
+}
+
+// Makes a call with the first login that is authorized for it. `operation` names the ACL that it needs on the group.
+template <typename Call>
+Result<> with_admin(const SinkGroup& group, std::string_view operation, const Call& call) {
+  for (const kafka::Settings& login : group.logins) {
+    DOHLE_ASSIGN(kafka::Admin client, open_rest_admin(login));
+    const std::optional<kafka::Error> error = call(client);
+    if (!error) return {};
+    if (error->code != kafka::ErrorCode::kGroupAuthorizationFailed &&
+        error->code != kafka::ErrorCode::kTopicAuthorizationFailed)
+      return fail(error_of(*error));
+  }
+  return fail(Errc::kPermissionDenied, fmt::format("The login of the sink or of the worker needs the ACL {} on the group "
+                                                   "{}, and Read on the sink's topics",
+                                                   operation, group.id));
 }
 
 constexpr runtime::Duration kBetweenTries = std::chrono::milliseconds(100);
@@ -52,15 +79,15 @@ std::optional<kafka::Error> first_error(const kafka::Result<kafka::Each<kafka::T
 
 // Consumers on other workers may be leaving their group yet.
 template <typename Call>
-Result<> once_group_is_empty(const Call& call) {
+std::optional<kafka::Error> once_group_is_empty(const Call& call) {
   using enum kafka::ErrorCode;
   runtime::Cancellation pause;
   for (int tries = 0;; ++tries) {
-    const auto error = first_error(call());
+    auto error = first_error(call());
     if (!error) return {};
     const bool has_members =
         error->code == kUnknownMemberId || error->code == kNonEmptyGroup || error->code == kGroupSubscribedToTopic;
-    if (!has_members || tries == kMostTries) return fail(error_of(*error));
+    if (!has_members || tries == kMostTries) return error;
     static_cast<void>(pause.wait(kBetweenTries));
   }
 }
@@ -76,29 +103,42 @@ Result<> acknowledge_topics(Herder& herder, const std::string& connector, const 
   return entries.empty() ? Result<>() : herder.put_offsets(connector, entries);
 }
 
+Result<kafka::Offsets> read_group_offsets(const SinkGroup& group) {
+  kafka::Offsets out;
+  DOHLE_TRY(with_admin(group, "Describe", [&](kafka::Admin& client) -> std::optional<kafka::Error> {
+    const auto offsets = client.list_group_offsets(group.id).get();
+    if (!offsets) return offsets.error();
+    out = *offsets;
+    return std::nullopt;
+  }));
+  return out;
+}
+
 // Raises a sink's offsets in the topics that `altered` names to the log start offsets, which accepts the gaps.
 Result<> skip_deleted_records(const SinkGroup& group, const OffsetList& altered) {
-  DOHLE_ASSIGN(kafka::Admin client, open_rest_admin(group.admin));
-  DOHLE_ASSIGN(kafka::Offsets committed, to_result(client.list_group_offsets(group.id).get()));
+  DOHLE_ASSIGN(kafka::Offsets committed, read_group_offsets(group));
   const auto topic_of = [](const auto& entry) { return entry.first.text_at("kafka_topic"); };
   PartitionOffsets wanted;
   for (const auto& [partition, position] : committed) {
     if (std::ranges::count(altered, partition.topic, topic_of) > 0) wanted[partition] = kEarliestOffset;
   }
   if (wanted.empty()) return {};
-  DOHLE_ASSIGN(const auto starts, to_result(client.list_offsets(wanted).get()));
-  kafka::Offsets raised;
-  for (const auto& [partition, start] : starts) {
-    if (start && *start > committed[partition].offset) raised[partition] = {.offset = *start};
-  }
-  if (raised.empty()) return {};
-  return once_group_is_empty([&] { return client.alter_group_offsets(group.id, raised).get(); });
+  return with_admin(group, "Read", [&](kafka::Admin& client) -> std::optional<kafka::Error> {
+    const auto starts = client.list_offsets(wanted).get();
+    if (!starts) return starts.error();
+    kafka::Offsets raised;
+    for (const auto& [partition, start] : *starts) {
+      if (!start && start.error().code == kafka::ErrorCode::kTopicAuthorizationFailed) return start.error();
+      if (start && *start > committed[partition].offset) raised[partition] = {.offset = *start};
+    }
+    if (raised.empty()) return std::nullopt;
+    return once_group_is_empty([&] { return client.alter_group_offsets(group.id, raised).get(); });
+  });
 }
 
 Result<OffsetList> list_sink_offsets(const SinkGroup& group) {
   OffsetList out;
-  DOHLE_ASSIGN(kafka::Admin client, open_rest_admin(group.admin));
-  DOHLE_ASSIGN(const auto offsets, to_result(client.list_group_offsets(group.id).get()));
+  DOHLE_ASSIGN(const auto offsets, read_group_offsets(group));
   for (const auto& [partition, committed] : offsets) {
     out.emplace_back(object({{"kafka_topic", partition.topic}, {"kafka_partition", partition.partition}}),
                      object({{"kafka_offset", committed.offset}}));
@@ -108,12 +148,15 @@ Result<OffsetList> list_sink_offsets(const SinkGroup& group) {
 
 Result<> write_sink_offsets(const SinkGroup& group, const OffsetList& offsets) {
   DOHLE_ASSIGN(const SinkOffsetChanges changes, read_sink_offsets(offsets));
-  DOHLE_ASSIGN(kafka::Admin client, open_rest_admin(group.admin));
   if (!changes.altered.empty()) {
-    DOHLE_TRY(once_group_is_empty([&] { return client.alter_group_offsets(group.id, changes.altered).get(); }));
+    DOHLE_TRY(with_admin(group, "Read", [&](kafka::Admin& client) {
+      return once_group_is_empty([&] { return client.alter_group_offsets(group.id, changes.altered).get(); });
+    }));
   }
   if (!changes.deleted.empty()) {
-    DOHLE_TRY(once_group_is_empty([&] { return client.delete_group_offsets(group.id, changes.deleted).get(); }));
+    DOHLE_TRY(with_admin(group, "Delete", [&](kafka::Admin& client) {
+      return once_group_is_empty([&] { return client.delete_group_offsets(group.id, changes.deleted).get(); });
+    }));
   }
   return {};
 }

@@ -118,3 +118,42 @@ def test_existing_topics_need_no_create_acl(production, tmp_path):
     production.produce(topic, ['not JSON'])
     assert eventually(lambda: set(production.values(dead_letters))) == {'not JSON'}
     worker.stop()
+
+
+@pytest.mark.parametrize(
+    ('name', 'clients', 'is_worker_granted'),
+    [('shared', [], True), ('own', ['consumer'], False), ('admin', ['consumer', 'admin'], True)],
+    ids=['login_of_worker', 'login_of_sink', 'both_logins'],
+)
+def test_offsets_of_a_sink_change_with_any_authorized_login(production, tmp_path, name, clients, is_worker_granted):
+    name = f'offsets-{name}'
+    topic = production.create_topic(name)
+    production.produce(topic, ['a', 'b'])
+    user = production.add_user(name, acls.consumer(topic, f'connect-{name}'))
+    if not clients:
+        production.grant('connect', acls.consumer(topic, f'connect-{name}'))
+    login = production.cluster.java_config(user)['sasl.jaas.config']
+    connect, path = production.connect, f'/connectors/{name}'
+    connect.call(
+        'PUT',
+        f'{path}/config',
+        {
+            'connector.class': 'FileStreamSink',
+            'file': str(tmp_path / 'output'),
+            'topics': topic,
+            'value.converter': 'org.apache.kafka.connect.storage.StringConverter',
+            **{f'{client}.override.sasl.jaas.config': login for client in clients},
+        },
+    )
+    eventually(lambda: (tmp_path / 'output').exists() and (tmp_path / 'output').read_text() == 'a\nb\n')
+    connect.call('PUT', f'{path}/stop')
+    eventually(lambda: connect.get(f'{path}/status')['connector']['state'] == 'STOPPED')
+
+    offsets = {'offsets': [{'partition': {'kafka_topic': topic, 'kafka_partition': 0}, 'offset': {'kafka_offset': 1}}]}
+    connect.call('PATCH', f'{path}/offsets', offsets)
+    assert connect.get(f'{path}/offsets') == offsets
+    assert f'Delete on the group connect-{name}' in connect.request('DELETE', f'{path}/offsets').text
+    production.grant('connect' if is_worker_granted else user, acls.sink_connector(name, topic))
+    connect.call('DELETE', f'{path}/offsets')
+    assert connect.get(f'{path}/offsets') == {'offsets': []}
+    connect.call('DELETE', path)
