@@ -47,6 +47,14 @@ def test_moved_rows_fail_the_task_until_accepted(server, cdc, sql):
     assert cdc.operations('t') == ['r']
 
 
+@releases('mariadb')
+def test_alter_ignore_fails_the_task_if_it_may_delete_rows(server, cdc):
+    server.run('alter ignore table t add v int default 1, add index (v); insert into t (id) values (2)')
+    cdc.wait_until_in_sync('t')
+    server.run('alter ignore table t add unique (v)')
+    cdc.wait_for('Rows of shop.t have no records', state='FAILED')
+
+
 def test_rows_that_get_a_new_captured_name_fail_the_task(server, cdc):
     server.run('rename table t to renamed')
     cdc.wait_for('Rows of shop.renamed have no records', state='FAILED')

@@ -44,7 +44,8 @@ Result<> BinlogChanges::check_moved_rows(const Statement& statement) const {
   for (const auto& [from, to] : moves) {
     const bool may_bring_rows = !is_copied(from) || has_sent(from);
     if (has_sent(to) || (is_copied(to) && may_bring_rows))
-      return fail(moved_rows(to.text(), "a table was renamed, or a partition dropped, truncated or exchanged"));
+      return fail(moved_rows(
+          to.text(), "a table was renamed or altered with IGNORE, or a partition dropped, truncated or exchanged"));
   }
   return {};
 }

@@ -48,14 +48,20 @@ std::vector<RowMove> row_moves(const Statement& statement, bool is_mariadb) {
     return renames;
   }
   if (!in.take("ALTER")) return {};
-  while (in.take("ONLINE") || in.take("IGNORE")) {
-  }
+  in.take("ONLINE");
+  const bool ignores_errors = in.take("IGNORE");
+  in.take("ONLINE");
   if (!in.take("TABLE")) return {};
   in.take("IF EXISTS");
   const TableName table = in.table_name(statement.database);
   SqlTokens alterations = in;
-  const std::optional<TableName> new_name = parse_alterations(alterations, statement.database).new_name;
-  if (new_name && *new_name != table) return {RowMove{table, *new_name}};
+  const TableEdits edits = parse_alterations(alterations, statement.database);
+  if (edits.new_name && *edits.new_name != table) return {RowMove{table, *edits.new_name}};
+  // IGNORE deletes the rows that violate a new unique key, and truncates values that do not fit a changed column.
+  const auto is_changed = [](const ColumnEdit& edit) { return !edit.old_name.empty() && !edit.is_rename_only; };
+  if (ignores_errors &&
+      (std::ranges::any_of(edits.keys, &KeyEdit::is_unique) || std::ranges::any_of(edits.columns, is_changed)))
+    return {RowMove{table, table}};
   std::vector<RowMove> out;
   while (!in.at_end()) {
     if (in.take("DROP PARTITION") || in.take("TRUNCATE PARTITION") || in.take("EXCHANGE PARTITION") ||

@@ -18,8 +18,8 @@ struct RowMove {
   TableName from;
   TableName to;
 };
-// The renames of a statement, and the partitions that it exchanges or converts. A table that loses a partition's rows
-// is both `from` and `to`.
+// The renames of a statement, and the partitions that it exchanges or converts. A table that loses a partition's rows,
+// or may lose some to ALTER IGNORE, is both `from` and `to`.
 [[nodiscard]] std::vector<RowMove> row_moves(const Statement& statement, bool is_mariadb);
 
 // Whether gh-ost replaces a table by its copy, or reverts that.
