@@ -149,6 +149,53 @@ def test_published_tables_count_as_sent_after_an_offset_without_oids(postgres, c
     cdc.wait_for('The table public.t was dropped', state='FAILED')
 
 
+@pytest.mark.parametrize('listed', ['public.t', 'public.t,public.u'])
+def test_renamed_table_is_read_under_its_new_name(postgres, capture, listed):
+    cdc = capture(postgres, {'table.include.list': listed})
+    cdc.wait_until_in_sync('t')
+    postgres.run('alter table t rename to u; insert into u values (2)')
+    cdc.wait_for('The table public.t was dropped or renamed', state='FAILED')
+    cdc.restart({'table.include.list': 'public.u'})
+    cdc.wait_until_in_sync('u')
+    cdc.wait_for(health='HEALTHY')
+    cdc.restart()
+    postgres.run('insert into u values (3)')
+    cdc.wait_until_in_sync('u')
+    cdc.wait_for(health='HEALTHY')
+    assert cdc.operations('u').count('r') == 2
+
+
+def test_table_that_is_truncated_and_dropped_during_a_stop_fails_nothing(postgres, capture):
+    postgres.run('create table u (id int primary key); insert into u values (1)')
+    cdc = capture(postgres)
+    cdc.wait_for_snapshot()
+    cdc.stop()
+    postgres.run('truncate u;\ndrop table u;\ninsert into t values (2)')
+    cdc.resume()
+    cdc.wait_until_in_sync('t')
+    cdc.wait_for(health='HEALTHY')
+    assert cdc.operations('u') == ['r', 't']
+
+
+@pytest.mark.parametrize('has_unread_row', [False, True])
+def test_lost_partition_matters_only_if_its_table_has_records(postgres, capture, has_unread_row):
+    postgres.run("""
+        create table p (id int primary key) partition by list (id);
+        create table one partition of p for values in (1); create table rest partition of p default""")
+    cdc = capture(postgres, {'publish.via.partition.root': True})
+    cdc.wait_for_snapshot()
+    cdc.stop()
+    if has_unread_row:
+        postgres.run('insert into p values (1)')
+    postgres.run('alter table p detach partition one; drop table one; insert into t values (2)')
+    cdc.resume()
+    if has_unread_row:
+        cdc.wait_for('Rows of public.p have no records', state='FAILED')
+    else:
+        cdc.wait_until_in_sync('t')
+        cdc.wait_for(health='HEALTHY')
+
+
 def test_table_that_gets_its_name_back_is_read_again(postgres, capture):
     cdc = capture(postgres, {'table.include.list': 'public.t'})
     cdc.wait_for_snapshot()

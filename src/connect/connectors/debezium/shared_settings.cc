@@ -306,8 +306,9 @@ Error moved_rows(std::string_view table, std::string_view cause) {
 }
 
 Error dropped_table(std::string_view table) {
-  return unlogged_change(fmt::format("The table {} was dropped or renamed, and its rows have no delete events", table),
-                         "Empty the copy and stop capturing that name");
+  return unlogged_change(
+      fmt::format("The table {} was dropped or renamed, and its rows may have no delete events", table),
+      "Empty the copy and stop capturing that name");
 }
 
 Error cascaded_rows(std::string_view table, std::string_view cause) {

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -87,6 +89,10 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
                      .measure_interval = kMeasureInterval,
                      .position = fmt::format("LSN {}", position.lsn.value_or(0)),
                      .incomplete_because = untracked_key_};
+    if (pending_loss_) {
+      out.backlog = Backlog::kSome;
+      out.unknown_because = "A table or partition is gone, and its last changes have not been read yet";
+    }
     // With no_tables, the user decides what is published.
     if (!config_.is("publication.autocreate.mode", "no_tables"))
       out.incomplete_because = joined_warnings({out.incomplete_because, publication_gap_});
@@ -116,14 +122,21 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     std::string select;  // empty: that of snapshot.select.statement.overrides, or all rows
   };
 
+  // Tables that have lost rows, unless the changes before `lsn` leave their copies empty.
+  struct PendingLoss {
+    std::pair<std::string, std::string> tables;
+    std::int64_t lsn = 0;
+  };
+
   // The slot stays active until its WAL sender has noticed the closed connection. A leaked slot retains WAL for ever.
   Result<> drop_slot() {
     constexpr int kMaxWaits = 100;
     const std::string slot = config_.text("slot.name");
     DOHLE_ASSIGN(const auto database, Postgres::connect(database_of(config_)));
     for (int waits = 0; waits < kMaxWaits; ++waits) {
-      DOHLE_ASSIGN(const SqlRows active,
-                   database->run("SELECT pg_sleep(0.1) FROM pg_replication_slots WHERE slot_name = $1 AND active", {slot}));
+      DOHLE_ASSIGN(
+          const SqlRows active,
+          database->run("SELECT pg_sleep(0.1) FROM pg_replication_slots WHERE slot_name = $1 AND active", {slot}));
       if (active.size() == 0) break;
     }
     DOHLE_TRY(database->run("SELECT pg_drop_replication_slot($1)", {slot}));
@@ -144,7 +157,9 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     }
     if (!changes_) DOHLE_TRY(follow());
     DOHLE_TRY(changes_->confirm(stored_ ? stored_->committed.value_or(0) : 0, context_.clock));
-    if (!measured_at_ || context_.clock.now() - *measured_at_ >= kMeasureInterval) {
+    const bool is_loss_known = pending_loss_ && converted_up_to().offset >= pending_loss_->lsn;
+    if (is_loss_known) tables_check_at_ = context_.clock.now();
+    if (is_loss_known || !measured_at_ || context_.clock.now() - *measured_at_ >= kMeasureInterval) {
       DOHLE_TRY(check_publication_if_due());
       DOHLE_TRY(check_tables_if_due());
       DOHLE_ASSIGN(wal_, read_wal_state(*database_));
@@ -168,7 +183,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_TRY(incremental_->advance(*source_, *this, context_.interruption, context_.clock.wall_ms()));
     DOHLE_TRY(add_heartbeat(out));
     const Position position = changes_->position();
-    if (incremental_->is_blocking_snapshot_due(*this)) DOHLE_TRY(begin_blocking_snapshot());
+    if (!pending_loss_ && incremental_->is_blocking_snapshot_due(*this)) DOHLE_TRY(begin_blocking_snapshot());
     // This offset has the request, so a crash cannot leave a table published but without its snapshot.
     for (const TableId& table : std::exchange(new_tables_, {})) {
       if (!snapshot_) incremental_->request_blocking_snapshot(table.name);
@@ -190,19 +205,22 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     for (const TableId& table : tables) {
       // A table that is published already can replace another, by a rename or in a publication FOR ALL TABLES.
       DOHLE_TRY(request_attached_rows(table, oids_.note(table.name.text(), table.oid, table.partition_tree)));
-      if (is_inherited && !find_by(unpublished.others, &TableId::name, table.name) && !find_by(new_tables_, &TableId::name, table.name))
+      if (is_inherited && !find_by(unpublished.others, &TableId::name, table.name) &&
+          !find_by(new_tables_, &TableId::name, table.name))
         oids_.set_has_records(table.name.text(), true);
       const bool is_replaced = oids_.is_replaced(table.name.text(), table.oid);
       if (is_replaced && !envelope_.style().skips('t') && !find_by(unpublished.others, &TableId::name, table.name))
         new_tables_.push_back(table);
     }
+    request_renamed_tables(tables, unpublished.others);
     signal_warning_ = check_signal_table(config_, tables);
     const auto warning = check_publication(*database_, config_, filter_, unpublished.others);
     if (!warning && warning.error().code != Errc::kInvalidConfig) return fail(warning.error());
     DOHLE_ASSIGN(const std::string key, find_untracked_key(*database_, config_, filter_));
     if (std::exchange(untracked_key_, key) != key && !key.empty()) log::warn("connect", "{}", key);
     const std::string& problem = warning ? *warning : warning.error().message;
-    if (!problem.empty() && problem != publication_gap_ && problem != publication_trouble_) log::warn("connect", "{}", problem);
+    if (!problem.empty() && problem != publication_gap_ && problem != publication_trouble_)
+      log::warn("connect", "{}", problem);
     publication_gap_ = warning ? problem : "";
     publication_trouble_ = warning ? "" : problem;
     catalog_check_at_ = next_catalog_check(now, context_.clock.now());
@@ -210,7 +228,19 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     return {};
   }
 
-  // The log lacks the rows that a table had when it became a partition. A user's query may hide some, so it comes first.
+  // A renamed table stays in the publication, but its earlier rows were sent under the old name.
+  void request_renamed_tables(const std::vector<TableId>& tables, const std::vector<TableId>& unpublished) {
+    std::map<std::uint32_t, std::string> names;
+    for (const TableId& table : tables) names.emplace(table.oid, table.name.text());
+    for (const TableId& table : unpublished) names.erase(table.oid);
+    const std::set<std::uint32_t> renamed = oids_.take_renamed(names);
+    for (const TableId& table : tables) {
+      if (renamed.contains(table.oid)) incremental_->request_blocking_snapshot(table.name);
+    }
+  }
+
+  // The log lacks the rows that a table had when it became a partition. A user's query may hide some, so it comes
+  // first.
   Result<> request_attached_rows(const TableId& table, const TableOids::PartitionTree& added) {
     DOHLE_ASSIGN(const std::string select, select_attached_rows(*database_, table, added));
     if (select.empty()) return {};
@@ -224,24 +254,37 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     const runtime::MonotonicTime now = context_.clock.now();
     if (now < tables_check_at_) return {};
     DOHLE_ASSIGN(const std::vector<std::string> tables, list_table_names(*database_, filter_));
-    unlogged_change_ = find_unlogged_change(tables);
+    DOHLE_TRY(find_unlogged_change(tables));
     const std::string missing = filter_.missing_tables(tables);
     if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
-    tables_check_at_ = std::min(next_catalog_check(now, context_.clock.now()), context_.clock.now() + std::chrono::seconds(10));
+    tables_check_at_ =
+        std::min(next_catalog_check(now, context_.clock.now()), context_.clock.now() + std::chrono::seconds(10));
     return {};
   }
 
   // A dropped table gets no truncate event, because its columns are no longer known.
-  std::optional<Error> find_unlogged_change(const std::vector<std::string>& tables) {
+  Result<> find_unlogged_change(const std::vector<std::string>& tables) {
     const std::string dropped = oids_.find_dropped(tables, filter_);
-    if (ignores_unlogged_changes(config_)) {
+    const std::string parent = oids_.table_with_lost_partition();
+    std::optional<PendingLoss> loss = std::exchange(pending_loss_, std::nullopt);
+    unlogged_change_.reset();
+    if (ignores_unlogged_changes(config_) || (dropped.empty() && parent.empty())) {
       oids_.accept_lost_partitions();
-      return std::nullopt;
+      return {};
     }
-    if (const std::string& parent = oids_.table_with_lost_partition(); !parent.empty())
-      return moved_rows(parent, "a partition was dropped or detached");
-    if (dropped.empty()) return std::nullopt;
-    return dropped_table(dropped);
+    if (!loss || loss->tables != std::pair(dropped, parent)) {
+      DOHLE_ASSIGN(const WalState wal, read_wal_state(*database_));
+      loss = PendingLoss{{dropped, parent}, wal.flushed};
+    }
+    if (oids_.has_records(parent)) {
+      unlogged_change_ = moved_rows(parent, "a partition was dropped or detached");
+    } else if (converted_up_to().offset < loss->lsn) {
+      pending_loss_ = std::move(loss);
+    } else {
+      oids_.accept_lost_partitions();
+      if (!dropped.empty()) unlogged_change_ = dropped_table(dropped);
+    }
+    return {};
   }
 
   // Without a snapshot at this start, tables that the publication lacks are added later, each with its own snapshot.
@@ -289,7 +332,8 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     if (out.empty()) return out;
     offset_ = position.offset();
     if (follows_) offset_.as<Value::Map>()->push_back({kSourceIdentity, identity_.text()});
-    visit_changed_tables(out, [this](const std::string& table, bool is_truncation) { oids_.set_has_records(table, !is_truncation); });
+    visit_changed_tables(
+        out, [this](const std::string& table, bool is_truncation) { oids_.set_has_records(table, !is_truncation); });
     oids_.save(offset_);
     if (is_lossless_) mark_lossless(offset_);
     offset_ = snapshot_state(std::move(offset_));
@@ -310,6 +354,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       if (!offset_.is_null()) stored_ = Position::of(offset_);
     }
     oids_ = TableOids(offset_);
+    pending_loss_.reset();
     incremental_ = std::make_unique<IncrementalSnapshot>(config_, envelope_, offset_);
     signals_ = std::make_unique<SignalTopic>(config_, offset_);
     saved_state_ = snapshot_state();
@@ -351,7 +396,8 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       DOHLE_ASSIGN(const auto queries, source_->connect());
       verified = stored->verify_slot(*queries, config_, *stored_);
     }
-    if (verified || verified.error().code != kSourceChanged || (mode != "when_needed" && mode != "always")) return verified;
+    if (verified || verified.error().code != kSourceChanged || (mode != "when_needed" && mode != "always"))
+      return verified;
     log::warn("connect", "Taking a new snapshot, because the database was replaced or rewound");
     stored_.reset();
     has_read_rows_ = false;
@@ -442,17 +488,25 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   // The rows of the dropped table got no delete events.
   void add_truncation_if_recreated(const TableId& id, std::vector<SourceRecord>& out) {
     if (!oids_.replace(id.name.text(), id.oid, id.partition_tree) || !reading_) return;
-    const Value source = postgres_source_block(envelope_.style(), snapshot_position_, id.name.schema, id.name.table, "false");
+    const Value source =
+        postgres_source_block(envelope_.style(), snapshot_position_, id.name.schema, id.name.table, "false");
     envelope_.add(*reading_, {.operation = "t"}, {source, context_.clock.wall_ms()}, out);
+  }
+
+  // A commit reaches the log before queries see it.
+  Result<> await_sent_changes(std::optional<runtime::MonotonicTime> deadline = std::nullopt) {
+    while (!deadline || context_.clock.now() < *deadline) {
+      DOHLE_ASSIGN(const bool is_visible, are_sent_changes_visible());
+      if (is_visible) break;
+      if (context_.interruption.wait(std::chrono::milliseconds(10)))
+        return fail(Errc::kCancelled, "the task is stopping");
+    }
+    return {};
   }
 
   // The values may be newer than the change, but then a later change follows.
   Result<RowImage> read_whole(const TableShape& table, Row row) {
-    for (;;) {
-      DOHLE_ASSIGN(const bool is_visible, are_sent_changes_visible());
-      if (is_visible) break;
-      if (context_.interruption.wait(std::chrono::milliseconds(10))) return fail(Errc::kCancelled, "the task is stopping");
-    }
+    DOHLE_TRY(await_sent_changes());
     SqlRows storage;
     DOHLE_TRY(reselect_unchanged(*database_, table, row, storage));
     return table.read(row);
@@ -477,10 +531,13 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       DOHLE_ASSIGN(replication_, connect_for_replication());
     }
     const Position position = stored_.value_or(Position());
-    KeyChecks checks{.may_have_key = [this](const TableShape& table, const Row& row) { return may_have_key(*database_, table, row); }};
+    KeyChecks checks{.may_have_key = [this](const TableShape& table, const Row& row) {
+      return may_have_key(*database_, table, row);
+    }};
     checks.read_whole = [this](const TableShape& table, Row row) { return read_whole(table, std::move(row)); };
     constexpr std::string_view kMode = "event.processing.failure.handling.mode";
-    if (!config_.is(kMode, "fail")) checks.mode = config_.is(kMode, "warn") ? KeyChecks::Mode::kWarn : KeyChecks::Mode::kSkip;
+    if (!config_.is(kMode, "fail"))
+      checks.mode = config_.is(kMode, "warn") ? KeyChecks::Mode::kWarn : KeyChecks::Mode::kSkip;
     ChangeEvents events(
         envelope_.style(), filter_, position, [this](const Relation& relation) { return shape_of(relation); },
         std::move(checks));
@@ -493,7 +550,15 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   Result<std::shared_ptr<const TableShape>> shape_of(const Relation& relation) {
     if (!filter_.takes(relation.schema, relation.table)) return nullptr;
     oids_.note(TableName{relation.schema, relation.table}.text(), relation.id);
-    DOHLE_ASSIGN(const CatalogTable table, read_table(*database_, relation.id, {relation.schema, relation.table}));
+    DOHLE_ASSIGN(CatalogTable table, read_table(*database_, relation.id, {relation.schema, relation.table}));
+    const auto is_known = [&table](const Relation::Column& column) {
+      return find_by(table.columns, &CatalogColumn::name, column.name) != nullptr;
+    };
+    if (!std::ranges::all_of(relation.columns, is_known)) {
+      // A new column would lack its default. The wait is bounded, as the commit may itself wait for this connector.
+      DOHLE_TRY(await_sent_changes(context_.clock.now() + std::chrono::seconds(10)));
+      DOHLE_ASSIGN(table, read_table(*database_, relation.id, {relation.schema, relation.table}));
+    }
     return source_->shape_of(table, relation.columns);
   }
 
@@ -522,7 +587,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   std::unique_ptr<PostgresTables> source_;
   std::unique_ptr<IncrementalSnapshot> incremental_;
   std::unique_ptr<SignalTopic> signals_;
-  Value saved_state_;  // of those two in offset_
+  Value saved_state_;               // of those two in offset_
   Value offset_;                    // of the records that were given last
   std::optional<Position> given_;   // after the records that were given last
   std::optional<Position> stored_;  // after those that are stored
@@ -531,7 +596,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
 
   std::unique_ptr<CopyConnection> rows_;
   std::unique_ptr<SnapshotRecords> snapshot_;  // while rows are read
-  std::vector<SnapshotTable> tables_;                // that are left, the last one first
+  std::vector<SnapshotTable> tables_;          // that are left, the last one first
   std::shared_ptr<const TableShape> reading_;
   Position snapshot_position_;
   bool has_read_rows_ = false;
@@ -554,6 +619,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   TableOids oids_;
   std::string untracked_key_;
   std::string missing_tables_;
+  std::optional<PendingLoss> pending_loss_;
   std::optional<Error> unlogged_change_;
   runtime::MonotonicTime tables_check_at_;
 };
@@ -577,7 +643,8 @@ Result<std::unique_ptr<SourceTask>> make_postgres_task(TaskContext context) {
   const bool is_lossless =
       has_lossless_schemas(context, context.stored_offset(object({{"server", config.text("topic.prefix")}})));
   PropertyMap values = config.all();
-  for (const auto& [key, value] : {std::pair("interval.handling.mode", "string"), std::pair("include.unknown.datatypes", "text")}) {
+  for (const auto& [key, value] :
+       {std::pair("interval.handling.mode", "string"), std::pair("include.unknown.datatypes", "text")}) {
     if (is_lossless && values[key].empty()) values[key] = value;
   }
   return std::make_unique<PostgresSourceTask>(std::move(context), Config(settings(), std::move(values)),

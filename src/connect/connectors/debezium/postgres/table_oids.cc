@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdlib>
 #include <functional>
 #include <iterator>
 #include <set>
@@ -35,7 +36,7 @@ std::string newest_as_json(const std::map<std::string, TableOids::Table>& tables
     const std::size_t size = name.size() + kBytesBesideName + (tree.size() * kBytesPerPartition);
     if (tables.at(name).has_records != has_records || bytes + size > kMaxBytes) continue;
     bytes += size;
-    Value::List oids{Value(std::int64_t{oid})};
+    Value::List oids{Value(oid)};
     for (const std::uint32_t member : tree) oids.emplace_back(std::int64_t{member});
     out.push_back({name, tree.empty() ? oids.front() : Value(std::move(oids))});
   }
@@ -47,8 +48,9 @@ TableOids::Table parse_table(const Value& value) {
     const auto* oid = item.as<std::int64_t>();
     return oid == nullptr ? 0U : static_cast<std::uint32_t>(*oid);
   };
+  if (const auto* oid = value.as<std::int64_t>()) return {.oid = std::max(*oid, -std::int64_t{UINT32_MAX})};
   const auto* list = value.as<Value::List>();
-  if (list == nullptr || list->empty()) return {.oid = oid_of(value)};
+  if (list == nullptr || list->empty()) return {};
   TableOids::Table out{.oid = oid_of(list->front()), .partition_tree = to_vector(*list, oid_of)};
   out.partition_tree.erase(out.partition_tree.begin());
   std::ranges::sort(out.partition_tree);
@@ -88,7 +90,11 @@ TableOids::PartitionTree TableOids::note(const std::string& name, std::uint32_t 
   if (is_new) has_changed_ = true;
   Table& table = entry->second;
   if (table.oid != oid || tree.empty() || tree == table.partition_tree) return {};
-  if (!std::ranges::includes(tree, table.partition_tree)) table_with_lost_partition_ = name;
+  if (!std::ranges::includes(tree, table.partition_tree)) {
+    // Only one name is kept, so it must not be dismissed as empty while it stands for another table too.
+    if (!table_with_lost_partition_.empty() && table_with_lost_partition_ != name) table.has_records = true;
+    table_with_lost_partition_ = name;
+  }
   PartitionTree added;
   if (!table.partition_tree.empty()) std::ranges::set_difference(tree, table.partition_tree, std::back_inserter(added));
   table.partition_tree = tree;
@@ -109,6 +115,23 @@ bool TableOids::replace(const std::string& name, std::uint32_t oid, const Partit
   return had_records;
 }
 
+std::set<std::uint32_t> TableOids::take_renamed(const std::map<std::uint32_t, std::string>& current_names) {
+  std::set<std::uint32_t> out;
+  for (auto& [name, table] : tables_) {
+    const auto current = current_names.find(static_cast<std::uint32_t>(std::abs(table.oid)));
+    if (current == current_names.end() || current->second == name) continue;
+    out.insert(current->first);
+    table = {.has_records = table.has_records};
+    has_changed_ = true;
+  }
+  return out;
+}
+
+bool TableOids::has_records(const std::string& name) const {
+  const Table* table = find_or_null(tables_, name);
+  return table != nullptr && table->has_records;
+}
+
 void TableOids::set_has_records(const std::string& name, bool has_records) {
   Table* table = find_or_null(tables_, name);
   if (table != nullptr && std::exchange(table->has_records, has_records) != has_records) has_changed_ = true;
@@ -119,7 +142,7 @@ std::string TableOids::find_dropped(const std::vector<std::string>& present, con
   std::string dropped;
   for (auto& [name, table] : tables_) {
     if (names.contains(name) || !is_selected(name, filter)) continue;
-    if (std::exchange(table.oid, 0) != 0) has_changed_ = true;
+    if (std::exchange(table.oid, -std::abs(table.oid)) > 0) has_changed_ = true;
     table.partition_tree.clear();
     // pg_repack collects changes in a temporary table of its own.
     if (table.has_records && !name.starts_with("repack.")) dropped = name;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,7 +19,7 @@ class TableOids {
  public:
   using PartitionTree = std::vector<std::uint32_t>;  // as in TableId; empty if there is none, or if it is unknown
   struct Table {
-    std::uint32_t oid = 0;  // 0 once its name has been missing
+    std::int64_t oid = 0;  // negated once its name has been missing, and 0 once it was found under another name
     PartitionTree partition_tree = {};
     bool has_records = false;  // since the last truncate event of its name
   };
@@ -34,6 +35,10 @@ class TableOids {
   // For a table that a snapshot reads. Returns whether it has replaced one that has records.
   bool replace(const std::string& name, std::uint32_t oid, const PartitionTree& tree = {});
 
+  // Returns those OIDs of `current_names` that are remembered under another name, once for each rename.
+  [[nodiscard]] std::set<std::uint32_t> take_renamed(const std::map<std::uint32_t, std::string>& current_names);
+
+  [[nodiscard]] bool has_records(const std::string& name) const;
   // After a record or a truncate event for a name that note() knows.
   void set_has_records(const std::string& name, bool has_records);
   // True once if there was an offset without OIDs, which does not show which tables have records.
