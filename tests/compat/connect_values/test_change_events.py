@@ -3,6 +3,7 @@
 import os
 import signal
 import threading
+import time
 
 import pytest
 
@@ -112,3 +113,92 @@ def test_manuals_steps_rebuild_a_copy(request, flavor, postgres, capture, jdbc, 
     postgres.wait_for('select id from copied order by id', [2, 3])
     for connector in cdc, sink:
         connector.wait_for(health='HEALTHY')
+
+
+@pytest.fixture
+def start_copy(server, postgres, capture, jdbc):
+    """Captures `t` of either server, and returns a sink that has copied its row to PostgreSQL's `copied`."""
+
+    def start(is_flat=False):
+        server.run('create table t (id int primary key, a int, b int); insert into t values (1, 10, 11)')
+        table = 'public.t' if server.flavor == 'postgres' else 'shop.t'
+        cdc = capture(server, {'table.include.list': table}, plain=False)
+        flat = {
+            'insert.mode': 'upsert',
+            'pk.mode': 'record_key',
+            'delete.enabled': True,
+            'auto.create': True,
+            'auto.evolve': True,
+            'transforms': 'row',
+            'transforms.row.type': 'io.debezium.transforms.ExtractNewRecordState',
+        }
+        settings = (flat if is_flat else SINK) | {'table.name.format': 'copied'}
+        sink = jdbc.sink(postgres.jdbc(), cdc.topic('t').name, settings)
+        postgres.wait_for('select id from copied', [1])
+        cdc.wait_for_snapshot()
+        return sink
+
+    return start
+
+
+@pytest.mark.parametrize(
+    ('server', 'column', 'is_flat'),
+    [
+        ('postgres', 'timestamptz not null default now()', False),
+        ('postgres', 'uuid default gen_random_uuid()', False),
+        ('postgres', 'date default current_date', True),
+        ('mariadb', 'datetime not null default current_timestamp', False),
+    ],
+    indirect=['server'],
+)
+def test_stand_in_default_does_not_fill_existing_rows(server, postgres, start_copy, column, is_flat):
+    sink = start_copy(is_flat)
+    server.run(f'alter table t add c {column}; insert into t (id) values (2)')
+    sink.wait_for('its default stands for an expression', state='FAILED')
+    postgres.run('delete from copied')
+    sink.restart()
+    postgres.wait_for('select id from copied where c is not null', [2])
+
+
+@pytest.mark.parametrize(('server', 'old'), [('postgres', 'b'), ('mariadb', 'a')], indirect=['server'])
+def test_renamed_column_fails_the_sink_until_the_copy_has_it(server, postgres, start_copy, old):
+    sink = start_copy()
+    server.run(f'update t set {old} = 7; alter table t rename column {old} to c; insert into t (id, c) values (2, 8)')
+    sink.wait_for(f'it may be the new name of {old}', state='FAILED')
+    sink.restart()
+    sink.wait_for(f'it may be the new name of {old}', state='FAILED')
+    postgres.run('alter table copied add c int')
+    sink.restart()
+    postgres.wait_for(f'select {old}, c from copied order by id', [(7, None), (None, 8)])
+
+
+@pytest.mark.parametrize('server', ['postgres'], indirect=True)
+def test_ordinary_new_columns_do_not_stop_the_sink(postgres, start_copy):
+    sink = start_copy()
+    sink.stop()
+    postgres.run('alter table t drop a, add c int not null default 0; insert into t (id) values (2)')
+    sink.resume()
+    postgres.wait_for('select c from copied', [0, 0])
+    postgres.run('alter table copied add note text; insert into t (id, c) values (3, 1)')
+    postgres.wait_for('select id from copied where c = 1', [3])
+    postgres.run('alter table t drop c; insert into t (id) values (4)')
+    postgres.wait_for('select count(*) from copied', [4])
+    postgres.run("alter table t add d text default ''; insert into t (id) values (5)")
+    postgres.wait_for('select d from copied', [''] * 5)
+
+
+@pytest.mark.parametrize('server', ['postgres'], indirect=True)
+def test_new_column_has_its_default_although_its_commit_becomes_visible_late(postgres, start_copy):
+    start_copy()
+    postgres.run("alter system set synchronous_standby_names = 'absent';\nselect pg_reload_conf()")
+    migration = threading.Thread(
+        target=postgres.run, args=['select pg_sleep(1); alter table t add c int default 7; insert into t values (2)']
+    )
+    migration.start()
+    try:
+        postgres.wait_for("select count(*) > 0 from pg_stat_activity where wait_event = 'SyncRep'", [True])
+        time.sleep(1)  # The connector receives the commit.
+    finally:
+        postgres.run('alter system reset synchronous_standby_names;\nselect pg_reload_conf()')
+        migration.join()
+    postgres.wait_for('select c from copied', [7, 7])

@@ -284,7 +284,9 @@ class JdbcSinkTask final : public SinkTask {
         std::ranges::find_if(tables_, [&](const auto& table) { return table->is_there() && table->fits(record); });
     if (known != tables_.end()) return known->get();
     DOHLE_ASSIGN(SinkTable table, SinkTable::of(record, options_, session_.dialect()));
-    DOHLE_TRY(prepare(table));
+    DOHLE_TRY(prepare(table, record));
+    if (unused_columns_.size() >= kMaxTables) unused_columns_.clear();
+    if (!table.deletes() && !table.truncates()) unused_columns_[table.name()] = table.unused();
     tables_.push_back(std::make_unique<const SinkTable>(std::move(table)));
     return tables_.back().get();
   }
@@ -293,7 +295,16 @@ class JdbcSinkTask final : public SinkTask {
     return options_.evolution_setting.empty() ? own + "=true" : options_.evolution_setting;
   }
 
-  Result<> prepare(SinkTable& table) {
+  Result<> check_existing_rows(const SinkTable& table, const SinkRecord& record) {
+    Result<> checked = table.check_existing_rows(unused_columns_[table.name()]);
+    // Earlier records of the batch have not been written yet.
+    if (checked || &*std::ranges::find(batch_, record.topic, &SinkRecord::topic) != &record) return checked;
+    const Dialect& dialect = session_.dialect();
+    DOHLE_ASSIGN(const SqlRows rows, session_.database().run_query({dialect.any_row(dialect.quoted(table.name()), "1 = 1"), {}}));
+    return rows.size() == 0 ? Result<>() : checked;
+  }
+
+  Result<> prepare(SinkTable& table, const SinkRecord& record) {
     const std::string name = session_.dialect().quoted(table.name());
     DOHLE_TRY(look(table));
     if (!table.is_there()) {
@@ -307,6 +318,7 @@ class JdbcSinkTask final : public SinkTask {
       DOHLE_ASSIGN(const std::string sql, table.create_sql());
       DOHLE_TRY(change(table, sql, [&] { return table.is_there(); }));
     }
+    if (config_.flag("auto.evolve") && !table.deletes()) DOHLE_TRY(check_existing_rows(table, record));
     for (const SinkTable::Column& column : table.missing()) {
       if (!config_.flag("auto.evolve") || table.deletes()) {
         return fail(Errc::kMalformed, fmt::format("table {} has no column {}; {} adds it", name, column.name,
@@ -396,6 +408,7 @@ class JdbcSinkTask final : public SinkTask {
   runtime::MonotonicTime tables_read_;
   std::set<std::string> checked_;  // tables whose type is in table.types
   std::set<TableName> without_rollback_;
+  std::map<TableName, std::vector<std::string>> unused_columns_;  // by each table's latest schema
   std::span<const SinkRecord> batch_;  // during write()
   std::deque<SinkRecord> applied_;  // to those tables, by a put() that has not succeeded
   std::size_t applied_in_put_ = 0;  // how many of them the current attempt has passed

@@ -53,6 +53,20 @@ bool holds_plain_value(const ColumnType& column, const Schema& schema) {
   return column.kind != kOther && column.kind < kDate && (column.kind != kIntegerOrDouble || schema.type != Type::kString);
 }
 
+// Debezium's default for an expression such as now() or gen_random_uuid(). Those for numbers, booleans and text cannot
+// be told from ordinary defaults.
+bool has_stand_in_default(const Schema& schema) {
+  if (const auto* text = schema.default_value.as<std::string>()) {
+    if (!schema.name && schema.parameters.empty()) return false;  // plain text
+    if (text->starts_with("1970-01-01")) return text->find_first_not_of("0:.+ TZ", 10) == std::string::npos;
+    return *text == "00000000-0000-0000-0000-000000000000" ||
+           (text->starts_with("00:00:00") && text->find_first_not_of("0:.Z") == std::string::npos);
+  }
+  const std::string name = schema.name.value_or("");
+  return schema.default_value == Value(std::int64_t{0}) &&
+         (name.ends_with("Date") || name.ends_with("Time") || name.ends_with("Timestamp"));
+}
+
 }  // namespace
 
 const SchemaRef& truncate_marker() {
@@ -283,6 +297,40 @@ void SinkTable::set_columns(const std::vector<TableColumn>& there) {
     stored_[i] = {at->type.empty() ? "?" : at->type, dialect_->describe(at->declared.empty() ? at->type : at->declared),
                   at->never_null, at->is_counted};
   }
+  unused_.clear();
+  inner_unused_ = 0;
+  for (const TableColumn& one : there) {
+    const auto is_it = [&](const std::string& name) { return dialect_->same_name(one.name, name); };
+    const auto is_kept = [&](std::size_t field) {
+      const std::string& name = value_schema_->fields[field].name;
+      return is_it(options_.quotes ? name : dialect_->unquoted(name));
+    };
+    if (std::ranges::any_of(columns_, is_it, &Column::name) || std::ranges::any_of(kept_fields_, is_kept)) {
+      inner_unused_ = unused_.size();
+    } else {
+      unused_.push_back(one.name);
+    }
+  }
+}
+
+Result<> SinkTable::check_existing_rows(const std::vector<std::string>& unused_before) const {
+  // In other records, a new field's default is by definition its value in the older ones.
+  const bool is_captured = options_.has_column_types || (value_schema_ && value_schema_->name.value_or("").ends_with(".Value"));
+  if (!is_captured) return {};
+  // A renamed column keeps its place, so one at the end can only have been at the end.
+  const bool is_appended = std::ranges::is_partitioned(stored_, [](const Stored& one) { return !one.type.empty(); });
+  const auto vanished =
+      std::find_if(unused_.begin() + static_cast<std::ptrdiff_t>(is_appended ? inner_unused_ : 0), unused_.end(),
+                   [&](const std::string& name) { return std::ranges::count(unused_before, name) == 0; });
+  for (const Column& column : missing()) {
+    if (vanished == unused_.end() && !has_stand_in_default(*column.schema)) continue;
+    const std::string cause = vanished == unused_.end() ? "its default stands for an expression such as now()" : "it may be the new name of " + *vanished;
+    // Not "rename the column": records with the old name may be repeated.
+    return fail(Errc::kMalformed, fmt::format("{} has no column {}, and existing rows have no value for it: {}. Add the "
+                                              "column manually, and take a snapshot of the source table to fill it",
+                                              dialect_->quoted(name_), column.name, cause));
+  }
+  return {};
 }
 
 bool SinkTable::needs_utc_session() const {

@@ -79,6 +79,11 @@ class SinkTable {
   void set_columns(const std::vector<TableColumn>& there);
   [[nodiscard]] bool is_there() const { return is_there_; }
   [[nodiscard]] std::vector<Column> missing() const;
+  // The names of the table's columns that the records lack.
+  [[nodiscard]] const std::vector<std::string>& unused() const { return unused_; }
+  // kMalformed if adding the missing columns would give existing rows other values than Debezium's source has.
+  // `unused_before` is unused() for the table's previous record, or empty if that is unknown.
+  [[nodiscard]] Result<> check_existing_rows(const std::vector<std::string>& unused_before) const;
 
   [[nodiscard]] SqlBatch write(InsertMode mode, std::vector<SqlParameters> rows) const;
   // The same with one statement for each row.
@@ -113,6 +118,8 @@ class SinkTable {
   };
   std::vector<Stored> stored_;  // by column
   std::vector<std::size_t> kept_fields_;  // of the value
+  std::vector<std::string> unused_;
+  std::size_t inner_unused_ = 0;  // how many of them precede a column that the records have
   std::size_t keys_ = 0;
   bool deletes_ = false;
   bool is_there_ = false;
