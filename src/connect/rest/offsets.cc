@@ -61,9 +61,10 @@ Result<> with_admin(const SinkGroup& group, std::string_view operation, const Ca
         error->code != kafka::ErrorCode::kTopicAuthorizationFailed)
       return fail(error_of(*error));
   }
-  return fail(Errc::kPermissionDenied, fmt::format("The login of the sink or of the worker needs the ACL {} on the group "
-                                                   "{}, and Read on the sink's topics",
-                                                   operation, group.id));
+  return fail(Errc::kPermissionDenied,
+              fmt::format("The login of the sink or of the worker needs the ACL {} on the group "
+                          "{}, and Read on the sink's topics",
+                          operation, group.id));
 }
 
 constexpr runtime::Duration kBetweenTries = std::chrono::milliseconds(100);

@@ -300,7 +300,8 @@ class JdbcSinkTask final : public SinkTask {
     // Earlier records of the batch have not been written yet.
     if (checked || &*std::ranges::find(batch_, record.topic, &SinkRecord::topic) != &record) return checked;
     const Dialect& dialect = session_.dialect();
-    DOHLE_ASSIGN(const SqlRows rows, session_.database().run_query({dialect.any_row(dialect.quoted(table.name()), "1 = 1"), {}}));
+    DOHLE_ASSIGN(const SqlRows rows,
+                 session_.database().run_query({dialect.any_row(dialect.quoted(table.name()), "1 = 1"), {}}));
     return rows.size() == 0 ? Result<>() : checked;
   }
 

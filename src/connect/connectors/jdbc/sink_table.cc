@@ -315,7 +315,8 @@ void SinkTable::set_columns(const std::vector<TableColumn>& there) {
 
 Result<> SinkTable::check_existing_rows(const std::vector<std::string>& unused_before) const {
   // In other records, a new field's default is by definition its value in the older ones.
-  const bool is_captured = options_.has_column_types || (value_schema_ && value_schema_->name.value_or("").ends_with(".Value"));
+  const bool is_captured =
+      options_.has_column_types || (value_schema_ && value_schema_->name.value_or("").ends_with(".Value"));
   if (!is_captured) return {};
   // A renamed column keeps its place, so one at the end can only have been at the end.
   const bool is_appended = std::ranges::is_partitioned(stored_, [](const Stored& one) { return !one.type.empty(); });
@@ -324,11 +325,13 @@ Result<> SinkTable::check_existing_rows(const std::vector<std::string>& unused_b
                    [&](const std::string& name) { return std::ranges::count(unused_before, name) == 0; });
   for (const Column& column : missing()) {
     if (vanished == unused_.end() && !has_stand_in_default(*column.schema)) continue;
-    const std::string cause = vanished == unused_.end() ? "its default stands for an expression such as now()" : "it may be the new name of " + *vanished;
+    const std::string cause = vanished == unused_.end() ? "its default stands for an expression such as now()"
+                                                        : "it may be the new name of " + *vanished;
     // Not "rename the column": records with the old name may be repeated.
-    return fail(Errc::kMalformed, fmt::format("{} has no column {}, and existing rows have no value for it: {}. Add the "
-                                              "column manually, and take a snapshot of the source table to fill it",
-                                              dialect_->quoted(name_), column.name, cause));
+    return fail(Errc::kMalformed,
+                fmt::format("{} has no column {}, and existing rows have no value for it: {}. Add the "
+                            "column manually, and take a snapshot of the source table to fill it",
+                            dialect_->quoted(name_), column.name, cause));
   }
   return {};
 }
