@@ -134,9 +134,8 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     const std::string slot = config_.text("slot.name");
     DOHLE_ASSIGN(const auto database, Postgres::connect(database_of(config_)));
     for (int waits = 0; waits < kMaxWaits; ++waits) {
-      DOHLE_ASSIGN(
-          const SqlRows active,
-          database->run("SELECT pg_sleep(0.1) FROM pg_replication_slots WHERE slot_name = $1 AND active", {slot}));
+      DOHLE_ASSIGN(const SqlRows active,
+                   database->run("SELECT pg_sleep(0.1) FROM pg_replication_slots WHERE slot_name = $1 AND active", {slot}));
       if (active.size() == 0) break;
     }
     DOHLE_TRY(database->run("SELECT pg_drop_replication_slot($1)", {slot}));
@@ -205,8 +204,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     for (const TableId& table : tables) {
       // A table that is published already can replace another, by a rename or in a publication FOR ALL TABLES.
       DOHLE_TRY(request_attached_rows(table, oids_.note(table.name.text(), table.oid, table.partition_tree)));
-      if (is_inherited && !find_by(unpublished.others, &TableId::name, table.name) &&
-          !find_by(new_tables_, &TableId::name, table.name))
+      if (is_inherited && !find_by(unpublished.others, &TableId::name, table.name) && !find_by(new_tables_, &TableId::name, table.name))
         oids_.set_has_records(table.name.text(), true);
       const bool is_replaced = oids_.is_replaced(table.name.text(), table.oid);
       if (is_replaced && !envelope_.style().skips('t') && !find_by(unpublished.others, &TableId::name, table.name))
@@ -219,8 +217,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_ASSIGN(const std::string key, find_untracked_key(*database_, config_, filter_));
     if (std::exchange(untracked_key_, key) != key && !key.empty()) log::warn("connect", "{}", key);
     const std::string& problem = warning ? *warning : warning.error().message;
-    if (!problem.empty() && problem != publication_gap_ && problem != publication_trouble_)
-      log::warn("connect", "{}", problem);
+    if (!problem.empty() && problem != publication_gap_ && problem != publication_trouble_) log::warn("connect", "{}", problem);
     publication_gap_ = warning ? problem : "";
     publication_trouble_ = warning ? "" : problem;
     catalog_check_at_ = next_catalog_check(now, context_.clock.now());
@@ -239,8 +236,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     }
   }
 
-  // The log lacks the rows that a table had when it became a partition. A user's query may hide some, so it comes
-  // first.
+  // The log lacks the rows that a table had when it became a partition. A user's query may hide some, so it comes first.
   Result<> request_attached_rows(const TableId& table, const TableOids::PartitionTree& added) {
     DOHLE_ASSIGN(const std::string select, select_attached_rows(*database_, table, added));
     if (select.empty()) return {};
@@ -257,8 +253,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     DOHLE_TRY(find_unlogged_change(tables));
     const std::string missing = filter_.missing_tables(tables);
     if (std::exchange(missing_tables_, missing) != missing && !missing.empty()) log::warn("connect", "{}", missing);
-    tables_check_at_ =
-        std::min(next_catalog_check(now, context_.clock.now()), context_.clock.now() + std::chrono::seconds(10));
+    tables_check_at_ = std::min(next_catalog_check(now, context_.clock.now()), context_.clock.now() + std::chrono::seconds(10));
     return {};
   }
 
@@ -332,8 +327,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
     if (out.empty()) return out;
     offset_ = position.offset();
     if (follows_) offset_.as<Value::Map>()->push_back({kSourceIdentity, identity_.text()});
-    visit_changed_tables(
-        out, [this](const std::string& table, bool is_truncation) { oids_.set_has_records(table, !is_truncation); });
+    visit_changed_tables(out, [this](const std::string& table, bool is_truncation) { oids_.set_has_records(table, !is_truncation); });
     oids_.save(offset_);
     if (is_lossless_) mark_lossless(offset_);
     offset_ = snapshot_state(std::move(offset_));
@@ -396,8 +390,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       DOHLE_ASSIGN(const auto queries, source_->connect());
       verified = stored->verify_slot(*queries, config_, *stored_);
     }
-    if (verified || verified.error().code != kSourceChanged || (mode != "when_needed" && mode != "always"))
-      return verified;
+    if (verified || verified.error().code != kSourceChanged || (mode != "when_needed" && mode != "always")) return verified;
     log::warn("connect", "Taking a new snapshot, because the database was replaced or rewound");
     stored_.reset();
     has_read_rows_ = false;
@@ -488,8 +481,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   // The rows of the dropped table got no delete events.
   void add_truncation_if_recreated(const TableId& id, std::vector<SourceRecord>& out) {
     if (!oids_.replace(id.name.text(), id.oid, id.partition_tree) || !reading_) return;
-    const Value source =
-        postgres_source_block(envelope_.style(), snapshot_position_, id.name.schema, id.name.table, "false");
+    const Value source = postgres_source_block(envelope_.style(), snapshot_position_, id.name.schema, id.name.table, "false");
     envelope_.add(*reading_, {.operation = "t"}, {source, context_.clock.wall_ms()}, out);
   }
 
@@ -531,13 +523,10 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
       DOHLE_ASSIGN(replication_, connect_for_replication());
     }
     const Position position = stored_.value_or(Position());
-    KeyChecks checks{.may_have_key = [this](const TableShape& table, const Row& row) {
-      return may_have_key(*database_, table, row);
-    }};
+    KeyChecks checks{.may_have_key = [this](const TableShape& table, const Row& row) { return may_have_key(*database_, table, row); }};
     checks.read_whole = [this](const TableShape& table, Row row) { return read_whole(table, std::move(row)); };
     constexpr std::string_view kMode = "event.processing.failure.handling.mode";
-    if (!config_.is(kMode, "fail"))
-      checks.mode = config_.is(kMode, "warn") ? KeyChecks::Mode::kWarn : KeyChecks::Mode::kSkip;
+    if (!config_.is(kMode, "fail")) checks.mode = config_.is(kMode, "warn") ? KeyChecks::Mode::kWarn : KeyChecks::Mode::kSkip;
     ChangeEvents events(
         envelope_.style(), filter_, position, [this](const Relation& relation) { return shape_of(relation); },
         std::move(checks));
@@ -587,7 +576,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
   std::unique_ptr<PostgresTables> source_;
   std::unique_ptr<IncrementalSnapshot> incremental_;
   std::unique_ptr<SignalTopic> signals_;
-  Value saved_state_;               // of those two in offset_
+  Value saved_state_;  // of those two in offset_
   Value offset_;                    // of the records that were given last
   std::optional<Position> given_;   // after the records that were given last
   std::optional<Position> stored_;  // after those that are stored
@@ -596,7 +585,7 @@ class PostgresSourceTask final : public SourceTask, public ChangeLog {
 
   std::unique_ptr<CopyConnection> rows_;
   std::unique_ptr<SnapshotRecords> snapshot_;  // while rows are read
-  std::vector<SnapshotTable> tables_;          // that are left, the last one first
+  std::vector<SnapshotTable> tables_;                // that are left, the last one first
   std::shared_ptr<const TableShape> reading_;
   Position snapshot_position_;
   bool has_read_rows_ = false;
@@ -643,8 +632,7 @@ Result<std::unique_ptr<SourceTask>> make_postgres_task(TaskContext context) {
   const bool is_lossless =
       has_lossless_schemas(context, context.stored_offset(object({{"server", config.text("topic.prefix")}})));
   PropertyMap values = config.all();
-  for (const auto& [key, value] :
-       {std::pair("interval.handling.mode", "string"), std::pair("include.unknown.datatypes", "text")}) {
+  for (const auto& [key, value] : {std::pair("interval.handling.mode", "string"), std::pair("include.unknown.datatypes", "text")}) {
     if (is_lossless && values[key].empty()) values[key] = value;
   }
   return std::make_unique<PostgresSourceTask>(std::move(context), Config(settings(), std::move(values)),
