@@ -87,7 +87,12 @@ TEST(ShortTimeIndex, DoesNotLetRetentionDeleteRecentRecords) {
       {{"segment.bytes", "1048576"}, {"retention.ms", "120000"}, {"message.timestamp.type", "LogAppendTime"}});
   for (std::size_t i = 0; i < kBatchesPerSegment + 2; ++i) {
     ASSERT_EQ(world.produce(1, "t", std::string(100'000, 'x')).error, protocol::ErrorCode::kNone);
-    world.advance(std::chrono::seconds(i == 2 ? 100 : 1));
+    world.advance(std::chrono::seconds(1));
+    // The first records age by 100 s. Small ones follow, because a quiet segment would be rolled.
+    for (int step = 0; i == 2 && step < 10; ++step) {
+      ASSERT_EQ(world.produce(1, "t", "x").error, protocol::ErrorCode::kNone);
+      world.advance(std::chrono::seconds(10));
+    }
   }
   world.advance(std::chrono::seconds(10));  // for the recovery point, so that the start does not rebuild the index
   world.stop(2, runtime::CrashLoss::kNothing);
