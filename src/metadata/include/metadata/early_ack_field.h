@@ -1,4 +1,4 @@
-// The bytes of EarlyAckTopics (docs/FILE-FORMATS.md).
+// The bytes of EarlyAckTopics (docs/development/PROTOCOL.md).
 #pragma once
 
 #include <optional>

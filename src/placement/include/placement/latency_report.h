@@ -1,5 +1,5 @@
 // A broker's Produce latency on the wire: a tagged field of DescribeLogDirs, which Apache Kafka ignores.
-// docs/FILE-FORMATS.md describes it.
+// docs/development/PROTOCOL.md describes it.
 #pragma once
 
 #include <cstdint>

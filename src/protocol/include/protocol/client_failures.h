@@ -1,5 +1,5 @@
 // The recent failures that a broker's clients cannot repair by retrying: a tagged field beside the client report.
-// docs/FILE-FORMATS.md describes the values.
+// docs/development/PROTOCOL.md describes the values.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // A broker's clients on the wire: a tagged field of DescribeCluster, which Apache Kafka ignores. The response has the
-// field if the request has it. docs/FILE-FORMATS.md describes the values.
+// field if the request has it. docs/development/PROTOCOL.md describes the values.
 #pragma once
 
 #include <cstdint>

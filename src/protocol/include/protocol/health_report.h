@@ -1,6 +1,7 @@
 // Health reports on the wire: a tagged field of Dohle's own, which Apache Kafka ignores. A node adds its report to each
 // Fetch of the metadata log. The leader returns all reports in a DescribeQuorum response if the request has the field.
-// The value is JSON; docs/FILE-FORMATS.md describes it. <metadata/node_health.h> decides what a report contains.
+// The value is JSON; docs/development/PROTOCOL.md describes it.
+// <metadata/node_health.h> decides what a report contains.
 #pragma once
 
 #include <cstddef>
