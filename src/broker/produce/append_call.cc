@@ -53,9 +53,9 @@ runtime::Task<AppendOutcome> reject_as_leader(BrokerShard& shard, PartitionRef p
   co_return leads ? std::move(rejection) : refuse(ErrorCode::kNotLeaderOrFollower);
 }
 
-runtime::ValueTask<AppendOutcome> refuse(BrokerShard& shard, replication::Partition& partition,
+runtime::ValueTask<AppendOutcome> refuse(BrokerShard& shard, const AppendItem& item, replication::Partition& partition,
                                          storage::AppendFailure failure) {
-  AppendOutcome out = refuse(code_of(failure.error));
+  AppendOutcome out = refuse(shard.rejected_batches().error_for(item.id, item.sequence, code_of(failure.error)));
   if (tells_log_start(out.error)) out.log_start = partition.log().log_start();
   // In Kafka only what the validation of records says is told.
   if (!failure.record_errors.empty()) out.error_message = std::move(failure.error.message);
@@ -115,7 +115,7 @@ runtime::Task<AppendOutcome> answer_when_safe(BrokerShard& shard, PartitionRef p
 
 runtime::ValueTask<AppendOutcome> answer(BrokerShard& shard, const AppendItem& item, replication::Partition& partition,
                                          Appended appended) {
-  if (!appended) return refuse(shard, partition, std::move(appended).error());
+  if (!appended) return refuse(shard, item, partition, std::move(appended).error());
   if (!appended->duplicate) shard.metrics().appended(item.id.topic, appended->record_count, appended->bytes);
   AppendOutcome out;
   out.base_offset = appended->first_offset;
@@ -228,8 +228,9 @@ runtime::Task<AppendOutcome> append_mirrored(BrokerShard& shard, SlowAppends& sl
 runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item, SlowAppends& slow,
                                                       SchemaValidation& validation) {
   Slice records = Slice::adopt(std::move(item.records));
+  item.sequence = BatchSequence::of(records.bytes());
   const auto found = shard.leader_of(item.id);
-  if (!found) return refuse(found.error());
+  if (!found) return refuse(shard.rejected_batches().error_for(item.id, item.sequence, found.error()));
   replication::Partition& partition = **found;
   if (item.mirror) {
     return append_mirrored(shard, slow, std::move(item), partition.shared_from_this(), std::move(records));

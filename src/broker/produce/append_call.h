@@ -14,6 +14,7 @@
 #include <storage/log.h>
 
 #include "produce/slow_appends.h"
+#include "shard/rejected_batches.h"
 
 namespace dohle::broker {
 
@@ -34,6 +35,7 @@ struct AppendItem {
   storage::TransactionCheck transaction;
   const void* connection = nullptr;  // whose requests keep their order; it lives as long as they do
   std::unique_ptr<const MirrorAppend> mirror = nullptr;
+  BatchSequence sequence = {};  // set by append_on_partition()
 };
 
 struct AppendOutcome {

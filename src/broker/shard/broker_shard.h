@@ -12,6 +12,7 @@
 
 #include "metrics/shard_metrics.h"
 #include "shard/broker.h"
+#include "shard/rejected_batches.h"
 #include "shard/sender_connections.h"
 #include "shard/shard_settings.h"
 
@@ -35,6 +36,7 @@ class BrokerShard final : public replication::ShardReplicas {
   [[nodiscard]] Broker& broker() { return broker_; }
   [[nodiscard]] ShardMetrics& metrics() { return metrics_; }
   [[nodiscard]] replication::LeadershipCheck& leadership_check() { return leadership_check_; }
+  [[nodiscard]] RejectedBatches& rejected_batches() { return rejected_batches_; }
   [[nodiscard]] const ShardSettings& settings() const { return settings_; }
   void set_settings(const ShardSettings& settings) { settings_ = settings; }
   // Runs `work(SenderConnections&)` on the shard that knows `sender`, and returns its result.
@@ -48,6 +50,7 @@ class BrokerShard final : public replication::ShardReplicas {
   ShardMetrics metrics_;
   ShardSettings settings_;
   SenderConnections sender_connections_;
+  RejectedBatches rejected_batches_;
   replication::LeadershipCheck leadership_check_{*this};
 };
 

@@ -119,6 +119,21 @@ TEST_P(LeadershipCheckTest, OneUnreachableFollowerDoesNotBlockTheErrorsIfCommits
   EXPECT_TRUE(world.partition("t").is_in_sync(3));
 }
 
+TEST_P(LeadershipCheckTest, BatchesBehindOneThatCameBeforeTheElectionAreNotOutOfOrder) {
+  ReplicaWorld world(3, GetParam());
+  world.create_topic("t", {1, 2, 3});
+  ASSERT_EQ(world.produce_in_order(1, "t", 0), ErrorCode::kNone);
+  ASSERT_EQ(world.produce_in_order(2, "t", 1), ErrorCode::kNotLeaderOrFollower);
+  world.elect("t", 2);
+  world.advance(seconds(1));
+  EXPECT_EQ(world.produce_in_order(2, "t", 9), ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(world.produce_in_order(2, "t", 2), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(world.produce_in_order(2, "t", 3), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(world.produce_in_order(2, "t", 3), ErrorCode::kOutOfOrderSequenceNumber) << "a retry that skips batches";
+  for (const std::int32_t sequence : {1, 2, 3, 4})
+    EXPECT_EQ(world.produce_in_order(2, "t", sequence), ErrorCode::kNone);
+}
+
 TEST_P(LeadershipCheckTest, EachPartitionOfAFetchDependsOnlyOnItsOwnFollowers) {
   constexpr std::int32_t kSilentBroker = 4;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
