@@ -86,5 +86,6 @@ def test_a_broker_validates_through_the_proxy(production):
         production.produce(topic, [bad], user=user)
     production.produce(topic, [good], user=user)
     assert [record.value() for record in production.read(topic)] == [good]
-    assert '이름: expected string, found number' in broker.log
+    # Only the first reason of each minute is logged, which is the second of these if the registry is slow.
+    assert '이름: expected string, found number' in broker.log or 'Registry has not responded yet' in broker.log
     production.delete_topic(topic)
