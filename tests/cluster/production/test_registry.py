@@ -5,6 +5,7 @@ import json
 import pytest
 from confluent_kafka import KafkaException
 from deployment import acls
+from fixtures import eventually
 
 pytestmark = pytest.mark.builds('dohle_streams_library')
 
@@ -82,10 +83,13 @@ def test_a_broker_validates_through_the_proxy(production):
     )['id']
     good, bad = (schema_id.to_bytes(5) + json.dumps({'이름': name}).encode() for name in ('서연', 7))
 
-    with pytest.raises(KafkaException, match='INVALID_RECORD'):
-        production.produce(topic, [bad], user=user)
+    def log_after_rejection():
+        with pytest.raises(KafkaException, match='INVALID_RECORD'):
+            production.produce(topic, [bad], user=user)
+        return broker.log
+
+    # Only one reason is logged each minute, and the first can be that the registry is slow.
+    eventually(log_after_rejection, lambda log: '이름: expected string, found number' in log)
     production.produce(topic, [good], user=user)
     assert [record.value() for record in production.read(topic)] == [good]
-    # Only the first reason of each minute is logged, which is the second of these if the registry is slow.
-    assert '이름: expected string, found number' in broker.log or 'Registry has not responded yet' in broker.log
     production.delete_topic(topic)

@@ -76,13 +76,13 @@ def test_version_and_size(engine, version):
         f'{IMAGE}:{version}',
     ).split()
     assert label == version
-    assert int(size) < 140_000_000
+    assert int(size) < 133_000_000
 
 
 def test_size_of_our_own_files(engine):
     size = int(engine('run', '--rm', IMAGE, 'du', '-sb', '/opt/kafka').split()[0])
-    assert size < 35_500_000
-    with expected_failure('The program has 31.4 MB, and its C++ runtime 3 MB'):
+    assert size < 29_000_000
+    with expected_failure('The program has grown to 28.4 MB'):
         assert size < 25_000_000
 
 
