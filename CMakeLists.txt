@@ -36,6 +36,7 @@ else()
 endif()
 include(Dependencies)
 include(DohleModule)
+include(CxxRuntime)
 
 enable_testing()
 

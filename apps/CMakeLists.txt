@@ -37,8 +37,9 @@ else()
   dohle_batch(dohle_tools NO_EXCEPTIONS)
   add_executable(dohle ${commands})
   target_link_libraries(dohle PRIVATE dohle_tools dohle_connect dohle_console dohle_registry dohle_backup dohle_apply dohle_init dohle_validation dohle_rest)
-  # See packaging/copy_cxx_runtime.sh.
-  set_target_properties(dohle PROPERTIES INSTALL_RPATH $ORIGIN/../lib/dohle BUILD_WITH_INSTALL_RPATH ON)
+  dohle_link_cxx_runtime(dohle)
+  # A bitmap replaces 0.7 MB of relocations. It needs glibc 2.36.
+  target_link_options(dohle PRIVATE -Wl,-z,pack-relative-relocs)
   # The program prints the same completion scripts that the packages install.
   set(completion ${PROJECT_SOURCE_DIR}/packaging/completion)
   foreach(shell bash zsh fish)

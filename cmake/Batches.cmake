@@ -53,7 +53,7 @@ endif()
 
 # dohle_optimize_for_size(<glob>...)
 #
-# For sources of the current folder that no record passes through: without inlining, and with the passes of -O1, they compile in less than half the time.
+# For sources of the current folder that no record passes through, or that only hand records on to other sources: without inlining, and with the passes of -O1, they compile in less than half the time.
 function(dohle_optimize_for_size)
   file(GLOB sources CONFIGURE_DEPENDS ${ARGN})
   list(FILTER sources EXCLUDE REGEX "_test\\.cc$")

@@ -7,12 +7,13 @@ find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(absl REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED)
-# The archive of a library where Debian has one: every shared one is looked for, mapped and bound by each start of a tool, and 34 of them took longer than the rest of it.
-set(shared_first ${CMAKE_FIND_LIBRARY_SUFFIXES})
-set(CMAKE_FIND_LIBRARY_SUFFIXES .a .so)
+# Shared too: they parse what clients send, and every system has them.
 find_package(ZLIB REQUIRED)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
+# The archive of a library where Debian has one: every shared one is looked for, mapped and bound by each start of a tool, and 34 of them took longer than the rest of it.
+set(shared_first ${CMAKE_FIND_LIBRARY_SUFFIXES})
+set(CMAKE_FIND_LIBRARY_SUFFIXES .a .so)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-32)
 find_library(SNAPPY_LIBRARY snappy REQUIRED)

@@ -11,7 +11,6 @@ else
   rm -rf build/image
   mkdir -p build/image/bin
   strip -o build/image/bin/dohle "$1"
-  packaging/copy_cxx_runtime.sh "$1" build/image >/dev/null
   version=$(build/image/bin/dohle --version | cut -d ' ' -f 2)
   "$engine" build --target prebuilt --label "org.opencontainers.image.version=$version" --tag "$2" .
 fi

@@ -25,8 +25,8 @@ LIBRARY_LICENCES = {
     'mariadb': 'LGPL-2+ (libmariadb)',
     'rtmpdump': 'LGPL-2.1+ (librtmp)',
 }
-# It may come from a GCC that is newer than Debian's, and has the same licence.
-CXX_RUNTIME = re.compile(r'/lib(stdc\+\+|gcc_s)\.so')
+# The program may contain that of a GCC that is newer than Debian's, which has the same licence.
+CXX_RUNTIME = 'libstdc++6'
 COMMON_LICENCES = pathlib.Path('/usr/share/common-licenses')
 
 
@@ -59,9 +59,7 @@ def owners(paths: list[str]) -> set[str]:
         name.removeprefix('/usr'): package for package, name in re.findall(r'(?m)^([^:, ]+)[:,].*? (/.*)$', found)
     }
     for name, path in names.items():
-        if name not in packages and CXX_RUNTIME.search(name):
-            packages[name] = 'libstdc++6'
-        elif name not in packages:
+        if name not in packages:
             sys.exit(f'No Debian package owns {path}, so its licence is unknown.')
     return {packages[name] for name in names}
 
@@ -103,7 +101,7 @@ def main() -> None:
     }
     debian = {
         component.name: component
-        for component in map(debian_component, sorted((listed - ONLY_FOR_TESTS) | owners(bundled)))
+        for component in map(debian_component, sorted((listed - ONLY_FOR_TESTS) | {CXX_RUNTIME} | owners(bundled)))
     }
     components = sorted(debian.values()) + npm_components(pathlib.Path(build, 'src/console/web'))
     print(

@@ -16,8 +16,7 @@ put() {
   DESTDIR="$stage/$2" cmake --install "$build" --prefix /usr --component "$1" >/dev/null
 }
 cp "$here/../../LICENSE" "$stage/copyright"
-"$here/../copy_cxx_runtime.sh" "$build/dohle" "$stage/dohle/usr" >"$stage/bundled"
-xargs python3 "$here/../third_party.py" "$build" <"$stage/bundled" >>"$stage/copyright"
+python3 "$here/../third_party.py" "$build" >>"$stage/copyright"
 # pack PACKAGE DEPENDENCIES
 pack() {
   mkdir -p "$stage/$1/DEBIAN" "$stage/$1/usr/share/doc/$1"

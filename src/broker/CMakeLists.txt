@@ -16,7 +16,8 @@ if(DOHLE_TESTS)
 endif()
 dohle_optimize_for_size(audit/*.cc authentication/*.cc dispatch/controller_dispatcher.cc shard/auto_topic_creator.cc metrics/metric_table.cc
                         config/a*.cc config/describe.cc config/*_checks.cc config/*_settings.cc config/listeners.cc config/properties.cc config/quorum.cc
-                        config/server_*.cc
+                        config/server_*.cc config/node_config.cc config/rules.cc handlers/88_streams_group_heartbeat.cc
+                        remote/metadata_topic.cc remote/segment_removal.cc remote/store_mount.cc
                         handlers/*_alter_*.cc handlers/*_delete*.cc handlers/*_describe*.cc handlers/*_description_update.cc
                         handlers/*_list_[cgpt]*.cc handlers/*_token.cc handlers/*_telemetry*.cc
                         handlers/alter_configs.cc handlers/config_resources.cc handlers/controller_forwarding.cc

@@ -45,5 +45,15 @@ dohle_optimize_for_size(api/*.cc config/*.cc plugins/plugins.cc plugins/validati
                         plugins/*_plugins.cc runtime/abandoned_threads.cc runtime/task_health.cc
                         connectors/jdbc/commit_gate.cc connectors/jdbc/database_clock.cc connectors/jdbc/newest_row.cc connectors/jdbc/recount.cc connectors/jdbc/*_writers.cc
                         connectors/*/*_identity.cc connectors/debezium/postgres/wal_identity.cc
+                        connectors/debezium/chunk_source.cc connectors/debezium/incremental_snapshot.cc connectors/debezium/postgres/table_oids.cc
+                        connectors/jdbc/database_session.cc connectors/mysql/server_session.cc connectors/mysql/binlog_changes_unlogged.cc connectors/mysql/binlog_changes_xa.cc
+                        connectors/mysql/ddl/logged_statement.cc connectors/mirror/created_acls.cc connectors/s3/object_upload.cc
+                        connectors/elasticsearch/search_connection.cc connectors/elasticsearch/version_conflicts.cc
+                        java/java_metrics.cc java/jvm_suspects.cc runtime/jar_fallback.cc runtime/sink_positions.cc runtime/task_run.cc
+                        state/offset_state.cc state/topic_log.cc
+                        connectors/debezium/postgres/postgres_source.cc connectors/jdbc/jdbc_source.cc connectors/mirror/mirror_source.cc connectors/s3/s3_sink.cc
+                        connectors/mysql/mysql_source.cc connectors/mysql/mysql_snapshot.cc connectors/mysql/binlog_changes_tables.cc connectors/mysql/ddl/sql_tokens.cc
+                        connectors/mysql/binlog/binlog_position.cc connectors/mysql/binlog/gtid_set.cc connectors/datagen/datagen_source.cc connectors/program/program_connectors.cc
+                        java/jvm.cc runtime/progress.cc schema_registry/schema_store.cc sql/dialects/o*_dialect.cc sql/dialects/sql_server_dialect.cc
                         runtime/sensor_table.cc runtime/worker_sensors.cc
                         schema_registry/*_schemas.cc java/java_host.cc java/launch.cc runtime/java_*.cc worker/java_support.cc)

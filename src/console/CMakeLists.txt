@@ -27,4 +27,5 @@ dohle_module(NAME console NO_EXCEPTIONS DEPS base runtime http records protocol 
 if(DOHLE_TESTS)
   target_link_libraries(console_fuzzing INTERFACE dohle_client_testing)
 endif()
-dohle_optimize_for_size(*.cc api/*.cc core/*.cc monitor/*.cc reassignment/*.cc terminal/status.cc)
+dohle_optimize_for_size(*.cc api/*.cc core/*.cc monitor/*.cc reassignment/*.cc terminal/status.cc
+                        records/cursor.cc records/internal_topics.cc records/schema_source.cc records/topic_sample.cc)

@@ -1,12 +1,15 @@
 #include <console/server.h>
 
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <base/check.h>
 #include <base/collections.h>
 #include <fmt/format.h>
 #include <http/password_file.h>
+#include <records/codec.h>
 #include <runtime/start_all.h>
 #include <security/rest_audit.h>
 #include <security/rest_security.h>
@@ -32,9 +35,27 @@ const WebAsset* find_asset(std::string_view name) {
   return find_by(assets, &WebAsset::name, name);
 }
 
+std::string decompress(Bytes gzipped) {
+  records::Decompressor decompressor;
+  DOHLE_CHECK(decompressor.open(records::CompressionType::kGzip, gzipped).has_value());
+  std::string text;
+  for (Bytes chunk; !(chunk = decompressor.next_chunk().value()).empty();) text += as_text(chunk);
+  return text;
+}
+
+// The program has the assets only in compressed form, which is what browsers ask for.
+Bytes plain_bytes(std::string_view asset_name) {
+  static const auto kTexts = [] {
+    std::map<std::string_view, std::string> texts;
+    for (const WebAsset& asset : web_assets()) texts[asset.name] = decompress(asset.gzipped);
+    return texts;
+  }();
+  return as_bytes(kTexts.at(asset_name));
+}
+
 http::Response page_response(const ConsoleConfig& config) {
   constexpr std::string_view kBase = R"(<base href="/")";
-  std::string page(as_text(find_asset("index.html")->bytes));
+  std::string page(as_text(plain_bytes("index.html")));
   page.replace(page.find(kBase), kBase.size(), fmt::format(R"(<base href="{}")", config.base_path));
   return {.content_type = "text/html; charset=utf-8",
           .headers = {{"Cache-Control", "no-cache"}},
@@ -47,7 +68,7 @@ http::Response asset_response(const WebAsset& asset, const http::Request& reques
   const bool is_gzipped = encodings != nullptr && encodings->contains("gzip");
   http::Response response{.content_type = std::string(asset.content_type),
                           .headers = {{"Cache-Control", "max-age=31536000, immutable"}, {"Vary", "Accept-Encoding"}},
-                          .body = {Slice::unowned(is_gzipped ? asset.gzipped : asset.bytes)}};
+                          .body = {Slice::unowned(is_gzipped ? asset.gzipped : plain_bytes(asset.name))}};
   if (is_gzipped) response.headers.push_back({"Content-Encoding", "gzip"});
   return response;
 }
@@ -57,8 +78,7 @@ runtime::Task<http::Response> serve_page(const ConsoleConfig& config, const http
   if (auto rejection = reject_foreign(config, request)) co_return std::move(*rejection);
   const bool is_asset = request.path.starts_with(kAssets);
   if (request.path == "/api/v1/openapi.yaml") {
-    co_return http::Response{.content_type = "application/yaml",
-                             .body = {Slice::unowned(find_asset("openapi.yaml")->bytes)}};
+    co_return http::Response{.content_type = "application/yaml", .body = {Slice::unowned(plain_bytes("openapi.yaml"))}};
   }
   const WebAsset* asset = is_asset ? find_asset(std::string_view(request.path).substr(kAssets.size())) : nullptr;
   if (request.path.starts_with("/api/") || (is_asset && asset == nullptr))

@@ -11,7 +11,6 @@ namespace dohle::console {
 struct WebAsset {
   std::string_view name;
   std::string_view content_type;
-  Bytes bytes;
   Bytes gzipped;
 };
 

@@ -1,4 +1,4 @@
-dohle_module(NAME init DEPS base runtime tls security LIBS fmt::fmt OpenSSL::Crypto)
+dohle_module(NAME init NO_EXCEPTIONS DEPS base runtime tls security LIBS fmt::fmt OpenSSL::Crypto)
 dohle_optimize_for_size(*.cc)
 
 # Bundles have the same unit as the Debian package, and the same ACLs as the Helm chart.

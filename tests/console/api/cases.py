@@ -3,6 +3,7 @@
 import concurrent.futures
 import copy
 import functools
+import gzip
 import json
 import os
 import pathlib
@@ -491,6 +492,14 @@ def users_and_quotas_are_managed(api):
     assert api.get('/acls') == {'acls': [], 'enabled': False} and 's3cret' not in (WORK / 'console.log').read_text()
 
 
+def assets_are_the_same_with_and_without_gzip(api):
+    paths = re.findall(r'assets/[\w.-]+', api.request('GET', '/')[1].decode())
+    assert any(path.endswith('.js') for path in paths)
+    for path in paths:
+        compressed = api.request('GET', f'/{path}', headers={'Accept-Encoding': 'gzip'})[1]
+        assert api.request('GET', f'/{path}')[1] == gzip.decompress(compressed) != b'', path
+
+
 def foreign_pages_and_bad_input_are_rejected(api):
     for path in ('/', '/topics/a/records', '/api/v1/clusters', '/api/v1/clusters/local/topics'):
         assert api.request('GET', path)[0].status == 200, path
@@ -731,6 +740,7 @@ def main():
             reassignments_run_with_a_throttle_that_is_removed,
             registry_and_connect_are_partial_while_down_and_then_work,
             users_and_quotas_are_managed,
+            assets_are_the_same_with_and_without_gzip,
             foreign_pages_and_bad_input_are_rejected,
             a_login_and_the_read_only_mode_are_enforced,
             a_session_ends_with_its_user_or_password,
