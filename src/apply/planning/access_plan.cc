@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <base/collections.h>
 #include <fmt/ranges.h>
 #include <security/ip_address.h>
 
@@ -120,6 +121,11 @@ void plan_password(Planner& planner, const Credential& credential) {
       // The previous password must not go on working with the other mechanism.
       planner.plan.changes.push_back({set_step(other), AlterCredential{other, password.value}, change.sign,
                                       user_owner(user), other.second + " password"});
+    }
+    const PasswordCheck* other_check = find_or_null(planner.observed.passwords, other);
+    if (!planner.declared.edit && !planner.options.is_rotation && change.sign == '~' && other_check != nullptr &&
+        other_check->verdict == PasswordCheck::Verdict::kSame) {
+      change.harm = "the two mechanisms have different passwords, as in a rotation, so this may replace the new one";
     }
   }
   planner.plan.changes.push_back(std::move(change));
