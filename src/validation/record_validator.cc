@@ -1,27 +1,41 @@
 #include <validation/record_validator.h>
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
 #include <fmt/format.h>
+#include <records/failed_batches.h>
 #include <registry/registry_client.h>
 #include <runtime/io_thread.h>
 
 #include "batch_check.h"
-#include "failed_batches.h"
 #include "known_ids.h"
 #include "lookup_scheduler.h"
 
 namespace dohle::validation {
 namespace {
 
+using records::BatchPosition;
 using runtime::Task;
 using security::SchemaVerdict;
 
 // In units of BatchCheck::work().
 constexpr std::uint64_t kWorkOnShard = std::uint64_t{1} << 20U;
 constexpr std::uint64_t kWorkPerSlice = std::uint64_t{512} << 10U;
+
+enum class BatchFailure : std::uint8_t {
+  // A retriable error, which the batches behind it must get too. A partition that does not know the producer yet would
+  // append them out of order. One that does would report a gap in the sequence, at which librdkafka aborts a
+  // transaction.
+  kDeferred,
+  // INVALID_RECORD in a transaction. librdkafka keeps its epoch and leaves a gap in the sequence. It would queue the
+  // batches that get OUT_OF_ORDER_SEQUENCE_NUMBER again, never send them, and block its commit until they expire.
+  kRejected,
+};
+// The gap remains until the producer's next transaction.
+constexpr std::chrono::hours kRejectedExpiry{1};
 
 class RegistryValidator final : public security::RecordValidator {
  public:
@@ -35,16 +49,15 @@ class RegistryValidator final : public security::RecordValidator {
   runtime::ValueTask<SchemaVerdict> validate(const security::ProducedBatch& produced,
                                              const security::SchemaRules& rules) override {
     const records::BatchView batch = *records::BatchView::parse(produced.bytes);
-    const BatchPosition position{produced.partition, produced.leader_epoch, batch.producer_id(), batch.producer_epoch(),
-                                 batch.base_sequence()};
+    const auto position = BatchPosition::of(produced.partition, produced.leader_epoch, produced.bytes);
     const runtime::MonotonicTime now = clock_.now();
-    const BatchFailure earlier = failed_.failure_before(position, now);
+    const auto earlier = failed_.failure_before(position, now.ms());
     if (earlier == BatchFailure::kDeferred) {
       return unchecked(batch, "an earlier batch of this producer is waiting for the Schema Registry");
     }
     if (earlier == BatchFailure::kRejected && !rules.counts_only) return SchemaVerdict{.is_behind_rejection = true};
     if (batch.size_bytes() <= kWorkOnShard && known_ids_.cover(produced.topic, batch, rules, registry_.cache(), now)) {
-      failed_.on_verdict(position, BatchFailure::kNone, now);
+      failed_.remove(position);
       return SchemaVerdict{};
     }
     auto decompressor = batch.is_compressed() ? std::move(spare_decompressor_) : nullptr;
@@ -117,15 +130,14 @@ class RegistryValidator final : public security::RecordValidator {
 
   SchemaVerdict finish(Job& job, SchemaVerdict verdict) {
     if (job.decompressor != nullptr) spare_decompressor_ = std::move(job.decompressor);
-    failed_.on_verdict(job.position, failure_of(job, verdict), clock_.now());
+    failed_.remove(job.position);
+    if (job.requester.counts_only) return verdict;
+    if (verdict.invalid_records > 0 && job.batch.is_transactional()) {
+      failed_.add(job.position, BatchFailure::kRejected, clock_.now().ms(), kRejectedExpiry);
+    } else if (verdict.invalid_records == 0 && verdict.unchecked_records > 0) {
+      failed_.add(job.position, BatchFailure::kDeferred, clock_.now().ms());
+    }
     return verdict;
-  }
-
-  static BatchFailure failure_of(const Job& job, const SchemaVerdict& verdict) {
-    if (job.requester.counts_only) return BatchFailure::kNone;
-    if (verdict.invalid_records > 0)
-      return job.batch.is_transactional() ? BatchFailure::kRejected : BatchFailure::kNone;
-    return verdict.unchecked_records > 0 ? BatchFailure::kDeferred : BatchFailure::kNone;
   }
 
   Task<QueryResult> fetch(SchemaQuery query) {
@@ -144,7 +156,7 @@ class RegistryValidator final : public security::RecordValidator {
   registry::RegistryClient registry_;
   LookupScheduler scheduler_;
   KnownIds known_ids_;
-  FailedBatches failed_;
+  records::FailedBatches<BatchFailure> failed_;
   std::unique_ptr<records::Decompressor> spare_decompressor_;
   bool is_closed_ = false;
   runtime::Gate gate_;

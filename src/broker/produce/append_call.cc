@@ -47,6 +47,17 @@ ErrorCode code_of(const Error& error) {
   return protocol::error_code_of(error, protocol::ErrorFamily::kPartition);
 }
 
+// If the cause of a retriable error ends before the producer's next batch arrives, as when this broker becomes the
+// leader, that batch is out of order. librdkafka would then start a new epoch for all its partitions, and duplicate the
+// batches whose outcome it does not know. So that batch gets the retriable error too, once.
+ErrorCode error_for_producer(BrokerShard& shard, const records::BatchPosition& batch, ErrorCode error) {
+  auto& rejected = shard.rejected_batches();
+  const std::int64_t now_ms = shard.shard().clock().now().ms();
+  if (error == ErrorCode::kOutOfOrderSequenceNumber) error = rejected.failure_before(batch, now_ms).value_or(error);
+  if (protocol::is_retriable(error)) rejected.add(batch, error, now_ms);
+  return error;
+}
+
 // The producer may have continued with another leader. OUT_OF_ORDER_SEQUENCE_NUMBER would stop it.
 runtime::Task<AppendOutcome> reject_as_leader(BrokerShard& shard, PartitionRef partition, AppendOutcome rejection) {
   const bool leads = co_await shard.leadership_check().confirm(*partition, replication::LeadershipCheck::Response::kFinal);
@@ -55,7 +66,7 @@ runtime::Task<AppendOutcome> reject_as_leader(BrokerShard& shard, PartitionRef p
 
 runtime::ValueTask<AppendOutcome> refuse(BrokerShard& shard, const AppendItem& item, replication::Partition& partition,
                                          storage::AppendFailure failure) {
-  AppendOutcome out = refuse(shard.rejected_batches().error_for(item.id, item.sequence, code_of(failure.error)));
+  AppendOutcome out = refuse(error_for_producer(shard, item.position, code_of(failure.error)));
   if (tells_log_start(out.error)) out.log_start = partition.log().log_start();
   // In Kafka only what the validation of records says is told.
   if (!failure.record_errors.empty()) out.error_message = std::move(failure.error.message);
@@ -228,9 +239,9 @@ runtime::Task<AppendOutcome> append_mirrored(BrokerShard& shard, SlowAppends& sl
 runtime::ValueTask<AppendOutcome> append_on_partition(BrokerShard& shard, AppendItem item, SlowAppends& slow,
                                                       SchemaValidation& validation) {
   Slice records = Slice::adopt(std::move(item.records));
-  item.sequence = BatchSequence::of(records.bytes());
+  item.position = records::BatchPosition::of(item.id, kNoLeaderEpoch, records.bytes());
   const auto found = shard.leader_of(item.id);
-  if (!found) return refuse(shard.rejected_batches().error_for(item.id, item.sequence, found.error()));
+  if (!found) return refuse(error_for_producer(shard, item.position, found.error()));
   replication::Partition& partition = **found;
   if (item.mirror) {
     return append_mirrored(shard, slow, std::move(item), partition.shared_from_this(), std::move(records));

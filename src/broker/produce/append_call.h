@@ -10,11 +10,11 @@
 #include <base/buffer.h>
 #include <base/ids.h>
 #include <protocol/error_code.h>
+#include <records/failed_batches.h>
 #include <runtime/task.h>
 #include <storage/log.h>
 
 #include "produce/slow_appends.h"
-#include "shard/rejected_batches.h"
 
 namespace dohle::broker {
 
@@ -35,7 +35,7 @@ struct AppendItem {
   storage::TransactionCheck transaction;
   const void* connection = nullptr;  // whose requests keep their order; it lives as long as they do
   std::unique_ptr<const MirrorAppend> mirror = nullptr;
-  BatchSequence sequence = {};  // set by append_on_partition()
+  records::BatchPosition position = {};  // set by append_on_partition()
 };
 
 struct AppendOutcome {

@@ -6,13 +6,14 @@
 #include <utility>
 
 #include <metadata/publisher.h>
+#include <protocol/error_code.h>
+#include <records/failed_batches.h>
 #include <replication/leadership_check.h>
 #include <replication/shard_replicas.h>
 #include <runtime/shard.h>
 
 #include "metrics/shard_metrics.h"
 #include "shard/broker.h"
-#include "shard/rejected_batches.h"
 #include "shard/sender_connections.h"
 #include "shard/shard_settings.h"
 
@@ -36,7 +37,8 @@ class BrokerShard final : public replication::ShardReplicas {
   [[nodiscard]] Broker& broker() { return broker_; }
   [[nodiscard]] ShardMetrics& metrics() { return metrics_; }
   [[nodiscard]] replication::LeadershipCheck& leadership_check() { return leadership_check_; }
-  [[nodiscard]] RejectedBatches& rejected_batches() { return rejected_batches_; }
+  // Those with a retriable error.
+  [[nodiscard]] records::FailedBatches<protocol::ErrorCode>& rejected_batches() { return rejected_batches_; }
   [[nodiscard]] const ShardSettings& settings() const { return settings_; }
   void set_settings(const ShardSettings& settings) { settings_ = settings; }
   // Runs `work(SenderConnections&)` on the shard that knows `sender`, and returns its result.
@@ -46,11 +48,13 @@ class BrokerShard final : public replication::ShardReplicas {
   }
 
  private:
+  static constexpr std::size_t kMaxRejectedBatches = 100'000;
+
   Broker& broker_;
   ShardMetrics metrics_;
   ShardSettings settings_;
   SenderConnections sender_connections_;
-  RejectedBatches rejected_batches_;
+  records::FailedBatches<protocol::ErrorCode> rejected_batches_{kMaxRejectedBatches};
   replication::LeadershipCheck leadership_check_{*this};
 };
 
