@@ -42,13 +42,15 @@ def test_rotated_password_is_not_restored(cluster):
     assert '~ user:shop: SCRAM-SHA-256' in output and '~ user:shop: SCRAM-SHA-512' in output
 
 
-def test_unfinished_rotation_is_not_undone(cluster):
+def test_unfinished_rotation_is_not_undone():
     both = ['scram-sha-256', 'scram-sha-512']
-    apply(cluster, [user('shop', 'old', mechanisms=both)])
-    cluster.run('configs', '--alter', '--user', 'shop', '--add-config', 'SCRAM-SHA-256=[password=new]')
-    assert 'may replace the new one' in reject(cluster, [user('shop', 'old', mechanisms=both)])
-    apply(cluster, [user('shop', 'new', mechanisms=both)], '--allow-destructive')
-    apply(cluster, [user('shop', 'third', mechanisms=both)])
+    settings = AUTHORIZER | {'sasl.enabled.mechanisms': ','.join(both).upper()}
+    with dohle.Broker(security='SASL_PLAINTEXT', settings=settings) as cluster:
+        apply(cluster, [user('shop', 'old', mechanisms=both)])
+        cluster.run('configs', '--alter', '--user', 'shop', '--add-config', 'SCRAM-SHA-256=[password=new]')
+        assert 'may replace the new one' in reject(cluster, [user('shop', 'old', mechanisms=both)])
+        apply(cluster, [user('shop', 'new', mechanisms=both)], '--allow-destructive')
+        apply(cluster, [user('shop', 'third', mechanisms=both)])
 
 
 def test_password_is_unknown_without_scram(dohle_broker):
