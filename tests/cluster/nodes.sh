@@ -25,7 +25,7 @@ CLUSTER_ID=
 SECOND_DISK=  # not empty: nodes have two log directories, and the quorum's files are in the first
 # When a leader refuses a request, librdkafka takes what it says of the next ones for a lost sequence, and sends all its partitions' records
 # again under a new epoch: some are there twice then (librdkafka's issue 4953).
-export DOHLE_IN_FLIGHT=1
+export DOHLE_IN_FLIGHT=${DOHLE_IN_FLIGHT:-1}
 DISTURBED=$WORK/disturbed  # a line for each disturbance: Unix time in ms, and what it was
 
 # Those of a case that failed, too.

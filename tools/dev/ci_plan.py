@@ -187,6 +187,8 @@ NODE_TIERS = [
     *(f'tests/compat/{name}' for name in ('kcat', 'compaction', 'consumer_protocol', 'transactions')),
 ]
 CRASH_TIERS = ['crash/kill', 'crash/power', 'cluster/kill']
+# That of librdkafka's idempotent producer. Other tests of clusters send one request at a time.
+DEFAULT_IN_FLIGHT = 'DOHLE_IN_FLIGHT=5'
 TAKEOVER_TIERS = [
     'cluster/takeover',
     'cluster/takeover_secured',
@@ -219,7 +221,7 @@ GATE = {
     'gate/ci': Plan(CI_JOBS, CI_MARKERS, minutes=100),
     'gate/packages': listed(*folders('node/package', 'node/tarball', 'node/wheel', 'node/image', slots=3), minutes=20),
     'gate/crash': listed(
-        *folders(*CRASH_TIERS, variables=['DOHLE_CRASH_SECONDS=300']),
+        *folders(*CRASH_TIERS, variables=['DOHLE_CRASH_SECONDS=300', DEFAULT_IN_FLIGHT]),
         long_test('crash/long', '-m', 'long', 'tests/crash', slots=1),
         minutes=20,
     ),
@@ -253,7 +255,7 @@ SCHEDULED = {
     'extra': marked('(long or other_shards)'),
     'asan': sanitized('asan'),
     'tsan': sanitized('tsan'),
-    'crash': listed(*folders(*CRASH_TIERS, variables=['DOHLE_CRASH_SECONDS=3600'])),
+    'crash': listed(*folders(*CRASH_TIERS, variables=['DOHLE_CRASH_SECONDS=3600', DEFAULT_IN_FLIGHT])),
     'arm64': other_platform('arm64'),
     'distributions': other_platform('distributions'),
 }
