@@ -48,7 +48,7 @@ class BrokerShard final : public replication::ShardReplicas {
   }
 
  private:
-  static constexpr std::size_t kMaxRejectedBatches = 100'000;
+  static constexpr std::size_t kMaxRejectedBatches = 10'000;
 
   Broker& broker_;
   ShardMetrics metrics_;
