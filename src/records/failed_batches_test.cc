@@ -11,7 +11,7 @@ constexpr std::int64_t kInFlightMs = kInFlightExpiry.count();
 
 TEST(FailedBatches, HoldsOnlyTheLaterBatchesOfTheSameProducer) {
   for (const std::int32_t sequence : {0, 77, INT32_MAX}) {
-    const BatchPosition first{{}, LeaderEpoch(3), ProducerId(9), 1, sequence};
+    const BatchPosition first{{}, LeaderEpoch(3), ProducerId(9), 1, sequence, 5};
     BatchPosition later = first;
     later.sequence = sequence == INT32_MAX ? 4 : sequence + 5;
     FailedBatches<char> failed;
@@ -19,6 +19,13 @@ TEST(FailedBatches, HoldsOnlyTheLaterBatchesOfTheSameProducer) {
     EXPECT_EQ(failed.failure_before(later, 0), 'a');
     EXPECT_EQ(failed.failure_before(first, 0), std::nullopt);
     EXPECT_EQ(failed.failure_before(later, kInFlightMs), std::nullopt);
+
+    for (const std::int32_t gap : {-1, 0, 1}) {
+      BatchPosition next = later;
+      next.sequence += gap;
+      EXPECT_EQ(failed.failure_before(next, 0), 'a');
+      EXPECT_EQ(failed.failure_directly_before(next, 0), gap == 0 ? std::optional('a') : std::nullopt);
+    }
 
     std::array others{later, later, later, later, later};
     others[0].partition.partition += 1;

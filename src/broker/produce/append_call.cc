@@ -53,7 +53,9 @@ ErrorCode code_of(const Error& error) {
 ErrorCode error_for_producer(BrokerShard& shard, const records::BatchPosition& batch, ErrorCode error) {
   auto& rejected = shard.rejected_batches();
   const std::int64_t now_ms = shard.shard().clock().now().ms();
-  if (error == ErrorCode::kOutOfOrderSequenceNumber) error = rejected.failure_before(batch, now_ms).value_or(error);
+  if (error == ErrorCode::kOutOfOrderSequenceNumber) {
+    error = rejected.failure_directly_before(batch, now_ms).value_or(error);
+  }
   if (protocol::is_retriable(error)) rejected.add(batch, error, now_ms);
   return error;
 }

@@ -126,11 +126,12 @@ TEST_P(LeadershipCheckTest, BatchesBehindOneThatCameBeforeTheElectionAreNotOutOf
   ASSERT_EQ(world.produce_in_order(2, "t", 1), ErrorCode::kNotLeaderOrFollower);
   world.elect("t", 2);
   world.advance(seconds(1));
+  EXPECT_EQ(world.produce_in_order(2, "t", 9), ErrorCode::kOutOfOrderSequenceNumber);
   EXPECT_EQ(world.produce_in_order(2, "t", 2), ErrorCode::kNotLeaderOrFollower);
-  EXPECT_EQ(world.produce_in_order(2, "t", 4), ErrorCode::kNotLeaderOrFollower) << "3 did not reach the partition";
-  EXPECT_EQ(world.produce_in_order(2, "t", 4), ErrorCode::kOutOfOrderSequenceNumber) << "a retry that skips batches";
+  EXPECT_EQ(world.produce_in_order(2, "t", 3), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(world.produce_in_order(2, "t", 3), ErrorCode::kOutOfOrderSequenceNumber) << "a retry that skips batches";
   world.advance(seconds(30));
-  EXPECT_EQ(world.produce_in_order(2, "t", 9), ErrorCode::kOutOfOrderSequenceNumber) << "no longer in flight";
+  EXPECT_EQ(world.produce_in_order(2, "t", 4), ErrorCode::kOutOfOrderSequenceNumber) << "no longer in flight";
   for (const std::int32_t sequence : {1, 2, 3, 4})
     EXPECT_EQ(world.produce_in_order(2, "t", sequence), ErrorCode::kNone);
 }

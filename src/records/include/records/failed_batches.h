@@ -20,13 +20,25 @@ struct BatchPosition {
   ProducerId producer_id{-1};  // negative: not idempotent
   std::int16_t producer_epoch = 0;
   std::int32_t sequence = 0;
+  std::int32_t record_count = 0;
 
   // From the header of a batch that need not be valid.
   [[nodiscard]] static BatchPosition of(const TopicIdPartition& partition, LeaderEpoch leader_epoch, Bytes batch) {
     if (batch.size() < kBatchHeaderBytes) return {partition, leader_epoch};
-    return {partition, leader_epoch, ProducerId(load_be<std::int64_t>(&batch[layout::kProducerId])),
+    return {partition,
+            leader_epoch,
+            ProducerId(load_be<std::int64_t>(&batch[layout::kProducerId])),
             load_be<std::int16_t>(&batch[layout::kProducerEpoch]),
-            load_be<std::int32_t>(&batch[layout::kBaseSequence])};
+            load_be<std::int32_t>(&batch[layout::kBaseSequence]),
+            load_be<std::int32_t>(&batch[layout::kRecordCount])};
+  }
+
+  // The number of records from `first` to this batch of the same producer. 0 unless it is later in the same epochs.
+  [[nodiscard]] std::int32_t distance_from(const BatchPosition& first) const {
+    if (leader_epoch != first.leader_epoch || producer_epoch != first.producer_epoch) return 0;
+    // Sequence numbers wrap from the largest int to 0.
+    const auto distance = static_cast<std::int32_t>((std::int64_t{sequence} - first.sequence) & INT32_MAX);
+    return distance <= INT32_MAX / 2 ? distance : 0;
   }
 };
 
@@ -42,14 +54,15 @@ class FailedBatches {
 
   // The failure of an earlier batch that the producer has not sent again.
   [[nodiscard]] std::optional<Failure> failure_before(const BatchPosition& batch, std::int64_t now_ms) const {
-    const auto found = failed_.find(key_of(batch));
-    if (found == failed_.end() || now_ms >= found->second.expires_ms) return std::nullopt;
-    const BatchPosition& first = found->second.batch;
-    // Sequence numbers wrap from the largest int to 0.
-    const auto distance = static_cast<std::uint32_t>(std::int64_t{batch.sequence} - first.sequence) & 0x7fff'ffffU;
-    const bool is_behind = batch.leader_epoch == first.leader_epoch && batch.producer_epoch == first.producer_epoch &&
-                           distance > 0 && distance < (1U << 30U);
-    return is_behind ? std::optional(found->second.failure) : std::nullopt;
+    const Entry* earlier = find_before(batch, now_ms);
+    return earlier == nullptr ? std::nullopt : std::optional(earlier->failure);
+  }
+
+  // The same, if no sequence number lies between the two batches.
+  [[nodiscard]] std::optional<Failure> failure_directly_before(const BatchPosition& batch, std::int64_t now_ms) const {
+    const Entry* earlier = find_before(batch, now_ms);
+    if (earlier == nullptr || batch.distance_from(earlier->batch) != earlier->batch.record_count) return std::nullopt;
+    return earlier->failure;
   }
 
   // Replaces the producer's earlier failure in this partition.
@@ -76,6 +89,12 @@ class FailedBatches {
   };
 
   static Key key_of(const BatchPosition& batch) { return {batch.partition, batch.producer_id}; }
+
+  [[nodiscard]] const Entry* find_before(const BatchPosition& batch, std::int64_t now_ms) const {
+    const auto found = failed_.find(key_of(batch));
+    if (found == failed_.end() || now_ms >= found->second.expires_ms) return nullptr;
+    return batch.distance_from(found->second.batch) > 0 ? &found->second : nullptr;
+  }
 
   std::size_t max_entries_;
   std::map<Key, Entry> failed_;
