@@ -5,11 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include <base/check.h>
 #include <base/collections.h>
 #include <fmt/format.h>
 #include <http/password_file.h>
-#include <records/codec.h>
+#include <records/decompress.h>
 #include <runtime/start_all.h>
 #include <security/rest_audit.h>
 #include <security/rest_security.h>
@@ -35,22 +34,16 @@ const WebAsset* find_asset(std::string_view name) {
   return find_by(assets, &WebAsset::name, name);
 }
 
-std::string decompress(Bytes gzipped) {
-  records::Decompressor decompressor;
-  DOHLE_CHECK(decompressor.open(records::CompressionType::kGzip, gzipped).has_value());
-  std::string text;
-  for (Bytes chunk; !(chunk = decompressor.next_chunk().value()).empty();) text += as_text(chunk);
-  return text;
-}
-
 // The program has the assets only in compressed form, which is what browsers ask for.
 Bytes plain_bytes(std::string_view asset_name) {
-  static const auto kTexts = [] {
-    std::map<std::string_view, std::string> texts;
-    for (const WebAsset& asset : web_assets()) texts[asset.name] = decompress(asset.gzipped);
-    return texts;
+  static const auto kContents = [] {
+    std::map<std::string_view, std::vector<std::uint8_t>> contents;
+    for (const WebAsset& asset : web_assets()) {
+      contents[asset.name] = records::decompress(records::CompressionType::kGzip, asset.gzipped).value();
+    }
+    return contents;
   }();
-  return as_bytes(kTexts.at(asset_name));
+  return kContents.at(asset_name);
 }
 
 http::Response page_response(const ConsoleConfig& config) {

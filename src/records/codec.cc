@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <base/check.h>
+#include <records/decompress.h>
 
 #include "codec_engine.h"
 
@@ -66,6 +67,18 @@ Result<> Decompressor::open(CompressionType type, Bytes input, std::int8_t magic
 Result<Bytes> Decompressor::next_chunk() {
   DOHLE_CHECK(open_ != nullptr);
   return open_->next_chunk();
+}
+
+Result<std::vector<std::uint8_t>> decompress(CompressionType type, Bytes input, std::size_t max_bytes) {
+  Decompressor decompressor;
+  DOHLE_TRY(decompressor.open(type, input));
+  std::vector<std::uint8_t> out;
+  for (;;) {
+    DOHLE_ASSIGN(const Bytes chunk, decompressor.next_chunk());
+    if (chunk.empty()) return out;
+    if (chunk.size() > max_bytes - out.size()) return fail(Errc::kMalformed, "the decompressed data is too large");
+    out.insert(out.end(), chunk.begin(), chunk.end());
+  }
 }
 
 std::unique_ptr<Compressor> make_compressor(const Compression& compression, std::vector<std::uint8_t>& out) {

@@ -12,6 +12,7 @@
 #include <base/varint.h>
 #include <records/builder.h>
 #include <records/codec.h>
+#include <records/decompress.h>
 #include <records/control.h>
 #include <records/reader.h>
 #include <records/validator.h>
@@ -90,16 +91,10 @@ TEST(Trap, GzipMembersFollowOneAnother) {
     whole.insert(whole.end(), part.begin(), part.end());
   }
   packed.insert(packed.end(), {0x1f, 0x8b, 0x08});  // too short for another one
-  Decompressor decompressor;
-  ASSERT_TRUE(decompressor.open(CompressionType::kGzip, packed));
-  std::vector<std::uint8_t> back;
-  for (;;) {
-    const auto chunk = decompressor.next_chunk();
-    ASSERT_TRUE(chunk) << chunk.error().message;
-    if (chunk->empty()) break;
-    back.insert(back.end(), chunk->begin(), chunk->end());
-  }
-  EXPECT_EQ(back, whole);
+  const auto back = decompress(CompressionType::kGzip, packed, whole.size());
+  ASSERT_TRUE(back) << back.error().message;
+  EXPECT_EQ(*back, whole);
+  EXPECT_FALSE(decompress(CompressionType::kGzip, packed, whole.size() - 1));
 }
 
 TEST(Trap, ABombIsWalkedInSlicesAndNeverHeld) {

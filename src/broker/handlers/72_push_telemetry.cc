@@ -1,6 +1,6 @@
 // PushTelemetry (72): a client's metrics, shown on the node's metrics page (KIP-714).
 #include <protocol/messages/push_telemetry_request.h>
-#include <records/codec.h>
+#include <records/decompress.h>
 #include <runtime/shard.h>
 
 #include "handlers/telemetry_request.h"
@@ -12,18 +12,6 @@ using protocol::ErrorCode;
 
 // Numbers and repeated names compress well; honest clients stay far below this.
 constexpr std::size_t kMostExpansion = 8;
-
-Result<std::vector<std::uint8_t>> decompress(std::int8_t type, Bytes bytes, std::size_t most) {
-  records::Decompressor decompressor;
-  DOHLE_TRY(decompressor.open(static_cast<records::CompressionType>(type), bytes));
-  std::vector<std::uint8_t> out;
-  for (;;) {
-    DOHLE_ASSIGN(const Bytes chunk, decompressor.next_chunk());
-    if (chunk.empty()) return out;
-    if (out.size() + chunk.size() > most) return fail(Errc::kMalformed, "a client's metrics are too large");
-    out.insert(out.end(), chunk.begin(), chunk.end());
-  }
-}
 
 }  // namespace
 
@@ -53,7 +41,8 @@ Answer<protocol::PushTelemetryResponse> handle_push_telemetry(RequestContext& ct
 
   // Here and not there: shard 0 has the controller's work.
   const auto most = kMostExpansion * static_cast<std::size_t>(telemetry->max_bytes());
-  const auto message = decompress(request.compression_type, request.metrics.get(), most);
+  const auto compression = static_cast<records::CompressionType>(request.compression_type);
+  const auto message = records::decompress(compression, request.metrics.get(), most);
   auto points = message ? read_metrics(*message, ClientTelemetry::kMostSeriesEach) : std::unexpected(message.error());
   if (!points) {
     out.error_code = number(ErrorCode::kInvalidRecord);
