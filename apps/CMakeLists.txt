@@ -38,8 +38,12 @@ else()
   add_executable(dohle ${commands})
   target_link_libraries(dohle PRIVATE dohle_tools dohle_connect dohle_console dohle_registry dohle_backup dohle_apply dohle_init dohle_validation dohle_rest)
   dohle_link_cxx_runtime(dohle)
-  # A bitmap replaces 0.7 MB of relocations. It needs glibc 2.36.
-  target_link_options(dohle PRIVATE -Wl,-z,pack-relative-relocs)
+  # A bitmap replaces 0.7 MB of relocations, if the C library can load it (glibc 2.36).
+  include(CheckSymbolExists)
+  check_symbol_exists(DT_RELR elf.h DOHLE_HAS_PACKED_RELOCATIONS)
+  if(DOHLE_HAS_PACKED_RELOCATIONS)
+    target_link_options(dohle PRIVATE -Wl,-z,pack-relative-relocs)
+  endif()
   # The program prints the same completion scripts that the packages install.
   set(completion ${PROJECT_SOURCE_DIR}/packaging/completion)
   foreach(shell bash zsh fish)
