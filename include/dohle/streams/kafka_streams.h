@@ -1,5 +1,5 @@
 // KafkaStreams: runs a topology as one instance of an application. Instances with the same `application.id`, in C++ or
-// in Java with group.protocol=streams, share the work. docs/STREAMS.md lists the settings.
+// in Java with group.protocol=streams, share the work. docs/STREAMS-REFERENCE.md lists the settings.
 //
 //   auto streams = KafkaStreams::open(topology, {{"application.id", "app"}, {"bootstrap.servers", "localhost:9092"}});
 //   Result<> result = streams ? streams->start() : streams.error();
