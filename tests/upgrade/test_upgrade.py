@@ -193,6 +193,10 @@ def test_connectors_continue_at_their_offsets(cluster, upgrade, old_binary, tmp_
     }.items():
         eventually(lambda: request(f'{worker.url}/connectors', 'POST', json={'name': name, 'config': config}).ok)
     assert_lines_arrive_once('before')
+    # Releases before 2.0 do not repeat a commit that the restart of the brokers interrupts.
+    eventually(
+        lambda: re.search(r'lines +0 +100 ', cluster.run('consumer-groups', '--describe', '--group', 'connect-sink'))
+    )
     upgrade()
     upgrade_server(worker)
     assert_lines_arrive_once('after')

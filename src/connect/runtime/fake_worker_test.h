@@ -85,7 +85,9 @@ class FakeKafka final : public TaskClients {
  private:
   class Consumer final : public TaskConsumer {
    public:
-    explicit Consumer(FakeKafka& kafka) : kafka_(kafka), position_(kafka.committed) { ++kafka_.open_consumers; }
+    explicit Consumer(FakeKafka& kafka) : kafka_(kafka), position_(std::max<std::int64_t>(kafka.committed, 0)) {
+      ++kafka_.open_consumers;
+    }
     kafka::Result<> subscribe(std::vector<std::string> /*topics*/, kafka::RebalanceListener listener) override {
       listener_ = std::move(listener);
       return {};

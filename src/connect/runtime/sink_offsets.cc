@@ -29,7 +29,12 @@ kafka::Offsets SinkOffsets::with_metadata(kafka::Offsets offsets) const {
   return offsets;
 }
 
-kafka::Offsets SinkOffsets::take_committable() { return with_metadata(std::exchange(committable_, {})); }
+void SinkOffsets::mark_committed(const kafka::Offsets& committed) {
+  for (const auto& [partition, position] : committed) {
+    const auto at = committable_.find(partition);
+    if (at != committable_.end() && at->second.offset == position.offset) committable_.erase(at);
+  }
+}
 
 kafka::Offsets SinkOffsets::unconfirmed(const BufferedOffsets& buffered) const {
   kafka::Offsets out;

@@ -25,8 +25,10 @@ class SinkOffsets {
   }
   // Makes the accepted offsets committable, as far as they are not buffered.
   void update(const BufferedOffsets& buffered);
-  // What has become committable since the last call.
-  [[nodiscard]] kafka::Offsets take_committable();
+  // An offset stays among these until its commit has succeeded.
+  [[nodiscard]] kafka::Offsets committable() const { return with_metadata(committable_); }
+  // For an earlier result of committable(). A partition that has advanced since then stays committable.
+  void mark_committed(const kafka::Offsets& committed);
   // The buffered offsets that are not known to be committed.
   [[nodiscard]] kafka::Offsets unconfirmed(const BufferedOffsets& buffered) const;
   void confirm(const kafka::Offsets& committed);

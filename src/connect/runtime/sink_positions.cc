@@ -120,13 +120,12 @@ Result<> SinkPositions::verify_with_brokers(const FirstOffsets& partitions) {
     if (state.next < 0) uncommitted.push_back(partition);
     DOHLE_TRY(verify_partition(partition, topic.id, first, state));
   }
-  if (stops_at_gap_) commit_starts(uncommitted);
+  if (stops_at_gap_) find_starts(uncommitted);
   return {};
 }
 
-// Without a committed offset, the next run could not tell which records were deleted in the meantime.
 // An unavailable partition must not delay the others, so this ignores errors.
-void SinkPositions::commit_starts(const std::vector<kafka::TopicPartition>& partitions) {
+void SinkPositions::find_starts(const std::vector<kafka::TopicPartition>& partitions) {
   std::vector<kafka::TopicPartition> unread = partitions;
   std::erase_if(unread, [this](const auto& partition) { return states_.at(partition).has_records; });
   if (!unread.empty()) {
@@ -135,11 +134,9 @@ void SinkPositions::commit_starts(const std::vector<kafka::TopicPartition>& part
       states_.at(partition).is_at_log_start = true;
     }
   }
-  kafka::Offsets starts;
   for (const kafka::TopicPartition& partition : partitions) {
-    if (const std::int64_t next = states_.at(partition).next; next >= 0) starts[partition] = {.offset = next};
+    if (const std::int64_t next = states_.at(partition).next; next >= 0) starts_[partition] = next;
   }
-  if (!starts.empty()) static_cast<void>(consumer_.commit(std::move(starts)));
 }
 
 Result<> SinkPositions::verify_partition(const kafka::TopicPartition& partition, const std::string& topic_id,

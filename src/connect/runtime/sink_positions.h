@@ -54,6 +54,9 @@ class SinkPositions {
   // Precedes the delivery of each poll, and updates gap(). kSourceChanged if a topic was re-created or a partition
   // truncated. Asks the brokers only about partitions that are new to the task, or whose offsets go back or jump.
   [[nodiscard]] Result<> verify(const ConsumerLag& lag, RecordSpan records);
+  // Where the task begins in the partitions that verify() has found without a committed offset. Unless these are
+  // committed, the next run cannot tell which records were deleted in the meantime.
+  [[nodiscard]] PartitionOffsets take_starts() { return std::exchange(starts_, {}); }
   // Requires that all polled records were delivered. Advances idle partitions past their transaction markers and
   // aborted records, and returns their new positions. Updates gap() for a partition whose unread records are all gone.
   [[nodiscard]] PartitionOffsets skip_empty_offsets();
@@ -93,7 +96,7 @@ class SinkPositions {
   [[nodiscard]] Result<> verify_with_brokers(const FirstOffsets& partitions);
   [[nodiscard]] Result<> verify_partition(const kafka::TopicPartition& partition, const std::string& topic_id,
                                           std::optional<std::int64_t> first, State& state);
-  void commit_starts(const std::vector<kafka::TopicPartition>& partitions);
+  void find_starts(const std::vector<kafka::TopicPartition>& partitions);
   void store(State& state, Value entry);
 
   const TaskServices& services_;
@@ -102,6 +105,7 @@ class SinkPositions {
   runtime::Cancellation& interruption_;
   bool stops_at_gap_;
   std::string fatal_gap_;
+  PartitionOffsets starts_;
   std::map<kafka::TopicPartition, State> states_;
   Retentions retentions_;
   runtime::MonotonicTime next_retention_check_;

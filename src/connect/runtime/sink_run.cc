@@ -82,7 +82,7 @@ Result<> SinkRun::subscribe() {
     }
   };
   listener.revoked = [this, forget = listener.lost](const auto& partitions) {
-    kafka::Offsets delivered = offsets_.take_committable();
+    kafka::Offsets delivered = uncommitted_offsets();
     forget(partitions);
     return delivered;
   };
@@ -113,7 +113,7 @@ Result<> SinkRun::run() {
 void SinkRun::close_clients(std::chrono::milliseconds timeout) {
   if (letters_) letters_->close({});
   if (!consumer_) return;
-  if (auto offsets = offsets_.take_committable(); !offsets.empty()) {
+  if (auto offsets = uncommitted_offsets(); !offsets.empty()) {
     static_cast<void>(consumer_->commit(std::move(offsets)).get(timeout));
   }
   consumer_->close(timeout);
@@ -166,6 +166,10 @@ Result<> SinkRun::poll_and_deliver() {
   if (!left.empty() && trouble_.empty()) report_health(left, {});
   run_.report([&](Progress& progress) { progress.health.begin_work(run_.services_.clock.now()); });
   Result<> result = positions_->verify(lag_, left);
+  if (const PartitionOffsets starts = positions_->take_starts(); !starts.empty()) {
+    accept_positions(starts);
+    commit();
+  }
   if (result) result = check_gap();
   if (result) result = resume_partitions(left);
   if (result) result = flush_buffers();
@@ -192,12 +196,15 @@ Result<> SinkRun::poll_and_deliver() {
   return result;
 }
 
+void SinkRun::accept_positions(const PartitionOffsets& positions) {
+  for (const auto& [partition, offset] : positions) offsets_.accept(partition, offset);
+  if (!positions.empty()) offsets_.update(task_->first_buffered_offsets());
+}
+
 // Once retention has deleted such offsets, they would look like lost records unless they are committed.
 void SinkRun::skip_empty_offsets() {
   if (run_.services_.clock.now() < next_skip_ || merge_.held() > 0) return;
-  const PartitionOffsets skipped = positions_->skip_empty_offsets();
-  for (const auto& [partition, offset] : skipped) offsets_.accept(partition, offset);
-  if (!skipped.empty()) offsets_.update(task_->first_buffered_offsets());
+  accept_positions(positions_->skip_empty_offsets());
   next_skip_ = run_.services_.clock.now() + kEndOffsetsInterval;
 }
 
@@ -475,13 +482,25 @@ void SinkRun::note_delivered(RecordSpan& left, std::size_t count) {
   left = left.subspan(count);
 }
 
+kafka::Offsets SinkRun::uncommitted_offsets() {
+  using enum BackgroundCommit::State;
+  if (pending_commit_ != nullptr && pending_commit_->state != kPending) {
+    if (pending_commit_->state == kSucceeded) offsets_.mark_committed(pending_commit_->offsets);
+    pending_commit_.reset();
+  }
+  return offsets_.committable();
+}
+
 void SinkRun::commit() {
+  using enum BackgroundCommit::State;
   last_commit_ = run_.services_.clock.now();
-  // One that fails is made good by a later one, or the records come once more.
-  auto offsets = offsets_.take_committable();
-  if (offsets.empty()) return;
-  consumer_->commit(std::move(offsets)).then([&sensors = run_.sensors_, start = last_commit_](const auto& result) {
+  kafka::Offsets offsets = uncommitted_offsets();
+  if (offsets.empty() || pending_commit_ != nullptr) return;
+  pending_commit_ = std::make_shared<BackgroundCommit>(offsets);
+  auto committed = consumer_->commit(std::move(offsets));
+  committed.then([&sensors = run_.sensors_, start = last_commit_, pending = pending_commit_](const auto& result) {
     measure_sink_commit(sensors, start, result.has_value());
+    pending->state = result ? kSucceeded : kFailed;
   });
 }
 

@@ -1,6 +1,7 @@
 // SinkRun: takes records of topics to a sink, as a member of the group connect-NAME.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -26,6 +27,13 @@ class SinkRun {
   [[nodiscard]] Result<> run();
 
  private:
+  // The consumer's thread sets its state.
+  struct BackgroundCommit {
+    enum class State : std::uint8_t { kPending, kSucceeded, kFailed };
+    kafka::Offsets offsets;
+    std::atomic<State> state = State::kPending;
+  };
+
   [[nodiscard]] Result<> open();
   [[nodiscard]] Result<> subscribe();
   [[nodiscard]] Result<> poll_until_stopped();
@@ -51,6 +59,8 @@ class SinkRun {
   void go_back(RecordSpan records);
   // Removes the first `count` records from `left`.
   void note_delivered(RecordSpan& left, std::size_t count);
+  // Makes positions committable that the task has reached without a record.
+  void accept_positions(const PartitionOffsets& positions);
   void skip_empty_offsets();
   // Fails if records were deleted before the task read them, unless the settings accept that.
   [[nodiscard]] Result<> check_gap();
@@ -59,6 +69,9 @@ class SinkRun {
   void report_health(RecordSpan held, std::string trouble);
   // Whether the task has not yet written the records that it held when it last failed.
   [[nodiscard]] bool may_fail_again(const BufferedOffsets& buffered) const;
+  // Includes those of a commit that has failed or is pending.
+  [[nodiscard]] kafka::Offsets uncommitted_offsets();
+  // Starts a commit, unless one is pending.
   void commit();
   void close_clients(std::chrono::milliseconds timeout);
 
@@ -76,6 +89,7 @@ class SinkRun {
   // Skipped records that may be polled again: topic, partition and offset.
   std::set<std::tuple<std::string, std::int32_t, std::int64_t>> given_up_;
   runtime::MonotonicTime last_commit_;
+  std::shared_ptr<BackgroundCommit> pending_commit_;  // may be null
   ConsumerLag lag_;
   runtime::MonotonicTime next_measurement_;
   runtime::MonotonicTime next_confirmation_;

@@ -131,6 +131,52 @@ TEST_F(SinkRunTest, RetriesAndCommitsOnlyWhatWasDelivered) {
   EXPECT_THAT(kafka_.events(), ElementsAre("put ab", "commit 2"));
 }
 
+TEST_F(SinkRunTest, RepeatsAFailedCommitWithoutFurtherRecords) {
+  kafka_.input = {"a", "b"};
+  kafka_.commits_to_fail = 2;
+  use_sink([](auto&, auto&) { return Result<>(); });
+  start_worker();
+  put_connector("sink");
+  ASSERT_TRUE(commits(2));
+  herder_->stop();
+  EXPECT_THAT(kafka_.events(), ElementsAre("put ab", "commit 2"));
+}
+
+TEST_F(SinkRunTest, RepeatsAFailedCommitOfItsStartingPosition) {
+  kafka_.committed = -1;
+  kafka_.commits_to_fail = 1;
+  use_sink([](auto&, auto&) { return Result<>(); });
+  start_worker();
+  put_connector("sink");
+  EXPECT_TRUE(commits(0));
+}
+
+TEST_F(SinkRunTest, RepeatsAFailedCommitWhenItStops) {
+  kafka_.input = {"a", "b"};
+  kafka_.commits_to_fail = 1;
+  use_sink([](auto&, auto&) { return Result<>(); });
+  start_worker();
+  put_connector("sink");
+  ASSERT_TRUE(eventually([&] { return kafka_.commits_to_fail == 0; }));
+  herder_->stop();
+  EXPECT_THAT(kafka_.events(), ElementsAre("put ab", "commit 2"));
+}
+
+TEST(SinkOffsets, ACommitDoesNotCoverRecordsThatWereAcceptedMeanwhile) {
+  const kafka::TopicPartition idle{"in", 0};
+  const kafka::TopicPartition busy{"in", 1};
+  SinkOffsets offsets;
+  offsets.accept(idle, 5);
+  offsets.accept(busy, 5);
+  offsets.update({});
+  const kafka::Offsets sent = offsets.committable();
+  offsets.accept(busy, 7);
+  offsets.update({});
+  offsets.mark_committed(sent);
+  ASSERT_EQ(offsets.committable().size(), 1U);
+  EXPECT_EQ(offsets.committable().at(busy).offset, 7);
+}
+
 TEST_F(SinkRunTest, FailsOnABadRecordAndRecoversAfterARestart) {
   kafka_.input = {"a"};
   use_sink([this](auto&, auto&) { return ++calls_ == 1 ? fail(Errc::kMalformed, "bad column") : Result<>(); });
