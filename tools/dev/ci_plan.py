@@ -227,14 +227,14 @@ GATE = {
     ),
     'gate/asan': sanitized('asan', *NODE_TIERS, minutes=55),
     'gate/tsan': sanitized('tsan', *NODE_TIERS, minutes=50),
-    'gate/upgrade': listed(from_release(LAST_RELEASE, 'tests/upgrade'), minutes=45),
+    'gate/upgrade': listed(from_release(LAST_RELEASE, 'tests/upgrade'), minutes=35),
     'gate/stored-data': listed(
         *(from_release(release, 'tests/upgrade/test_upgrade.py') for release in OLDER_RELEASES), minutes=75
     ),
     'gate/takeover': listed(
         long_test('compat/takeover_releases', ALL_CASES, 'tests/compat/takeover_releases', slots=2),
         *folders(*TAKEOVER_TIERS),
-        minutes=35,
+        minutes=45,
     ),
     'gate/librdkafka': listed(long_test('compat/librdkafka', ALL_CASES, 'tests/compat/librdkafka'), minutes=25),
     'gate/kafka': listed(
