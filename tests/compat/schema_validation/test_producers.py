@@ -155,14 +155,15 @@ def test_a_broker_stops_while_a_lookup_hangs():
 
 def test_followers_do_not_validate_and_a_new_leader_does():
     with validated_cluster(brokers=3, shards=2) as three:
-        schema = three.topic('replicated', {'min.insync.replicas': '2'}, replica_assignment=[[0, 1, 2]])
+        # Only two replicas: the controller would prefer a third one to a broker that has just restarted.
+        schema = three.topic('replicated', {'min.insync.replicas': '1'}, replica_assignment=[[0, 1]])
         producer = three.producer({'enable.idempotence': True, 'batch.num.messages': 1})
         three.brokers[1].stop()
         assert send(producer, 'replicated', [b'old']) == [None]
         three.configure('replicated', PAYLOADS)
         assert send(producer, 'replicated', [order(schema, 'a')]) == [None]
         three.brokers[1].start()
-        eventually(lambda: len(three.partitions('replicated')[0].isrs) == 3)
+        eventually(lambda: len(three.partitions('replicated')[0].isrs) == 2)
         three.brokers[0].stop()
         assert [error and error.code() for error in send(producer, 'replicated', [b'new', order(schema, 'b')])] == [
             INVALID,
