@@ -105,7 +105,9 @@ Task<std::string> explain(runtime::Shard& shard, const Properties& properties, r
   if (failure.detail == client::ErrorDetail::kControllerListener) {
     co_return fmt::format("{} is a controller listener; use a broker's address.", address.to_string());
   }
-  co_return fmt::format("{} cannot be reached, or is not a Kafka listener ({}).", address.to_string(), failure.message);
+  co_return fmt::format(
+      "{} cannot be reached, or is not a Kafka listener ({}). Check the address, and that the broker is running.",
+      address.to_string(), failure.message);
 }
 
 // Without topics.
@@ -154,6 +156,19 @@ Task<Verdict> check_advertised(Cluster& cluster, const Properties& properties, c
         is_degraded ? " If that is the degraded broker, its condition above is the likely cause." : "");
   }
   co_return std::nullopt;
+}
+
+// Prints the fenced brokers, which Metadata omits. Returns whether there is one; fails with Kafka before 4.0.
+Task<client::Answer<bool>> report_fenced_brokers(client::Admin& admin) {
+  DOHLE_CO_ASSIGN(const auto registered, co_await admin.describe_cluster(/*include_fenced=*/true));
+  bool has_fenced = false;
+  for (const auto& broker : registered.body.brokers) {
+    if (!broker.is_fenced) continue;
+    fmt::print("Broker {} is down or fenced. Whether this client can use it is unknown; see dohle status.\n",
+               broker.broker_id);
+    has_fenced = true;
+  }
+  co_return has_fenced;
 }
 
 std::string missing_acl(std::string_view operation, std::string_view resource, std::string_view name) {
@@ -252,6 +267,7 @@ Task<int> diagnose_connection(client::Admin& admin, const Properties& properties
   if (!verdict && options.has("tiered-storage"))
     co_return co_await diagnose_tiered_storage(admin, options.text("topic"));
   bool is_degraded = false;
+  client::Answer<bool> has_fenced = false;
   std::string remark;
   if (!verdict) {
     const auto silent = co_await find_silent_brokers(admin);
@@ -260,6 +276,7 @@ Task<int> diagnose_connection(client::Admin& admin, const Properties& properties
       if (!has_problems) remark = unknown_health_remark(has_problems.error());
       is_degraded = has_problems.value_or(false);
       verdict = co_await check_advertised(admin.cluster(), properties, *silent, is_degraded);
+      if (!verdict) has_fenced = co_await report_fenced_brokers(admin);
     } else {
       verdict = silent.error().message;
     }
@@ -280,9 +297,9 @@ Task<int> diagnose_connection(client::Admin& admin, const Properties& properties
   const bool has_checked_acls = options.has("topic") || options.has("group");
   fmt::print("{}\n",
              verdict.value_or(fmt::format(
-                 "This client can connect to every broker{}.{}",
+                 "This client can connect to every {}broker{}.{}", has_fenced.value_or(true) ? "active " : "",
                  has_checked_acls ? ", and has the ACLs it needs" : "; --topic and --group check its ACLs", remark)));
-  co_return verdict || is_degraded ? 1 : 0;
+  co_return verdict || is_degraded || has_fenced.value_or(false) ? 1 : 0;
 }
 
 }  // namespace

@@ -81,6 +81,24 @@ def test_frozen_broker_is_named_without_waiting_for_it(cluster, brokers, overvie
     eventually(overview, lambda verdict: not verdict['problems'] and not verdict['gaps'])
 
 
+@pytest.mark.parametrize('options', [[], ['--topic', 'orders']])
+def test_doctor_names_a_killed_broker(cluster, brokers, options):
+    def diagnose():
+        return outcome_of(cluster.run, 'doctor', *options)
+
+    broker = brokers[2]
+    broker.kill()
+    try:
+        status, output = eventually(diagnose, lambda outcome: 'This client can connect' in outcome[1])
+    finally:
+        broker.start()
+    assert status == 1
+    assert f'Broker {broker.id} is down or fenced' in output
+    assert output.count('is down or fenced') == 1
+    assert 'can connect to every active broker' in output
+    eventually(diagnose, lambda outcome: outcome[0] == 0 and 'can connect to every broker' in outcome[1])
+
+
 def test_late_broker_that_is_not_demoted_is_healthy(cluster, brokers):
     def set_threshold(*change):
         cluster.run('configs', '--alter', '--entity-type', 'brokers', '--entity-default', *change)
